@@ -3,9 +3,9 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {drain, fill} from './filled_queue.js'
+import {makeVhost, sendTo} from './send.js'
 import {ownName, spawnOurs, startedOurs} from './tools.js'
 import {Worker} from './worker.js'
 
@@ -23,11 +23,7 @@ const e = encodeURIComponent
 const count = 500
 const numbers = Array.from({length: count}, (_, at) => `${at}`)
 
-const send = async (method: string, path: string, body?: unknown) => {
-  const {status, body: answer} = await api(broker, method, path, body)
-  expect(`${method} ${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
-  return answer
-}
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
 
 const kinds: Record<string, {durable?: boolean; auto_delete?: boolean; arguments?: object}> = {
   'ä/b "c"': {},
@@ -43,10 +39,8 @@ const staying = new Set(['transient', 'passing'])
 
 async function build(vhost: string, times: number) {
   const v = e(vhost)
-  await send('PUT', `/vhosts/${v}`, {})
   await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
-  for (const user of ['guest', 'worker'])
-    await send('PUT', `/permissions/${v}/${user}`, {configure: '.*', write: '.*', read: '.*'})
+  await makeVhost(broker, vhost, ['guest', 'worker'])
   await send('PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
   // Quorum queues ignore a policy with queue-mode, and would follow the other one, which keeps a single message.
   const policy = (priority: number, definition: object) => ({pattern: '.*', 'apply-to': 'queues', priority, definition})
@@ -112,8 +106,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
   })
 
   it('advises to use another user if clients have the same one', async () => {
-    await send('PUT', '/vhosts/shared', {})
-    await send('PUT', '/permissions/shared/guest', {configure: '.*', write: '.*', read: '.*'})
+    await makeVhost(broker, 'shared')
     await send('PUT', '/queues/shared/jobs', {durable: true})
     const client = await amqp.connect(`${broker.amqpUrl}/shared`)
     onTestFinished(() => client.close())

@@ -7,13 +7,13 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {freePorts} from '../helpers/broker/ports.js'
 import {pages} from '../helpers/pages.js'
 import {drain, fill} from './filled_queue.js'
 import {Guide} from './guide.js'
 import {mqttConnect} from './mqtt_client.js'
+import {sendTo} from './send.js'
 import {ownName, spawnOurs, startedOurs} from './tools.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'migrate-'))
@@ -46,20 +46,14 @@ afterAll(async () => {
 
 /** Three queues behind a topic exchange on the old cluster. */
 async function build() {
-  await send(blue, 'PUT', `/vhosts/${v}`, {})
-  await send(blue, 'PUT', '/users/app', {password: 's3cret', tags: ''})
-  for (const user of ['guest', 'app']) await send(blue, 'PUT', `/permissions/${v}/${user}`, all)
-  await send(blue, 'PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
+  await sendTo(blue, 'PUT', `/vhosts/${v}`, {})
+  await sendTo(blue, 'PUT', '/users/app', {password: 's3cret', tags: ''})
+  for (const user of ['guest', 'app']) await sendTo(blue, 'PUT', `/permissions/${v}/${user}`, all)
+  await sendTo(blue, 'PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
   for (const name of ['orders', 'invoices', 'ä/b "c"']) {
-    await send(blue, 'PUT', `/queues/${v}/${encodeURIComponent(name)}`, {durable: true})
-    await send(blue, 'POST', `/bindings/${v}/e/events/q/${encodeURIComponent(name)}`, {routing_key: `${name}.#`})
+    await sendTo(blue, 'PUT', `/queues/${v}/${encodeURIComponent(name)}`, {durable: true})
+    await sendTo(blue, 'POST', `/bindings/${v}/e/events/q/${encodeURIComponent(name)}`, {routing_key: `${name}.#`})
   }
-}
-
-async function send(broker: Broker, method: string, path: string, body?: unknown) {
-  const {status, body: answer} = await api(broker, method, path, body)
-  expect(`${method} ${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
-  return answer
 }
 
 async function migrate(...words: string[]) {
@@ -107,9 +101,9 @@ class App {
 
 describe('migrate', {timeout: 300_000}, () => {
   it('is as its page says', async () => {
-    await send(blue, 'PUT', '/vhosts/orders', {})
-    await send(blue, 'PUT', '/permissions/orders/guest', all)
-    await send(blue, 'PUT', '/queues/orders/invoices', {durable: true})
+    await sendTo(blue, 'PUT', '/vhosts/orders', {})
+    await sendTo(blue, 'PUT', '/permissions/orders/guest', all)
+    await sendTo(blue, 'PUT', '/queues/orders/invoices', {durable: true})
     const guide = new Guide(green, pages['docs/migrate.md'] ?? '')
     copyFileSync(config, join(guide.folder, '.config/rmqctl/config.toml'))
     for (const step of guide.steps) {
@@ -117,7 +111,7 @@ describe('migrate', {timeout: 300_000}, () => {
       expect([step.script, exitCode, exitCode === step.exitCode || output]).toEqual([step.script, step.exitCode, true])
     }
     guide.remove()
-    for (const broker of [blue, green]) await send(broker, 'DELETE', '/vhosts/orders')
+    for (const broker of [blue, green]) await sendTo(broker, 'DELETE', '/vhosts/orders')
   })
 
   it('moves applications one by one, and loses nothing', async () => {
@@ -192,36 +186,36 @@ describe('migrate', {timeout: 300_000}, () => {
         text: expect.stringContaining('is still connected to blue'),
       })
     device.destroy()
-    const isGone = async () => !JSON.stringify(await send(blue, 'GET', '/connections')).includes('MQTT')
+    const isGone = async () => !JSON.stringify(await sendTo(blue, 'GET', '/connections')).includes('MQTT')
     await expect.poll(isGone, {timeout: 20_000}).toBe(true)
     const end = await migrate('finish')
     expect([end.exitCode, end.text]).toEqual([0, expect.not.stringMatching(/^ {2}[-+~±]/m)])
     for (const broker of [blue, green])
       for (const path of ['/parameters', '/exchanges', '/policies', '/global-parameters'])
-        expect(JSON.stringify(await send(broker, 'GET', path))).not.toContain('rmqctl-')
-    expect((await send(green, 'GET', `/queues/${v}/orders`)).type).toBe('quorum')
+        expect(JSON.stringify(await sendTo(broker, 'GET', path))).not.toContain('rmqctl-')
+    expect((await sendTo(green, 'GET', `/queues/${v}/orders`)).type).toBe('quorum')
   })
 
   it('keeps messages that the other cluster refuses for a while', async () => {
-    await send(blue, 'PUT', '/vhosts/full', {})
-    await send(blue, 'PUT', '/permissions/full/guest', all)
+    await sendTo(blue, 'PUT', '/vhosts/full', {})
+    await sendTo(blue, 'PUT', '/permissions/full/guest', all)
     for (const name of ['jobs', 'anew'])
-      await send(blue, 'PUT', `/queues/full/${name}`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
+      await sendTo(blue, 'PUT', `/queues/full/${name}`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
     const wrong = await migrate('start', '-p', 'full', '--from-amqp', 'amqp://127.0.0.1:1')
     expect(wrong).toMatchObject({exitCode: 69, text: expect.stringContaining('cannot carry messages')})
     const start = () => migrate('start', '-p', 'full', '--from-amqp', `amqp://127.0.0.1:${blue.amqpPort}`)
     expect(await start()).toMatchObject({exitCode: 0})
     const limit = {pattern: '^jobs$', definition: {'max-length': 10, overflow: 'reject-publish'}}
-    await send(green, 'PUT', '/policies/full/narrow', limit)
+    await sendTo(green, 'PUT', '/policies/full/narrow', limit)
     await fill(blue, 'full', 'jobs', 50)
     expect(await migrate('switch', '-p', 'full', 'jobs')).toMatchObject({exitCode: 0})
     // An application deletes its queue, and declares it again.
-    await send(blue, 'DELETE', '/queues/full/anew')
-    await send(blue, 'PUT', '/queues/full/anew', {durable: true})
+    await sendTo(blue, 'DELETE', '/queues/full/anew')
+    await sendTo(blue, 'PUT', '/queues/full/anew', {durable: true})
     await fill(green, 'full', 'anew', 50)
     // The shovel has tried it more than 20 times by then.
     await sleep(50_000)
-    await send(green, 'DELETE', '/policies/full/narrow')
+    await sendTo(green, 'DELETE', '/policies/full/narrow')
     expect(await start()).toMatchObject({exitCode: 0})
     const numbers = Array.from({length: 50}, (_, at) => `${at}`)
     for (const [broker, name] of [
@@ -236,13 +230,13 @@ describe('migrate', {timeout: 300_000}, () => {
     await migrate('switch', '-p', 'full', '--all')
     expect(await migrate('finish', '-p', 'full')).toMatchObject({exitCode: 0})
     for (const broker of [blue, green])
-      expect(JSON.stringify(await send(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
+      expect(JSON.stringify(await sendTo(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
   })
 
   it('loses nothing if rmqctl or a broker is killed', async () => {
-    await send(blue, 'PUT', '/vhosts/crash', {})
-    await send(blue, 'PUT', '/permissions/crash/guest', all)
-    await send(blue, 'PUT', '/queues/crash/jobs', {durable: true})
+    await sendTo(blue, 'PUT', '/vhosts/crash', {})
+    await sendTo(blue, 'PUT', '/permissions/crash/guest', all)
+    await sendTo(blue, 'PUT', '/queues/crash/jobs', {durable: true})
     await fill(blue, 'crash', 'jobs', 20_000)
     const words = (name: string, ...more: string[]) =>
       ['--config', config, 'migrate', name, ...more, '--from', 'blue', '--to', 'green', '-p', 'crash'] as const
@@ -269,12 +263,12 @@ describe('migrate', {timeout: 300_000}, () => {
       process.kill(Number((await broker.rabbitmqctl('eval', 'os:getpid().')).stdout.replaceAll('"', '')), 'SIGKILL')
       await cluster.revive(broker)
     }
-    const isEmpty = async () => (await send(blue, 'GET', '/queues/crash/jobs')).messages === 0
+    const isEmpty = async () => (await sendTo(blue, 'GET', '/queues/crash/jobs')).messages === 0
     for (const end = Date.now() + 120_000; !(await isEmpty()) && Date.now() < end; ) await sleep(1000)
     await runKilled('finish')
     const arrived = new Set(await drain(green, 'crash', 'jobs'))
     expect(Array.from({length: 20_000}, (_, at) => `${at}`).filter((each) => !arrived.has(each))).toEqual([])
     for (const broker of [blue, green])
-      expect(JSON.stringify(await send(broker, 'GET', '/exchanges'))).not.toContain('rmqctl-')
+      expect(JSON.stringify(await sendTo(broker, 'GET', '/exchanges'))).not.toContain('rmqctl-')
   })
 })

@@ -7,6 +7,7 @@ import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vite
 import {api} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
+import {sendTo} from './send.js'
 import {exportedByTheirs, ours, ownName, startedOurs} from './tools.js'
 
 const release = inject('release')
@@ -23,11 +24,7 @@ const vhost = 'shop/ä "1"'
 const v = encodeURIComponent(vhost)
 const user = 'clerk ü'
 
-const send = async (method: string, path: string, body?: unknown) => {
-  const {status, body: answer} = await api(broker, method, path, body)
-  expect(`${method} ${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
-  return answer
-}
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
 
 /** One of everything. */
 async function populate() {

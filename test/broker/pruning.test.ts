@@ -6,17 +6,14 @@ import {afterAll, afterEach, beforeEach, describe, expect, inject, it} from 'vit
 import {api} from '../helpers/broker/api.js'
 import {connect} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
+import {sendTo} from './send.js'
 import {ours, ownName} from './tools.js'
 
 const broker = connect(inject('broker'))
 const folder = mkdtempSync(join(tmpdir(), 'pruning-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 
-const send = async (method: string, path: string, body?: unknown) => {
-  const {status, body: answer} = await api(broker, method, path, body)
-  expect(`${method} ${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
-  return answer
-}
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
 
 const all = {configure: '.*', write: '.*', read: '.*'}
 const queue = {durable: true, arguments: {}}

@@ -14,6 +14,7 @@ import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {settings} from '../helpers/settings.js'
 import {drain, fill} from './filled_queue.js'
+import {makeVhost, sendTo} from './send.js'
 import {ownName, spawnOurs, startedOurs} from './tools.js'
 import {Worker} from './worker.js'
 
@@ -33,11 +34,7 @@ const e = encodeURIComponent
 const count = 1000
 const numbers = Array.from({length: count}, (_, at) => `${at}`)
 
-const send = async (method: string, path: string, body?: unknown) => {
-  const {status, body: answer} = await api(broker, method, path, body)
-  expect(`${method} ${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
-  return answer
-}
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
 
 const queues = {
   plain: {},
@@ -58,10 +55,7 @@ const full = names.filter((name) => name !== 'empty')
 /** Ten queues that are bound in all ways, with messages, a policy that would empty any other queue, and a shovel. */
 async function build(vhost: string) {
   const v = e(vhost)
-  // Another try begins anew.
-  await api(broker, 'DELETE', `/vhosts/${v}`)
-  await send('PUT', `/vhosts/${v}`, {})
-  await send('PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await makeVhost(broker, vhost)
   await send('PUT', '/users/clerk', {password: 's3cret', tags: 'management'})
   await send('PUT', `/permissions/${v}/clerk`, {configure: '', write: '.*', read: ''})
   await send('PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
@@ -196,8 +190,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
   })
 
   it('replaces an exchange that somebody publishes to, or with a binding that it cannot copy, only if that is allowed', async () => {
-    await send('PUT', '/vhosts/risky', {})
-    await send('PUT', '/permissions/risky/guest', {configure: '.*', write: '.*', read: '.*'})
+    await makeVhost(broker, 'risky')
     for (const name of ['busy', 'matched'])
       await send('PUT', `/exchanges/risky/${name}`, {type: 'headers', durable: true})
     await send('PUT', '/queues/risky/q', {durable: true, arguments: {}})
@@ -224,8 +217,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
   it('touches no other object if a name cannot be addressed', async () => {
     const vhost = 'line feeds'
     const v = e(vhost)
-    await send('PUT', `/vhosts/${v}`, {})
-    await send('PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+    await makeVhost(broker, vhost)
     const named = ['a\nb', 'ab', '..'].map((name) => ({vhost, name, type: 'topic', durable: true, auto_delete: false}))
     await send('POST', '/definitions', {exchanges: named.map((each) => ({...each, internal: false, arguments: {}}))})
     await send('PUT', `/queues/${v}/q`, {durable: true, arguments: {}})
@@ -241,8 +233,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
   })
 
   it('deletes queues that the broker has declared by half, and no others', async () => {
-    await send('PUT', '/vhosts/halves', {})
-    await send('PUT', '/permissions/halves/guest', {configure: '.*', write: '.*', read: '.*'})
+    await makeVhost(broker, 'halves')
     const body = JSON.stringify({durable: true, arguments: {'x-queue-type': 'quorum'}})
     const login = Buffer.from(`${broker.username}:${broker.password}`).toString('base64')
     const halves = Array.from({length: 20}, (_, at) => `half ${at}`)
@@ -285,8 +276,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
   it('keeps what somebody has changed since a run was interrupted', async () => {
     const vhost = 'since'
     const v = e(vhost)
-    await send('PUT', `/vhosts/${v}`, {})
-    await send('PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+    await makeVhost(broker, vhost)
     await send('PUT', '/users/patient', {password: 's3cret', tags: ''})
     await send('PUT', `/queues/${v}/q`, {durable: true, arguments: {'x-max-length': 9}})
     const shovel = (to: string) => ({
@@ -320,11 +310,9 @@ describe('apply --replace', {timeout: 600_000}, () => {
   it('keeps clients out that would lose messages, and lets them in again', async () => {
     const vhost = 'in use'
     const v = e(vhost)
-    await send('PUT', `/vhosts/${v}`, {})
     await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
-    for (const user of ['guest', 'worker'])
-      await send('PUT', `/permissions/${v}/${user}`, {configure: '.*', write: '.*', read: '.*'})
+    await makeVhost(broker, vhost, ['guest', 'worker'])
     await send('PUT', `/queues/${v}/jobs`, {durable: true, arguments: {}})
     const client = new Worker(broker.amqpPort, vhost)
     await client.start()
@@ -351,11 +339,9 @@ describe('apply --replace', {timeout: 600_000}, () => {
 
 describe('convert_queues', {timeout: 120_000}, () => {
   it('lets clients in again if their virtual host is deleted in the middle', async () => {
-    await send('PUT', '/vhosts/short', {})
     await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
-    for (const user of ['guest', 'worker'])
-      await send('PUT', `/permissions/short/${user}`, {configure: '.*', write: '.*', read: '.*'})
+    await makeVhost(broker, 'short', ['guest', 'worker'])
     await send('PUT', '/queues/short/jobs', {durable: true, arguments: {}})
     await fill(broker, 'short', 'jobs', 20_000)
     const client = new Worker(broker.amqpPort, 'short')
@@ -380,8 +366,7 @@ describe('move_messages', {timeout: 120_000}, () => {
   it('loses nothing if the destination is deleted in the middle', async () => {
     const vhost = 'moving'
     const v = e(vhost)
-    await send('PUT', `/vhosts/${v}`, {})
-    await send('PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+    await makeVhost(broker, vhost)
     for (const name of ['steady', 'leaving']) await send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: {}})
     await fill(broker, vhost, 'steady', 20_000)
     const consuming = await amqp.connect(`${broker.amqpUrl}/${v}`)

@@ -4,6 +4,7 @@ import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vit
 
 import {api} from '../helpers/broker/api.js'
 import {connect} from '../helpers/broker/index.js'
+import {sendTo} from './send.js'
 import {ours, ownName, startedOurs} from './tools.js'
 
 const broker = connect(inject('broker'))
@@ -11,11 +12,7 @@ const vhost = 'selected'
 const all = {configure: '.*', write: '.*', read: '.*'}
 const url = `${broker.amqpUrl}/${vhost}`
 
-const send = async (method: string, path: string, body?: unknown) => {
-  const {status, body: answer} = await api(broker, method, path, body)
-  expect(status, `${method} ${path} ${JSON.stringify(answer)}`).toBeLessThan(300)
-  return answer
-}
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
 const segment = encodeURIComponent
 const names = async (kind = 'queues') =>
   ((await send('GET', `/${kind}/${vhost}?columns=name&disable_stats=true`)) as {name: string}[])
