@@ -36,18 +36,25 @@ interface ChangeOptions {
   ifLost?: Outcome | (() => Promise<Outcome>)
 }
 
+/** What clients with the same connections may differ in. */
+interface Terms {
+  /** Replaces the logins of the endpoints. */
+  login?: Login
+  /** Called right before each request other than GET. If it throws, the request is not sent. */
+  guard?: () => Promise<void>
+}
+
 /**
  * The management API of one cluster, used as one user. Every method throws HttpError for an error that the broker reports,
  * TimedOut when it is late, and another ToolError when the connection fails or the server is not a management API.
  */
 export class Http {
   readonly #endpoints: Endpoints
-  readonly #login: Login | undefined
+  readonly #terms: Terms
 
-  /** @param login replaces the logins of the endpoints */
-  constructor(endpoints: Endpoints, login?: Login) {
+  constructor(endpoints: Endpoints, terms: Terms = {}) {
     this.#endpoints = endpoints
-    this.#login = login
+    this.#terms = terms
   }
 
   /** A client with connections of its own, which it opens for the first request. */
@@ -149,12 +156,17 @@ export class Http {
 
   /** A client for another user, with the same connections and the same deadline. */
   as(login: Login): Http {
-    return new Http(this.#endpoints, login)
+    return new Http(this.#endpoints, {...this.#terms, login})
+  }
+
+  /** A client that changes nothing once a function throws, with the same connections and the same deadline. */
+  guardedBy(guard: () => Promise<void>): Http {
+    return new Http(this.#endpoints, {...this.#terms, guard})
   }
 
   /** A client for another command, with the same connections and a deadline of its own. */
   share(settings: ClientSettings): Http {
-    return new Http(this.#endpoints.share(settings), this.#login)
+    return new Http(this.#endpoints.share(settings), this.#terms)
   }
 
   /** Closes the connections, also for clients made with `as`. Safe to call twice, or before any request. */
@@ -181,7 +193,9 @@ export class Http {
   }
 
   async #send(request: Request): Promise<Answer> {
-    const answer = await this.#endpoints.send(request, this.#login)
+    const {login, guard} = this.#terms
+    if (guard && request.method !== 'GET') await guard()
+    const answer = await this.#endpoints.send(request, login)
     if (answer.status < 300 && !isHtml(answer)) {
       this.#endpoints.note(request)
       return answer

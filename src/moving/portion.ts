@@ -31,8 +31,8 @@ export interface Portion {
   isOver: () => boolean
 }
 
-/** How often to look whether the shovel has ended. Most take a tenth of a second. */
-const pollMs = 50
+/** How long to wait before the next look whether the shovel has ended. Most take a tenth of a second; the others need the broker's time. */
+const pauseAfter = (looks: number): number => Math.min(50 * 1.25 ** looks, countMs)
 /** How often to count the messages, if it takes longer. */
 const countMs = 500
 /**
@@ -74,7 +74,7 @@ export async function follow(http: Http, shovel: Place, portion: Omit<Portion, '
   let changedAt = Date.now()
   let countedAt = Date.now()
   let awaySince: number | undefined
-  for (;;) {
+  for (let looks = 0; ; looks++) {
     const isAway = awaySince !== undefined
     const isDue = isAway || Date.now() - countedAt > countMs
     const now = await look(http, source, shovel, {isAway, ...(!isDue && {last})})
@@ -101,7 +101,7 @@ export async function follow(http: Http, shovel: Place, portion: Omit<Portion, '
         return {...end, wasLost: true}
       }
     }
-    await setTimeout(pollMs)
+    await setTimeout(pauseAfter(looks))
   }
 }
 

@@ -10,7 +10,10 @@ export class Surplus extends ToolError {}
 /** Another run believes that this one is dead, and goes on with its work. */
 export class Overtaken extends ToolError {
   constructor() {
-    super('this run was suspended for so long that another one may have taken over: run the command again.', 'partial')
+    super(
+      'this run did not reach the broker for so long that another one may have taken over: run the command again.',
+      'partial',
+    )
   }
 }
 

@@ -13,11 +13,10 @@ import {type Definition, holderOf, type Item} from './item.js'
  * Replaces an exchange, with its bindings and topic permissions. Another exchange, the holder, keeps them meanwhile. Like
  * `replaceQueue`, it can be called again at any time. The caller has to be an administrator.
  *
- * @param note writes the notes right before the exchange is deleted, which fails if another run has taken over
  * @throws ToolError if the broker refuses the new exchange, or one of its bindings: then everything is as before;
  * Unfinished if the broker is away
  */
-export async function replaceExchange(http: Http, item: Item, note: () => Promise<unknown>): Promise<void> {
+export async function replaceExchange(http: Http, item: Item): Promise<void> {
   const holder = {...item, name: holderOf(item)}
   const find = () => exchanges.find(http, item.vhost, item.name)
   await replaceOrUndo(item, {
@@ -28,7 +27,7 @@ export async function replaceExchange(http: Http, item: Item, note: () => Promis
     },
     async replace() {
       const exchange = await find()
-      if (exchange && !isLike(exchange, item.to)) await takeAway(http, item, holder, note)
+      if (exchange && !isLike(exchange, item.to)) await takeAway(http, item, holder)
       await bringBack(http, item, holder, item.to)
     },
   })
@@ -37,14 +36,13 @@ export async function replaceExchange(http: Http, item: Item, note: () => Promis
 const isLike = ({type, durable, auto_delete, internal, arguments: own}: exchanges.Exchange, wanted: Definition) =>
   canonical({type, durable, auto_delete, internal, arguments: own}) === canonical(wanted)
 
-async function takeAway(http: Http, item: Item, holder: Item, note: () => Promise<unknown>): Promise<void> {
+async function takeAway(http: Http, item: Item, holder: Item): Promise<void> {
   // It already has the new type, so that the broker refuses a binding before anything is deleted.
   await exchanges.declare(http, item.vhost, holder.name, {...(item.to as exchanges.Declaration), auto_delete: false})
   await copyBindings(http, item, holder.name)
   await copyPermissions(http, item, holder.name)
   // Somebody may have bound it since.
   await copyBindings(http, item, holder.name)
-  await note()
   await remove(http, item)
 }
 

@@ -37,8 +37,8 @@ export async function replaceAll(http: Http, all: readonly Item[], wishes: Wishe
   const keptOut = (wishes.keepOut ?? []).map((user) => ({user}))
   const {defaultType} = items.length === all.length ? wishes : {}
   const notes = {vhost: first.vhost, items, shovels: [], keptOut, defaultType}
-  const job = await Job.start(http, notes, (left) => finish(http, left))
-  return job.whileOpen(() => work(http, job, wishes))
+  const job = await Job.start(http, notes, finish)
+  return job.whileOpen(() => work(job, wishes))
 }
 
 /** Whether requests for an item reach it, and no other object. */
@@ -61,13 +61,13 @@ function isAddressable(item: Item, {done = () => {}}: Wishes): boolean {
 export async function finishLeft(http: Http): Promise<boolean> {
   let surplus: Surplus | undefined
   const isFound = await Job.finishLeft(http, async (left) => {
-    surplus ??= await finish(http, left)
+    surplus ??= await finish(left)
   })
   if (surplus) throw surplus
   return isFound
 }
 
-async function finish(http: Http, left: Job): Promise<Surplus | undefined> {
+async function finish(left: Job): Promise<Surplus | undefined> {
   const names = left.notes.items.map(({name}) => `'${name}'`)
   const shown = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} others` : ''}`
   if (shown) remark(`Finishing an earlier run that was interrupted while it replaced ${shown}.`)
@@ -76,11 +76,12 @@ async function finish(http: Http, left: Job): Promise<Surplus | undefined> {
     if (error instanceof Surplus) surplus = error
     else if (error && !(error instanceof Unfinished)) remark(`Warning: '${name}' stays as it was: ${error.message}`)
   }
-  await work(http, left, {done})
+  await work(left, {done})
   return surplus
 }
 
-async function work(http: Http, job: Job, {isOver = () => false, done = () => {}}: Wishes): Promise<boolean> {
+async function work(job: Job, {isOver = () => false, done = () => {}}: Wishes): Promise<boolean> {
+  const {http} = job
   await sendAway(http, job.notes, job.write)
   // Two exchanges may be bound to each other, so they are replaced one after the other.
   const exchanges = job.notes.items.filter(({kind}) => kind === 'exchange')
@@ -90,9 +91,7 @@ async function work(http: Http, job: Job, {isOver = () => false, done = () => {}
   const goesOn = () => unfinished === undefined && !isOver()
   const replace = async (item: Item): Promise<void> => {
     try {
-      await (item.kind === 'queue'
-        ? replaceQueue(http, item, {isOver, note: job.write})
-        : replaceExchange(http, item, job.write))
+      await (item.kind === 'queue' ? replaceQueue(http, item, {isOver, note: job.write}) : replaceExchange(http, item))
       open--
       done(item)
     } catch (error) {
@@ -104,7 +103,6 @@ async function work(http: Http, job: Job, {isOver = () => false, done = () => {}
   for (const exchange of exchanges) if (goesOn()) await replace(exchange)
   await inParallel(left, replace, goesOn)
   if (unfinished !== undefined) throw unfinished
-  job.expectOwn()
   const {vhost, defaultType} = job.notes
   // With another default, clients that name no type could not declare the new queues.
   if (open === 0 && defaultType !== undefined) await vhosts.update(http, vhost, {default_queue_type: defaultType})

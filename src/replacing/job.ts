@@ -7,7 +7,6 @@ import type {Json} from '../erlang/json.js'
 import {HttpError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {temporaryName} from '../moving/temporary.js'
-import {Overtaken} from './attempt.js'
 import type {Item} from './item.js'
 import {Lease, waitForEnd} from './lease.js'
 
@@ -22,6 +21,8 @@ export interface Notes {
   keptOut: {user: string; limit?: Json}[]
   /** The default queue type that the virtual host gets when all queues are replaced, before users come back. */
   defaultType?: string | undefined
+  /** The run that has written the notes last. Each run writes them before it changes anything else. */
+  owner?: number
 }
 
 const purpose = 'replacing'
@@ -29,14 +30,18 @@ const jobPrefix = `rmqctl-${purpose}-`
 
 /** The notes of one run, which others can finish once its lease has ended. */
 export class Job {
+  /** The client for all work of the run. Its changes fail with Overtaken once another run has taken over. */
+  readonly http: Http
   #written: Promise<unknown> = Promise.resolve()
 
   private constructor(
-    private readonly http: Http,
+    http: Http,
     private readonly name: string,
     private readonly lease: Lease,
     readonly notes: Notes,
-  ) {}
+  ) {
+    this.http = http.guardedBy(lease.expectHeld)
+  }
 
   /**
    * Begins a run, once nobody else replaces anything.
@@ -46,7 +51,7 @@ export class Job {
   static async start(http: Http, notes: Notes, finish: (left: Job) => Promise<unknown>): Promise<Job> {
     await Job.finishLeft(http, finish)
     const name = temporaryName(purpose)
-    const job = new Job(http, name, await Lease.take(http, {vhost: notes.vhost, name}), notes)
+    const job = new Job(http, name, await takeLease(http, notes.vhost, name), notes)
     if (await job.#isAlone()) return job
     await job.whileOpen(async () => {})
     await setTimeout(1000 * Math.random())
@@ -82,16 +87,16 @@ export class Job {
   ): Promise<boolean> {
     const {vhost} = await withoutMissingVhosts(http, value as unknown as Notes)
     await waitForEnd(http, {vhost, name})
-    const lease = await Lease.take(http, {vhost, name}).catch((error) => {
+    const lease = await takeLease(http, vhost, name).catch((error) => {
       if (HttpError.is(error, 400)) return undefined
       throw error
     })
     if (!lease) return false
     try {
       // The run may have gone on in the meantime, and ended as it should.
-      const last = (await listNotes(http)).find((each) => each.name === name)
+      const last = await findNotes(http, name)
       if (!last) return true
-      const job = new Job(http, name, lease, await withoutMissingVhosts(http, last.value as unknown as Notes))
+      const job = new Job(http, name, lease, await withoutMissingVhosts(http, last))
       await job.whileOpen(() => finish(job))
       return true
     } finally {
@@ -99,27 +104,19 @@ export class Job {
     }
   }
 
-  /** @throws Overtaken if others may believe that this run is dead */
-  expectOwn(): void {
-    if (this.lease.isLost) throw new Overtaken()
-  }
-
-  /** Writes the notes, one version after the other. @throws Overtaken */
+  /** Writes the notes, one version after the other. */
   write = async (): Promise<void> => {
-    this.expectOwn()
+    this.notes.owner = this.lease.owner
     const value = this.notes as unknown as Json
     const write = () => parameters.setGlobal(this.http, {name: this.name, value})
     this.#written = this.#written.then(write, write)
     await this.#written
-    // What follows may not be undone, and the program may have been suspended meanwhile.
-    this.expectOwn()
   }
 
   /** Does the work, and removes the notes if it is done. Otherwise the next run goes on. */
   async whileOpen<T>(work: () => Promise<T>): Promise<T> {
     try {
       const result = await work()
-      this.expectOwn()
       await parameters.clearGlobal(this.http, this.name)
       return result
     } finally {
@@ -127,6 +124,12 @@ export class Job {
     }
   }
 }
+
+const takeLease = (http: Http, vhost: string, name: string): Promise<Lease> =>
+  Lease.take(http, {vhost, name}, async () => (await findNotes(http, name))?.owner)
+
+const findNotes = async (http: Http, name: string) =>
+  (await listNotes(http)).find((each) => each.name === name)?.value as Notes | undefined
 
 /** A virtual host that somebody has deleted took everything with it. */
 async function withoutMissingVhosts(http: Http, notes: Notes): Promise<Notes> {

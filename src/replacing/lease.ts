@@ -2,56 +2,92 @@ import {randomInt} from 'node:crypto'
 import {setTimeout} from 'node:timers/promises'
 
 import * as queues from '../api/queues.js'
-import {ToolError} from '../errors.js'
+import {HttpError, ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import type {Place} from '../moving/counts.js'
 import {withProgress} from '../output/streams.js'
+import {Overtaken} from './attempt.js'
 
 /** How long a run is believed to live after it last said so, in milliseconds. */
 const leaseMs = 5000
 
+/** Finds the run that has done the work last; nothing if the work is finished. */
+type FindOwner = () => Promise<number | undefined>
+
 /** Shows that a run lives, and keeps others out: a queue that the run renews, and that the broker deletes soon after it has ended. */
 export class Lease {
-  /** The broker refuses to declare a queue again with another time. So of two runs, only one gets the lease. */
-  readonly #expiresMs = leaseMs + randomInt(1000)
-  /** When the run last said that it lives. */
-  #aliveAt = Date.now()
-  #renewal: NodeJS.Timeout | undefined
+  /** Tells runs apart. It is the limit of the queue, so the broker refuses to declare the queue for another run. */
+  readonly owner = randomInt(1, 2 ** 31)
+  /** When the last request was sent that has renewed the lease. Its answer may have been read much later. */
+  #renewedAt = Date.now()
+  #isLost = false
+  #renewal: Promise<void> | undefined
+  #timer: NodeJS.Timeout | undefined
 
   private constructor(
     private readonly http: Http,
     private readonly place: Place,
+    private readonly findOwner: FindOwner,
   ) {}
 
   /** @throws HttpError (400) if another run has it */
-  static async take(http: Http, place: Place): Promise<Lease> {
-    const lease = new Lease(http, place)
-    await lease.#renew()
-    lease.#renewal = setInterval(() => void lease.#renew().catch(() => {}), leaseMs / 4)
+  static async take(http: Http, place: Place, findOwner: FindOwner): Promise<Lease> {
+    const lease = new Lease(http, place, findOwner)
+    await lease.#declare()
+    lease.#timer = setInterval(() => void lease.#renew().catch(() => {}), leaseMs / 4)
     return lease
   }
 
-  /** Whether others may believe that this run is dead, since the program or the machine was suspended. */
-  get isLost(): boolean {
-    return Date.now() - this.#aliveAt > leaseMs
+  /**
+   * Asks the broker if the last renewal is too long ago: the program may have been suspended, or the broker slow.
+   * @throws Overtaken if another run has gone on with the work meanwhile
+   */
+  expectHeld = async (): Promise<void> => {
+    while (!this.#isLost && Date.now() - this.#renewedAt > leaseMs) await this.#renew()
+    if (this.#isLost) throw new Overtaken()
   }
 
-  async #renew(): Promise<void> {
-    if (this.isLost) return
-    await queues.declare(this.http, this.place.vhost, this.place.name, {
+  /** Joins the renewal that is under way, if there is one. */
+  #renew(): Promise<void> {
+    this.#renewal ??= this.#declareAgain().finally(() => {
+      this.#renewal = undefined
+    })
+    return this.#renewal
+  }
+
+  async #declareAgain(): Promise<void> {
+    if (this.#isLost) return
+    const sentAt = Date.now()
+    try {
+      await this.#declare()
+      const mayHaveEnded = Date.now() - this.#renewedAt > leaseMs
+      this.#isLost = mayHaveEnded && (await this.findOwner()) !== this.owner
+      this.#renewedAt = sentAt
+    } catch (error) {
+      if (!HttpError.is(error, 400)) throw error
+      this.#isLost = true
+    }
+  }
+
+  #declare = (): Promise<number> =>
+    queues.declare(this.http, this.place.vhost, this.place.name, {
       durable: true,
       auto_delete: false,
-      arguments: {'x-queue-type': 'classic', 'x-expires': this.#expiresMs},
+      arguments: {'x-queue-type': 'classic', 'x-expires': leaseMs, 'x-max-length': this.owner},
     })
-    this.#aliveAt = Date.now()
-  }
 
   /** Safe to call twice: the second call would end the lease of somebody else. */
   async end(): Promise<void> {
-    if (!this.#renewal) return
-    clearInterval(this.#renewal)
-    this.#renewal = undefined
-    if (!this.isLost) await queues.remove(this.http, this.place.vhost, this.place.name, []).catch(() => {})
+    if (!this.#timer) return
+    clearInterval(this.#timer)
+    this.#timer = undefined
+    try {
+      await this.#renewal
+      await this.expectHeld()
+      await queues.remove(this.http, this.place.vhost, this.place.name, [])
+    } catch {
+      // The queue belongs to another run, or the broker deletes it soon.
+    }
   }
 }
 

@@ -1,0 +1,118 @@
+import {setTimeout as sleep} from 'node:timers/promises'
+import amqp from 'amqplib'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {drain, fill} from './filled_queue.js'
+import {makeVhost, sendTo} from './send.js'
+import {ours, ownName, spawnOurs} from './tools.js'
+import {isRenewal, Tripwire} from './tripwire.js'
+
+let broker: StartedBroker
+beforeAll(async () => {
+  broker = await startBroker({release: inject('release')})
+})
+afterAll(() => broker?.stop())
+
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const words = ['convert_queues', '-p', 'shop']
+const convert = () => ours(broker, words, ownName)
+const numbers = Array.from({length: 50}, (_, at) => `${at}`)
+
+/** All objects by their names, and the bindings. */
+const readState = () =>
+  Promise.all([
+    ...['/queues/shop', '/exchanges/shop', '/policies/shop', '/parameters', '/global-parameters'].map((path) =>
+      send('GET', `${path}?columns=name&disable_stats=true`),
+    ),
+    send('GET', '/bindings/shop'),
+  ])
+
+/** Makes one classic queue with messages and a binding. */
+async function build() {
+  await makeVhost(broker, 'shop')
+  await send('PUT', '/queues/shop/jobs', {durable: true})
+  await send('POST', '/bindings/shop/e/amq.topic/q/jobs', {routing_key: 'job.#'})
+  await fill(broker, 'shop', 'jobs', numbers.length)
+  // Otherwise the statistics may still show the publisher, which would have to be kept out.
+  await expect.poll(() => send('GET', '/vhosts/shop/channels'), {timeout: 30_000}).toEqual([])
+  return readState()
+}
+
+async function publishLate() {
+  const connection = await amqp.connect(`${broker.amqpUrl}/shop`)
+  const channel = await connection.createConfirmChannel()
+  channel.publish('amq.topic', 'job.late', Buffer.from('late'), {persistent: true})
+  await channel.waitForConfirms()
+  await connection.close()
+}
+
+async function listLeases() {
+  const all: {name: string}[] = await send('GET', '/queues/shop?columns=name&disable_stats=true')
+  return all.filter(({name}) => name.startsWith('rmqctl-replacing-'))
+}
+
+/** Saves the seconds after which the broker would do the same. */
+async function endLeases() {
+  for (const {name} of await listLeases()) await api(broker, 'DELETE', `/queues/shop/${name}`)
+}
+
+describe('convert_queues', {timeout: 1_200_000}, () => {
+  it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
+    const wire = new Tripwire()
+    const wired = await wire.before(broker)
+    const requests: string[] = []
+    for (;;) {
+      const before = await build()
+      const request = await wire.killAt(requests.length + 1, spawnOurs(wired, words, ownName))
+      if (request === undefined) break
+      requests.push(request)
+      await publishLate()
+      await endLeases()
+      const {exitCode, stdout, stderr} = await convert()
+      expect(exitCode, `${request}: ${stderr}${stdout}`).toBe(0)
+      expect(await readState(), request).toEqual(before)
+      expect((await send('GET', '/queues/shop/jobs')).type, request).toBe('quorum')
+      // Only what is published while two queues have the binding comes twice.
+      const all = await drain(broker, 'shop', 'jobs')
+      expect(all.join(), request).toMatch(new RegExp(`^${numbers}(,late){1,2}$`))
+    }
+    expect(requests.length).toBeGreaterThan(20)
+  })
+
+  for (const [when, isMeant] of [
+    ['is about to move the messages', () => (request: string) => request.startsWith('PUT /api/policies/')],
+    [
+      'shows that it lives',
+      (seen = 0) =>
+        (request: string) =>
+          isRenewal(request) && ++seen === 2,
+    ],
+  ] as const)
+    it(`changes nothing more if it was suspended when it ${when}, and another run has done the work`, async () => {
+      const before = await build()
+      const wire = new Tripwire()
+      const child = spawnOurs(await wire.before(broker), words, ownName)
+      const {outcome} = await wire.trip(child, 'SIGSTOP', isMeant())
+      expect(await convert()).toMatchObject({exitCode: 0})
+      child.kill('SIGCONT')
+      const {stdout, stderr} = await outcome
+      await endLeases()
+      expect(await readState()).toEqual(before)
+      expect(await drain(broker, 'shop', 'jobs')).toEqual(numbers)
+      expect(stdout + stderr).toContain('another one may have taken over')
+    })
+
+  it('goes on if it was suspended, and nobody has taken over', async () => {
+    const before = await build()
+    const wire = new Tripwire()
+    const child = spawnOurs(await wire.before(broker), words, ownName)
+    const {outcome} = await wire.trip(child, 'SIGSTOP', (request) => request.startsWith('DELETE /api/queues/shop/jobs'))
+    while ((await listLeases()).length > 0) await sleep(500)
+    child.kill('SIGCONT')
+    expect(await outcome).toMatchObject({exitCode: 0})
+    expect(await readState()).toEqual(before)
+    expect(await drain(broker, 'shop', 'jobs')).toEqual(numbers)
+  })
+})
