@@ -18,6 +18,7 @@ import {entries, widthOf} from '../output/entries.js'
 import {paint} from '../output/paint.js'
 import {remark, showsColor, stdout} from '../output/streams.js'
 import {cellForTerminal} from '../output/terminal.js'
+import {findInterrupted} from '../replacing/interrupted.js'
 import {checkFile} from '../settings/check.js'
 import {resolveSettings, type Settings} from '../settings/resolve.js'
 
@@ -96,7 +97,11 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       // Another rmqctl may be moving messages at this moment.
       const lasting = findings.filter(({objects}) => !objects.every(({name}) => mayBeInUse(name)))
       const isPartial = vhost === undefined && (await hasHiddenVhosts(http, now))
-      return {findings: lasting, hidden: [...now.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])]}
+      // What an interrupted run has left may be the cause of the rest.
+      return {
+        findings: [...(await findInterrupted(http, vhost)), ...lasting],
+        hidden: [...now.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
+      }
     } finally {
       await http.close()
     }

@@ -25,6 +25,12 @@ export interface Notes {
   owner?: number
 }
 
+/** A run as the broker knows it. Its notes and its lease have the same name. */
+interface Run {
+  name: string
+  notes: Notes
+}
+
 const purpose = 'replacing'
 const jobPrefix = `rmqctl-${purpose}-`
 
@@ -62,7 +68,7 @@ export class Job {
   async #isAlone(): Promise<boolean> {
     try {
       await this.write()
-      return (await listNotes(this.http)).every(({name}) => name === this.name)
+      return (await listRuns(this.http)).every(({name}) => name === this.name)
     } catch (error) {
       await this.lease.end()
       throw error
@@ -74,18 +80,14 @@ export class Job {
    * @returns whether there were any
    */
   static async finishLeft(http: Http, finish: (left: Job) => Promise<unknown>): Promise<boolean> {
-    const all = await listNotes(http)
-    for (const note of all) while (!(await Job.#finishOne(http, note, finish)));
+    const all = await listRuns(http)
+    for (const run of all) while (!(await Job.#finishOne(http, run, finish)));
     return all.length > 0
   }
 
   /** @returns whether nothing is left of the run. Otherwise yet another one is finishing it. */
-  static async #finishOne(
-    http: Http,
-    {name, value}: parameters.GlobalParameter,
-    finish: (left: Job) => Promise<unknown>,
-  ): Promise<boolean> {
-    const {vhost} = await withoutMissingVhosts(http, value as unknown as Notes)
+  static async #finishOne(http: Http, {name, notes}: Run, finish: (left: Job) => Promise<unknown>): Promise<boolean> {
+    const {vhost} = await withoutMissingVhosts(http, notes)
     await waitForEnd(http, {vhost, name})
     const lease = await takeLease(http, vhost, name).catch((error) => {
       if (HttpError.is(error, 400)) return undefined
@@ -128,8 +130,7 @@ export class Job {
 const takeLease = (http: Http, vhost: string, name: string): Promise<Lease> =>
   Lease.take(http, {vhost, name}, async () => (await findNotes(http, name))?.owner)
 
-const findNotes = async (http: Http, name: string) =>
-  (await listNotes(http)).find((each) => each.name === name)?.value as Notes | undefined
+const findNotes = async (http: Http, name: string) => (await listRuns(http)).find((each) => each.name === name)?.notes
 
 /** A virtual host that somebody has deleted took everything with it. */
 async function withoutMissingVhosts(http: Http, notes: Notes): Promise<Notes> {
@@ -139,15 +140,17 @@ async function withoutMissingVhosts(http: Http, notes: Notes): Promise<Notes> {
   return {vhost: names[0] ?? vhost, items: [], shovels: shovels.filter((each) => names.includes(each.vhost)), keptOut}
 }
 
-/** Users who may not see the notes cannot write any either. */
-async function listNotes(http: Http): Promise<parameters.GlobalParameter[]> {
+/** Lists the runs that are at work or were killed. Users who may not see notes get none, and cannot write any either. */
+export async function listRuns(http: Http): Promise<Run[]> {
   const all = await parameters.listGlobal(http).catch((error) => {
     if (HttpError.is(error, 401, 403)) return []
     throw error
   })
-  return all.filter(({name}) => name.startsWith(jobPrefix)).sort((one, other) => byBytes(one.name, other.name))
+  return all
+    .filter(({name}) => name.startsWith(jobPrefix))
+    .sort((one, other) => byBytes(one.name, other.name))
+    .map(({name, value}) => ({name, notes: value as unknown as Notes}))
 }
 
 /** What is left of runs that were killed, or of those that are still at work. */
-export const listLeft = async (http: Http): Promise<Item[]> =>
-  (await listNotes(http)).flatMap(({value}) => (value as unknown as Notes).items)
+export const listLeft = async (http: Http): Promise<Item[]> => (await listRuns(http)).flatMap(({notes}) => notes.items)

@@ -104,12 +104,16 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
       expect(stdout + stderr).toContain('another one may have taken over')
     })
 
-  it('goes on if it was suspended, and nobody has taken over', async () => {
+  it('is found by doctor while it is suspended, and goes on if nobody has taken over', async () => {
     const before = await build()
     const wire = new Tripwire()
     const child = spawnOurs(await wire.before(broker), words, ownName)
     const {outcome} = await wire.trip(child, 'SIGSTOP', (request) => request.startsWith('DELETE /api/queues/shop/jobs'))
     while ((await listLeases()).length > 0) await sleep(500)
+    expect(await ours(broker, ['doctor'], ownName)).toMatchObject({
+      exitCode: 69,
+      stdout: expect.stringMatching(/^stuck +vhost "shop" is half changed, .* replaced "jobs"/m),
+    })
     child.kill('SIGCONT')
     expect(await outcome).toMatchObject({exitCode: 0})
     expect(await readState()).toEqual(before)

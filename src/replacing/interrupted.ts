@@ -1,0 +1,39 @@
+import * as queues from '../api/queues.js'
+import {ToolError} from '../errors.js'
+import {type Finding, findAll, inVhost, type Rule} from '../findings/finding.js'
+import type {Http} from '../http/client.js'
+import {listed} from '../output/words.js'
+import {listRuns, type Notes} from './job.js'
+
+const interrupted: Rule<readonly Notes[]> = {
+  name: 'interrupted-replacement',
+  level: 'stuck',
+  find: (all) =>
+    all.map(({vhost, items, keptOut}) => {
+      const names = items.map(({name}) => JSON.stringify(name))
+      const users = keptOut.map(({user}) => user)
+      const barred = users.length > 0 ? `, and ${listed(users, 3)} cannot connect` : ''
+      return {
+        objects: [inVhost(vhost)],
+        message: `is half changed, since apply or convert_queues was interrupted while it replaced ${listed(names, 3)}. Until you run that command again, messages may wait in temporary queues${barred}`,
+      }
+    }),
+}
+
+/**
+ * Finds runs that were killed and that nobody is finishing, for `doctor`.
+ * @param vhost undefined for all
+ */
+export async function findInterrupted(http: Http, vhost?: string): Promise<Finding[]> {
+  const dead: Notes[] = []
+  for (const {name, notes} of await listRuns(http))
+    if ((vhost ?? notes.vhost) === notes.vhost && !(await mayLive(http, notes.vhost, name))) dead.push(notes)
+  return findAll([interrupted], dead)
+}
+
+/** The lease of a run may be hidden from the user. */
+const mayLive = (http: Http, vhost: string, name: string): Promise<boolean> =>
+  queues.exists(http, vhost, name).catch((error) => {
+    if (error instanceof ToolError && error.exit === 'noPermission') return true
+    throw error
+  })
