@@ -24,6 +24,11 @@ const onOneOnly = [
 /** The tests of the first release take longest. So these run at the same time as the rest, on the broker of those above. */
 const besides = ['links', 'mirrors', 'names', 'streams'].map((name) => `test/broker/${name}.test.ts`)
 
+/** These take long or start brokers of all releases, so they run only with the newest one, which has no migration to test. */
+const onNewestOnly = ['fleet', ...(process.env.RMQCTL_TEST_FULL ? [] : ['interrupted_conversions'])].map(
+  (name) => `test/broker/${name}.test.ts`,
+)
+
 const onNone = (
   name: string,
   {setupFiles = [], ...more}: {include: string[]; setupFiles?: string[]; isolate?: boolean},
@@ -91,7 +96,7 @@ export default defineConfig({
           exclude: [
             ...onOneOnly,
             ...(index === 0 ? besides : []),
-            ...(index === releases.length - 1 ? ['test/broker/migrate.test.ts'] : []),
+            ...(index === releases.length - 1 ? ['test/broker/migrate.test.ts'] : onNewestOnly),
           ],
         }),
       ),

@@ -9,11 +9,13 @@ import {usageOf} from './usage.js'
  * Prints an error that ended a command.
  *
  * @param invocation the command line, as far as it was understood
+ * @param isAlone whether it is the only command, so that there is room for advice
  * @returns the exit code
  */
 export async function reportError(
   error: unknown,
   invocation: Pick<Invocation, 'tool' | 'typed'> | Invocation,
+  isAlone = true,
 ): Promise<number> {
   const {tool, typed} = invocation
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
@@ -30,7 +32,7 @@ export async function reportError(
   if (error instanceof ToolError) {
     // The broker repeats values that it refuses, such as a URI with its password.
     if (error.report !== '') complain(withoutSecrets(error.report))
-    if (!tool.isOriginal) {
+    if (!tool.isOriginal && isAlone) {
       const options = 'options' in invocation ? invocation.options : undefined
       const advice = (await import('./own_words.js')).connectionAdvice(error, options)
       if (advice) complain(advice)
@@ -51,7 +53,7 @@ export const runCaptured = (capture: Capture, invocation: Invocation, start: () 
   captured(capture, () =>
     start().then(
       () => exitCodes.success,
-      (error) => reportError(error, invocation),
+      (error) => reportError(error, invocation, false),
     ),
   )
 
