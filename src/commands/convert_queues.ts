@@ -9,13 +9,14 @@ import {isForPeople, stdout} from '../output/streams.js'
 import {Comparison} from '../provisioning/comparison.js'
 import {toQuorumQueues} from '../provisioning/conversion.js'
 import {toWanted} from '../provisioning/reader.js'
+import {readMatch} from '../views/conditions.js'
 
 export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
   static override summary = 'Turn classic queues into quorum queues, with their messages'
   static override description =
-    'Turn classic queues, mirrored ones too, into quorum queues of the same name, with their messages, bindings and arguments. Without names, this means all queues of the virtual host that can be converted, save those whose consumers could not use a quorum queue. Whatever ends in the middle, nothing is lost: run the command again, and it goes on. Messages that are published through an exchange meanwhile may be delivered twice, and so may some if rmqctl or the broker is killed'
+    'Turn classic queues, mirrored ones too, into quorum queues of the same name, with their messages, bindings and arguments. Without names, this means all queues of the virtual host that can be converted, except those whose consumers could not use a quorum queue. Whatever ends in the middle, nothing is lost: run the command again, and it goes on. Messages that are published through an exchange meanwhile may be delivered twice, and so may some if rmqctl or the broker is killed'
   static override usage =
-    'convert_queues [<queue> ...] [--match <pattern>] [--dry-run] [--disconnect] [--undo-file <file>]'
+    'convert_queues [<queue> ...] [--match <regexp>] [--dry-run] [--disconnect] [--undo-file <file>]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --dry-run',
     '<%= config.bin %> <%= command.id %> --vhost orders --disconnect invoices',
@@ -30,7 +31,7 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
     ...vhost,
     'all-vhosts': Flags.boolean({summary: 'Convert the queues of all virtual hosts, one after the other'}),
     match: Flags.string({
-      helpValue: '<pattern>',
+      helpValue: '<regexp>',
       summary: 'Convert only queues whose names match a regular expression',
     }),
     ...planFlags,
@@ -45,6 +46,7 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
   }
 
   protected override validate() {
+    readMatch(this.flags.match)
     if (this.flags['all-vhosts'] && this.askedVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts exclude each other')
     if (this.flags['all-vhosts'] && this.names.length > 0)
@@ -61,7 +63,7 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
     const {definitions, notes} = await toQuorumQueues(http, {
       vhosts: chosen,
       names,
-      match: flags.match,
+      isMatch: readMatch(flags.match),
       ignoresClients: flags['ignore-clients'],
     })
     const wanted = await toWanted('the plan', definitions, {defaultVhost: flags.vhost})

@@ -1,4 +1,3 @@
-import {compileBytePattern} from '../api/byte_pattern.js'
 import {effectivePolicy, findForeignSettings, type PolicyRules} from '../api/effective_policy.js'
 import * as overview from '../api/overview.js'
 import type {NamedPolicy} from '../api/policies.js'
@@ -23,8 +22,7 @@ export interface Chosen {
   vhosts: readonly string[]
   /** The names of queues; all if it is empty. */
   names: readonly string[]
-  /** A regular expression for names. */
-  match?: string | undefined
+  isMatch: (name: string) => boolean
   /** Whether to convert also queues that their consumers could not use any more. */
   ignoresClients: boolean
 }
@@ -114,14 +112,13 @@ async function convertIn(http: Http, home: Home, chosen: Chosen): Promise<Part> 
 }
 
 /** @throws ToolError (65) for a name that cannot be meant */
-function choose(all: readonly JsonObject[], home: string, {names, match}: Chosen): (item: JsonObject) => boolean {
+function choose(all: readonly JsonObject[], home: string, {names, isMatch}: Chosen): (item: JsonObject) => boolean {
   for (const name of names) {
     const found = all.find((each) => each.name === name)
     if (!found) throw new ToolError(`there is no queue '${name}' in vhost '${home}'.`, 'dataError')
     const why = found.type === 'stream' ? 'a stream' : found.type === 'classic' ? whyClassic(found) : undefined
     if (why !== undefined) throw new ToolError(`'${name}' cannot become a quorum queue: it is ${why}.`, 'dataError')
   }
-  const isMatch = match === undefined ? () => true : compileBytePattern(match)
   return ({name}) => (names.length === 0 || names.includes(String(name))) && isMatch(String(name))
 }
 

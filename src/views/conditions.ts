@@ -167,13 +167,22 @@ export function readSelection(
   return new Selection([...named, ...where.map((text) => readCondition(text, columns))], columns)
 }
 
+/**
+ * Reads the value of --match, for every command that has the option. Without it, all names match.
+ * @throws UsageError for a broken pattern, and for one that matches every name by mistake
+ */
+export function readMatch(pattern = '.*'): (name: string) => boolean {
+  const isMatch = compile(pattern)
+  // Such as "^$PREFIX" or "a|$B" in a script where the variable is not set.
+  if (pattern !== '.*' && isMatch(''))
+    throw new UsageError(`--match '${pattern}' matches every name: if you mean all, write --match '.*'`)
+  return isMatch
+}
+
 function readName(pattern: string, columns: Columns<never>, column: string): Condition {
   if (columns[column]) {
-    const condition = matching(column, pattern)
-    // Such as "^$PREFIX" or "a|$B" in a script where the variable is not set.
-    const isUnfinished = condition.findFault('') === undefined
-    if (!isUnfinished || pattern === '.*') return condition
-    throw new UsageError(`--match '${pattern}' matches every name: if you mean all, write --match '.*'`)
+    readMatch(pattern)
+    return matching(column, pattern)
   }
   const [first = ''] = Object.keys(columns)
   throw new UsageError(`--match needs a list with names: use --where, such as --where '${first}~${pattern}'`)

@@ -130,6 +130,13 @@ describe('convert_queues', () => {
     expect(await plan(name)).toMatchObject({exitCode: 65, stderr: `Error: ${reason}\n`})
   })
 
+  it.each(['', '^', 'a|'])('refuses --match %j, which an unset variable may have left', async (pattern) => {
+    expect(await run('convert_queues', '--match', pattern)).toMatchObject({
+      exitCode: 64,
+      stderr: expect.stringContaining('matches every name'),
+    })
+  })
+
   it('says that there is nothing to do', async () => {
     broker({queues: [classic('a', {type: 'quorum'})]})
     expect(await run('convert_queues')).toEqual({exitCode: 0, stdout: 'There is nothing to change.\n', stderr: ''})
