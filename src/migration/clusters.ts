@@ -13,7 +13,7 @@ import type {Json} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
 import {Http} from '../http/client.js'
 import type {Recorder} from '../http/recorder.js'
-import {migrationPrefix} from '../moving/temporary.js'
+import {migrationPrefix, temporaryName} from '../moving/temporary.js'
 import {resolveCluster} from '../settings/clusters.js'
 import type {Login} from '../settings/credentials.js'
 import type {Settings} from '../settings/resolve.js'
@@ -45,14 +45,15 @@ export class OldCluster {
    * Makes the AMQP URIs of its virtual hosts.
    * @param asked such as `amqps://mq1:5671`; by default that of an earlier URI, or the host of the API with the port that the broker
    * names
+   * @param own the login of the shovels; by default that of this command
    * @throws ToolError (78) if the command has a token and no password
    */
-  async findUris(asked?: string): Promise<UriMaker> {
+  async findUris(asked?: string, own?: Login): Promise<UriMaker> {
     const [target] = this.settings.targets
-    const login = (await target?.login()) as Login
+    const login = own ?? ((await target?.login()) as Login)
     if ('token' in login)
       throw new ToolError(
-        `shovels need a user with a password on ${this.name}, and this command has a token.`,
+        `shovels need a user with a password on ${this.name}, and this command has a token: add --make-user.`,
         'config',
       )
     const usual = asked ?? (await this.findAddress())
@@ -108,20 +109,38 @@ export async function expectTwo(old: OldCluster, now: Http): Promise<void> {
 /** The global parameter of the new cluster that tells with which one it is connected. */
 const partner = `${migrationPrefix}from`
 
+interface Partner {
+  id: Json
+  nodes: string[]
+  /** The user that the old cluster has for the shovels alone. */
+  user?: string
+}
+
+const findPartner = async (now: Http) =>
+  (await parameters.listGlobal(now)).find(({name}) => name === partner)?.value as Partner | undefined
+
+/** Any policymaker of the new cluster can change the note, so the name of a real user does not count. */
+async function findShovelUser(now: Http): Promise<string | undefined> {
+  const user = (await findPartner(now))?.user
+  return user?.startsWith(migrationPrefix) ? user : undefined
+}
+
 /**
  * Notes in the new cluster with which one it is connected. Otherwise a command that names a third one would end the links, since that
  * one has no messages.
+ *
+ * @returns the name of the user for the shovels, if this command or an earlier one wants such a user
  */
-export async function notePartner(old: OldCluster, now: Http): Promise<void> {
+export async function notePartner(old: OldCluster, now: Http, wantsUser: boolean): Promise<string | undefined> {
   const {id, nodes} = await identify(old.http)
-  await parameters.setGlobal(now, {name: partner, value: {id, nodes: nodes.map(({name}) => name)}})
+  const user = (await findShovelUser(now)) ?? (wantsUser ? temporaryName('migrate') : undefined)
+  await parameters.setGlobal(now, {name: partner, value: {id, nodes: nodes.map(({name}) => name), ...(user && {user})}})
+  return user
 }
 
 /** @throws ToolError (64) if the new cluster is connected with another one */
 export async function expectPartner(old: OldCluster, now: Http): Promise<void> {
-  const noted = (await parameters.listGlobal(now)).find(({name}) => name === partner)?.value as
-    | {id: Json; nodes: string[]}
-    | undefined
+  const noted = await findPartner(now)
   if (!noted) return
   const {id, nodes} = await identify(old.http)
   if (noted.id === id && nodes.some(({name}) => noted.nodes.includes(name))) return
@@ -131,8 +150,10 @@ export async function expectPartner(old: OldCluster, now: Http): Promise<void> {
   )
 }
 
-/** Forgets it at the end. */
-export async function forgetPartner(now: Http): Promise<void> {
+/** Forgets it at the end, and deletes the user of the shovels. */
+export async function forgetPartner(old: OldCluster, now: Http): Promise<void> {
+  const user = await findShovelUser(now)
+  if (user) await ifThere(users.remove(old.http, user))
   await ifThere(parameters.clearGlobal(now, partner))
 }
 

@@ -1,6 +1,8 @@
-import type {PolicyRules} from '../api/effective_policy.js'
+import {effectivePolicy, type PolicyRules} from '../api/effective_policy.js'
+import type {Queue} from '../api/queue.js'
 import {listRefusedArguments} from '../api/queue_arguments.js'
 import {isAtLeast} from '../api/releases.js'
+import {Retention} from '../api/retention.js'
 import type {JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
 import {groupsOf, listed} from '../output/words.js'
@@ -46,6 +48,7 @@ export async function translate(old: Http, target: Target, chosen?: string): Pro
     return changed ? [{kind, item: changed}] : []
   })
   const {release} = target
+  notes.push(...behaviourNotes(items, release))
   return {definitions: asExport(release, [...items, ...partners(items, release)]), notes}
 }
 
@@ -54,19 +57,37 @@ interface Item {
   item: JsonObject
 }
 
-/** The policies that quorum queues need, since those of classic queues do not apply to them. */
-const partners = (items: readonly Item[], release: string): Item[] =>
+/** The queues of each virtual host, with its policies. */
+const byVhost = (items: readonly Item[], release: string): {queues: JsonObject[]; rules: PolicyRules}[] =>
   groupsOf(
     items.filter(({kind}) => isInVhost(kind)),
     ({item}) => item.vhost,
-  ).flatMap((own) => {
+  ).map((own) => {
     const of = (wanted: Kind) => own.flatMap(({kind, item}) => (kind === wanted ? [item] : []))
     const rules = {policies: of(policy), operatorPolicies: of(operatorPolicy), release} as unknown as PolicyRules
-    return partnersFor(
-      of(queue).filter(({type}) => type === 'quorum'),
-      rules,
-    ).map((item) => ({kind: policy, item}))
+    return {queues: of(queue), rules}
   })
+
+/** The policies that quorum queues need, since those of classic queues do not apply to them. */
+const partners = (items: readonly Item[], release: string): Item[] =>
+  byVhost(items, release).flatMap(({queues, rules}) => {
+    const quorum = queues.filter(({type}) => type === 'quorum')
+    return partnersFor(quorum, rules).map((item) => ({kind: policy, item}))
+  })
+
+/** Names the queues that both clusters have, and that do not work as one. */
+const behaviourNotes = (items: readonly Item[], release: string): string[] =>
+  byVhost(items, release).flatMap(({queues, rules}) =>
+    queues.flatMap((item) => {
+      const name = fullNameIn({kind: queue, item})
+      const own = item as unknown as Queue
+      if (own.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]
+      const {dropsOldest} = new Retention(own, effectivePolicy({queue: own.name, type: own.type}, rules), release)
+      return dropsOldest
+        ? []
+        : [`${name} refuses messages when it is full, but publishers on the other cluster notice that only later`]
+    }),
+  )
 
 interface Change {
   /** Missing for what the new cluster does not get. */

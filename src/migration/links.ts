@@ -28,6 +28,11 @@ export interface Link extends Place {
   value: JsonObject
 }
 
+const farEnd = ({home}: Link) => (home === 'new' ? 'src-uri' : 'dest-uri')
+
+/** The URI with which the shovel of a link logs in on the old cluster. */
+export const oldUriOf = (link: Link): string => String(link.value[farEnd(link)])
+
 /** The longest name of a shovel or an exchange, in bytes. */
 const longest = 255
 
@@ -74,12 +79,11 @@ export async function makeLinks(
     }),
   )
   const known = new Map((await listLinks(clusters.new)).map((link) => [keyOf(link), link]))
-  const started = new Set((await shovels.list(clusters.new)).map(({vhost = '', name}) => keyOf({vhost, name})))
+  const isStarted = await findStarted(clusters.new)
   const made = queues.flatMap(({vhost, name}) => {
     const link = known.get(keyOf({vhost, name}))
-    const far = link?.home === 'new' ? 'src-uri' : 'dest-uri'
     const value = link
-      ? {...link.value, [far]: uriOf(vhost, String(link.value[far]))}
+      ? {...link.value, [farEnd(link)]: uriOf(vhost, oldUriOf(link))}
       : {
           'src-protocol': 'amqp091',
           'src-uri': shovels.uriOf(vhost),
@@ -94,10 +98,28 @@ export async function makeLinks(
         }
     const shovel = {vhost, component: 'shovel', name: nameFor(name)}
     if (!link || canonical(link.value) !== canonical(value)) return [{...shovel, value}]
-    // If its maker was killed right then, the broker has only noted a shovel.
-    return started.has(keyOf(shovel)) ? [] : [{...shovel, value: startedAnew(value)}]
+    return isStarted(link) ? [] : [{...shovel, value: startedAnew(value)}]
   })
   if (made.length > 0) await definitions.create(clusters.new, 'parameters', made)
+}
+
+/**
+ * Finds out which shovels the broker has started as their links say. If a command was killed during its request, the broker may
+ * only have noted the new value: then no shovel runs, or the one in the other direction.
+ */
+export async function findStarted(http: Http): Promise<(link: Link) => boolean> {
+  const stateOf = await readStates(http)
+  return (link) => {
+    const state = stateOf(link)
+    if (state?.dest_uri === undefined) return state !== undefined
+    const leadsHere = new URL(state.dest_uri).host === ''
+    return leadsHere === (link.home === 'new')
+  }
+}
+
+async function readStates(http: Http): Promise<(link: Link) => shovels.Shovel | undefined> {
+  const all = new Map((await shovels.list(http)).map((each) => [keyOf({vhost: '', ...each}), each]))
+  return ({vhost, shovel}) => all.get(keyOf({vhost, name: shovel}))
 }
 
 /** The broker starts a shovel anew only if its value changes. */
@@ -148,11 +170,9 @@ export async function listShared(old: Http, now: Http, vhost: string): Promise<S
 /** Waits until all shovels run. @returns those that do not, with the reason of the broker */
 export async function findStuck(http: Http, links: readonly Link[]): Promise<{link: Link; reason: string}[]> {
   for (const end = Date.now() + patienceMs; ; await setTimeout(500)) {
-    const states = new Map(
-      (await shovels.list(http)).map((each) => [keyOf({vhost: each.vhost ?? '', name: each.name}), each]),
-    )
+    const stateOf = await readStates(http)
     const stuck = links.flatMap((link) => {
-      const {state = 'not started', reason = ''} = states.get(keyOf({vhost: link.vhost, name: link.shovel})) ?? {}
+      const {state = 'not started', reason = ''} = stateOf(link) ?? {}
       return ['running', 'blocked', 'flow'].includes(state) ? [] : [{link, reason: reason || state}]
     })
     if (stuck.length === 0 || Date.now() > end) return stuck

@@ -59,7 +59,7 @@ export async function readAll(http: Http, chosen?: string): Promise<{kind: Kind;
 }
 
 /** What rmqctl uses at this moment, or needs to finish an earlier run, is nobody's business. */
-const isOurs = ({name, source, destination}: JsonObject) =>
-  [name, source, destination].some((each) => typeof each === 'string' && isOwn(each))
+const isOurs = (item: JsonObject) =>
+  [item.name, item.source, item.destination, item.user].some((each) => typeof each === 'string' && isOwn(each))
 
 const byKey = (kind: Kind, items: readonly JsonObject[]) => new Map(items.map((item) => [keyOf(kind, item), item]))

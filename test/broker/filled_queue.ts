@@ -1,15 +1,21 @@
-import amqp, {type ConsumeMessage} from 'amqplib'
+import amqp, {type ConsumeMessage, type Options} from 'amqplib'
 
 import type {Broker} from '../helpers/broker/index.js'
 
 const connect = (broker: Broker, vhost: string) => amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`)
 
 /** Publishes numbered messages, which can be told apart later. */
-export async function fill(broker: Broker, vhost: string, queue: string, count: number): Promise<void> {
+export async function fill(
+  broker: Broker,
+  vhost: string,
+  queue: string,
+  count: number,
+  properties: Options.Publish = {},
+): Promise<void> {
   const connection = await connect(broker, vhost)
   const channel = await connection.createConfirmChannel()
   for (let at = 0; at < count; at++) {
-    channel.sendToQueue(queue, Buffer.from(`${at}`), {persistent: true})
+    channel.sendToQueue(queue, Buffer.from(`${at}`), {persistent: true, ...properties})
     if (at % 1000 === 999) await channel.waitForConfirms()
   }
   await channel.waitForConfirms()

@@ -7,14 +7,16 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
+import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {freePorts} from '../helpers/broker/ports.js'
 import {pages} from '../helpers/pages.js'
 import {drain, fill} from './filled_queue.js'
 import {Guide} from './guide.js'
 import {mqttConnect} from './mqtt_client.js'
-import {sendTo} from './send.js'
-import {ownName, spawnOurs, startedOurs} from './tools.js'
+import {makeVhost, sendTo} from './send.js'
+import {ours, ownName, spawnOurs, startedOurs} from './tools.js'
+import {Tripwire} from './tripwire.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'migrate-'))
 const config = join(folder, 'config.toml')
@@ -58,7 +60,7 @@ async function build() {
 
 async function migrate(...words: string[]) {
   const args = ['--config', config, 'migrate', ...words, '--from', 'blue', '--to', 'green']
-  const {exitCode, stdout, stderr} = await startedOurs(green, args, ownName)
+  const {exitCode, stdout, stderr} = await ours(green, args, ownName)
   return {exitCode, text: stdout + stderr}
 }
 
@@ -99,7 +101,7 @@ class App {
   stop = async () => this.#stop?.()
 }
 
-describe('migrate', {timeout: 300_000}, () => {
+describe('migrate', {timeout: 600_000}, () => {
   it('is as its page says', async () => {
     await sendTo(blue, 'PUT', '/vhosts/orders', {})
     await sendTo(blue, 'PUT', '/permissions/orders/guest', all)
@@ -161,6 +163,7 @@ describe('migrate', {timeout: 300_000}, () => {
     await office.moveTo(green, 'invoices')
     await worker.moveTo(green, 'orders')
     await sleep(1000)
+    await expect.poll(() => sent.length, {timeout: 120_000}).toBeGreaterThan(1000)
     await shop.stop()
     const isComplete = () => new Set(arrived.map(({id}) => id)).size === sent.length
     for (const end = Date.now() + 30_000; !isComplete() && Date.now() < end; ) await sleep(100)
@@ -170,7 +173,6 @@ describe('migrate', {timeout: 300_000}, () => {
 
     const ids = new Set(arrived.map(({id}) => id))
     expect(sent.filter((id) => !ids.has(id))).toEqual([])
-    expect(sent.length).toBeGreaterThan(1000)
     // Each turn may double what is on its way.
     expect(arrived.length - ids.size).toBeLessThan(400)
     expect(arrived.every(({id, key, note}) => key === `invoices.${id}` && note === id)).toBe(true)
@@ -231,6 +233,41 @@ describe('migrate', {timeout: 300_000}, () => {
     expect(await migrate('finish', '-p', 'full')).toMatchObject({exitCode: 0})
     for (const broker of [blue, green])
       expect(JSON.stringify(await sendTo(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
+  })
+
+  it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
+    const wire = new Tripwire()
+    const [from, to] = [await wire.before(blue), await wire.before(green)]
+    const login = ({url, username, password}: Broker) => url.replace('//', `//${username}:${password}@`)
+    const numbers = Array.from({length: 20}, (_, at) => `${at}`)
+    const countOn = async (broker: Broker) =>
+      (await sendTo(broker, 'GET', '/queues/steps?disable_stats=true&enable_queue_totals=true'))[0].messages
+    const requests: string[] = []
+    for (let number = 1, known = -1; known < requests.length; number++) {
+      known = requests.length
+      const runKilled = async (...words: string[]) => {
+        const args = ['migrate', ...words, '-p', 'steps', '--from', login(from), '--to', login(to)]
+        const request = await wire.killAt(number, spawnOurs(green, args, ownName))
+        if (request === undefined) return
+        requests.push(request)
+        const {exitCode, text} = await migrate(...words, '-p', 'steps')
+        expect(exitCode, `${request}: ${text}`).toBe(0)
+      }
+      await api(green, 'DELETE', '/vhosts/steps')
+      await makeVhost(blue, 'steps')
+      await sendTo(blue, 'PUT', '/queues/steps/jobs', {durable: true})
+      await runKilled('start', '--make-user')
+      expect(JSON.stringify(await sendTo(green, 'GET', '/parameters/shovel/steps'))).not.toContain(blue.username)
+      await fill(green, 'steps', 'jobs', numbers.length, {userId: green.username})
+      await expect.poll(() => countOn(green), {timeout: 60_000}).toBe(0)
+      await runKilled('switch', 'jobs')
+      await expect.poll(() => countOn(blue), {timeout: 60_000}).toBe(0)
+      await runKilled('finish')
+      expect(await drain(green, 'steps', 'jobs')).toEqual(numbers)
+      for (const broker of [blue, green])
+        expect(JSON.stringify(await sendTo(broker, 'GET', '/definitions'))).not.toContain('rmqctl-migrate')
+    }
+    expect(requests.length).toBeGreaterThan(15)
   })
 
   it('loses nothing if rmqctl or a broker is killed', async () => {

@@ -43,7 +43,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     // Counting takes seconds, in which somebody may have connected.
     await this.expectNobody()
     await removeLinks(both, askedVhost)
-    if ((await listLinks(http)).length === 0) await forgetPartner(http)
+    if ((await listLinks(http)).length === 0) await forgetPartner(old, http)
     const late = await findFull(old.http, askedVhost)
     if (late)
       throw new ToolError(

@@ -6,6 +6,7 @@ import {planFlags} from '../../base_commands/plan.js'
 import {ToolError} from '../../errors.js'
 import {expectPartner, expectTwo, notePartner} from '../../migration/clusters.js'
 import {findStuck, listLinks, listShared, makeLinks} from '../../migration/links.js'
+import {makeShovelUser} from '../../migration/shovel_user.js'
 import {printLine} from '../../output/streams.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
@@ -19,6 +20,9 @@ export default class Start extends MigrationCommand<typeof Start> {
     'from-amqp': Flags.string({
       helpValue: '<url>',
       summary: 'AMQP address of the old cluster as the new one reaches it, such as amqps://mq1:5671',
+    }),
+    'make-user': Flags.boolean({
+      summary: 'Create a user for the shovels on the old cluster, so that they do not hold your password',
     }),
     'dry-run': planFlags['dry-run'],
   }
@@ -49,12 +53,15 @@ export default class Start extends MigrationCommand<typeof Start> {
     const shared = await Promise.all(
       known.filter((name) => there.has(name)).map((name) => listShared(old.http, http, name)),
     )
-    const linked = new Set((await listLinks(http)).map(keyOf))
+    const links = await listLinks(http)
+    const linked = new Set(links.map(keyOf))
     const all = shared.flat()
     const queues = all.filter((queue) => !queue.isUsed || linked.has(keyOf(queue)))
     if (queues.length > 0) {
-      const uriOf = await old.findUris(this.flags['from-amqp'])
-      await notePartner(old, http)
+      const user = await notePartner(old, http, this.flags['make-user'])
+      const homes = new Set(queues.map(({vhost}) => vhost))
+      const login = user === undefined ? undefined : await makeShovelUser(old.http, user, homes, links)
+      const uriOf = await old.findUris(this.flags['from-amqp'], login)
       await makeLinks({old: old.http, new: http}, queues, uriOf)
     }
     const [stuck] = await findStuck(http, await listLinks(http))

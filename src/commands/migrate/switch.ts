@@ -1,20 +1,20 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import {compileBytePattern} from '../../api/byte_pattern.js'
 import {clusters, MigrationCommand} from '../../base_commands/migration.js'
 import {ToolError, UsageError} from '../../errors.js'
 import {expectPartner} from '../../migration/clusters.js'
-import {findStuck, type Link, listLinks, turn} from '../../migration/links.js'
+import {findStarted, findStuck, type Link, listLinks, turn} from '../../migration/links.js'
 import {keepReturned} from '../../migration/returns.js'
 import {whyAnyLost} from '../../migration/room.js'
 import {printLine} from '../../output/streams.js'
+import {readMatch} from '../../views/conditions.js'
 
 export default class Switch extends MigrationCommand<typeof Switch> {
   static override summary = 'Let queues have their consumers on the new cluster'
   static override description =
     'From now on, messages of these queues go from the old cluster to the new one, whoever publishes them where. So stop an application, switch its queues, and start it on the new cluster. --back is the way back'
-  static override usage = 'switch --from <cluster> (<queue> ... | --match <pattern> | --all) [--back] [--gently]'
+  static override usage = 'switch --from <cluster> (<queue> ... | --match <regexp> | --all) [--back] [--gently]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --from blue --to green --vhost orders invoices emails',
     '<%= config.bin %> <%= command.id %> --from blue --to green --all --back',
@@ -22,7 +22,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   static override args = {queue: Args.string({multiple: true, required: false, description: 'Names of queues'})}
   static override flags = {
     ...clusters,
-    match: Flags.string({helpValue: '<pattern>', summary: 'Switch the queues whose names match a regular expression'}),
+    match: Flags.string({helpValue: '<regexp>', summary: 'Switch the queues whose names match a regular expression'}),
     all: Flags.boolean({summary: 'Switch all queues of the virtual host'}),
     back: Flags.boolean({summary: 'Let their consumers be on the old cluster again'}),
     gently: Flags.boolean({
@@ -41,6 +41,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     if (Number(this.names.length > 0) + Number(match !== undefined) + Number(all) !== 1)
       throw new UsageError('name queues, or use either --match or --all')
     if (back && gently) throw new UsageError('--back and --gently exclude each other')
+    readMatch(match)
   }
 
   protected override banner() {
@@ -52,15 +53,17 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     const {http, flags} = this
     const home = flags.back ? 'old' : 'new'
     const chosen = this.choose((await listLinks(http)).filter(({vhost}) => vhost === flags.vhost))
+    if (chosen.length === 0) return printLine('No queues match.')
     const isGentle = ({value}: Link) => value['src-consumer-args'] !== undefined
-    const open = chosen.filter((link) => link.home !== home || isGentle(link) !== flags.gently)
+    const isStarted = await findStarted(http)
+    const open = chosen.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
     const turned = open.filter((link) => link.home !== home)
     const {http: old} = this.old
     if (open.length > 0) await Promise.all([old, http].map((cluster) => keepReturned(cluster, [flags.vhost])))
     const reason = await (flags.back ? whyAnyLost(http, old, turned) : whyAnyLost(old, http, turned))
     if (reason !== undefined) throw new ToolError(`nothing was switched: ${reason}. Raise its limit first.`, 'differs')
     if (open.length > 0) await turn(http, open, home, flags.gently)
-    const [stuck] = await findStuck(http, open)
+    const [stuck] = await findStuck(http, chosen)
     if (stuck)
       throw new ToolError(
         `the messages of '${stuck.link.name}' do not move: ${stuck.reason}. Nothing is lost.`,
@@ -70,14 +73,18 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     printLine(`The consumers of ${what} can be on the ${home} cluster now.`)
   }
 
-  /** @throws ToolError (65) for a queue that is not connected */
+  /** @throws ToolError (65) for a queue that is not connected, or a virtual host without any */
   private choose(links: readonly Link[]): Link[] {
-    const {match} = this.flags
-    const isMatch = match === undefined ? () => true : compileBytePattern(match)
+    const isMatch = readMatch(this.flags.match)
     const missing = this.names.find((name) => !links.some((link) => link.name === name))
     if (missing !== undefined)
       throw new ToolError(
         `'${missing}' in vhost '${this.flags.vhost}' is not connected: run migrate start.`,
+        'dataError',
+      )
+    if (links.length === 0)
+      throw new ToolError(
+        `no queue in vhost '${this.flags.vhost}' is connected: name another one with --vhost, or run migrate start.`,
         'dataError',
       )
     return links.filter(({name}) => (this.names.length === 0 || this.names.includes(name)) && isMatch(name))

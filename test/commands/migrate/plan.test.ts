@@ -28,6 +28,20 @@ describe('migrate plan', () => {
     )
   })
 
+  it('names streams, and queues that refuse messages', async () => {
+    const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, arguments: {}}
+    const queues = [
+      {...queue, name: 'plain'},
+      {...queue, name: 'log', type: 'stream'},
+      {...queue, name: 'strict', arguments: {'x-max-length': 5, 'x-overflow': 'reject-publish'}},
+    ]
+    clusters({blue: {'/api/vhosts': [{name: '/'}], '/api/queues/%2F': queues}, green: {'/api/vhosts': [{name: '/'}]}})
+    expect((await migrate('plan')).stderr.match(/^Note: .*/gm)).toEqual([
+      'Note: queue "log" is a stream: its messages stay on the old cluster.',
+      expect.stringContaining('queue "strict" refuses messages when it is full'),
+    ])
+  })
+
   it('changes nothing that the new cluster has already', async () => {
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, messages: 5, consumers: 0}
     const policy = {vhost: '/', name: 'limit', pattern: '.*', 'apply-to': 'queues', priority: 0}

@@ -66,9 +66,30 @@ describe('migrate switch', () => {
   })
 
   it.each([
+    ['does not run', []],
+    ['still runs in the other direction', [{dest_uri: 'amqp://blue:5672/%2F'}]],
+  ])('starts a shovel anew that %s, since the last switch was killed', async (_, states) => {
+    const running = {vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}
+    const requests = nock('http://green:15672')
+      .defaultReplyHeaders({vary: 'origin'})
+      .get('/api/shovels')
+      .reply(
+        200,
+        states.map((state) => ({...running, ...state})),
+      )
+      .post('/api/definitions')
+      .reply(204)
+    clusters({blue: {}, green: {'/api/parameters': [link('a', 'new')], '/api/shovels': [running]}})
+    expect(await migrate('switch', 'a')).toMatchObject({exitCode: 0})
+    requests.done()
+  })
+
+  it.each([
     [[], 64, 'name queues, or use either --match or --all'],
     [['a', '--all'], 64, 'name queues, or use either --match or --all'],
     [['--all', '--back', '--gently'], 64, '--back and --gently exclude each other'],
+    [['--match', '^'], 64, "--match '^' matches every name"],
+    [['--all', '-p', 'typo'], 65, "no queue in vhost 'typo' is connected"],
     [['nosuch'], 65, "'nosuch' in vhost '/' is not connected: run migrate start."],
   ])('refuses %j', async (words, exitCode, reason) => {
     clusters({blue: {}, green: {'/api/parameters': [link('a', 'old')]}})
