@@ -5,6 +5,7 @@ import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 
 
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {drain, fill} from './filled_queue.js'
+import {findLibraries, PythonWorker} from './python_worker.js'
 import {makeVhost, sendTo} from './send.js'
 import {ownName, spawnOurs, startedOurs} from './tools.js'
 import {Worker} from './worker.js'
@@ -20,7 +21,8 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop())
 
 const e = encodeURIComponent
-const count = 500
+/** With RMQCTL_TEST_FULL, there are forty queues with 105,000 messages. */
+const [count, times] = process.env.RMQCTL_TEST_FULL ? [3000, 5] : [200, 2]
 const numbers = Array.from({length: count}, (_, at) => `${at}`)
 
 const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
@@ -37,7 +39,7 @@ const kinds: Record<string, {durable?: boolean; auto_delete?: boolean; arguments
 }
 const staying = new Set(['transient', 'passing'])
 
-async function build(vhost: string, times: number) {
+async function build(vhost: string) {
   const v = e(vhost)
   await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
   await makeVhost(broker, vhost, ['guest', 'worker'])
@@ -75,32 +77,41 @@ async function expectConverted(vhost: string, names: Awaited<ReturnType<typeof b
 describe('convert_queues', {timeout: 600_000}, () => {
   it('keeps all messages and bindings, and clients go on', async () => {
     const vhost = 'upgraded'
-    const names = await build(vhost, 3)
-    await send('PUT', `/queues/${e(vhost)}/jobs`, {durable: true})
+    const names = await build(vhost)
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
+    const libraries = findLibraries()
+    const clients = [
+      new Worker(broker.amqpPort, vhost, true),
+      ...libraries.map((library) => new PythonWorker(broker.amqpPort, vhost, library)),
+    ]
+    await Promise.all(clients.map((client) => client.start()))
     const before = await bindingsOf(vhost)
-    const client = new Worker(broker.amqpPort, vhost, true)
-    await client.start()
     // The statistics show new clients after some seconds.
     await sleep(6000)
+    const checked = await startedOurs(broker, ['check_upgrade', '4.3'], ownName)
+    if (release !== '4.3') expect(checked.stdout).toMatch(/^stops +queues "transient", /m)
     const first = await convert(vhost)
     expect(first.stderr).toContain('stay classic, since they are not durable.')
     expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('it needs --disconnect.')})
     expect(first.stdout).toContain('keeps out clients of worker meanwhile')
     if (isOld)
       expect(first.stderr).toMatch(/"jobs" stays classic: worker \(.*\) would have to declare it with x-queue-type/)
-    const done = await convert(vhost, '--disconnect')
+    // 4.0.5 does not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
+    const isSuspect = release === '4.0.5' && libraries.includes('kombu')
+    if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) has a prefetch/)
+    const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
     expect([done.exitCode, done.exitCode === 0 || done.stdout + done.stderr]).toEqual([0, true])
-    const confirmed = client.confirmed.length
-    await sleep(3000)
-    await client.stop()
-    expect(client.confirmed.length).toBeGreaterThan(confirmed)
-    expect(client.reconnects).toBeGreaterThan(0)
-    const arrived = new Set([...client.done, ...(await drain(broker, vhost, 'jobs'))])
-    expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
+    for (const client of clients) {
+      const handled = client.done.length
+      await expect.poll(() => client.done.length, {timeout: 60_000}).toBeGreaterThan(handled + 5)
+      await client.stop()
+      expect(client.reconnects).toBeGreaterThan(0)
+      const arrived = new Set([...client.done, ...(await drain(broker, vhost, client.queue))])
+      expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
+      expect((await send('GET', `/queues/${e(vhost)}/${client.queue}`)).type).toBe(isOld ? 'classic' : 'quorum')
+    }
     expect(await bindingsOf(vhost)).toEqual(before)
     expect((await send('GET', '/user-limits/worker'))[0].value).toEqual({'max-connections': 7})
-    expect((await send('GET', `/queues/${e(vhost)}/jobs`)).type).toBe(isOld ? 'classic' : 'quorum')
     if (!isOld) expect((await send('GET', `/vhosts/${e(vhost)}`)).default_queue_type).toBe('quorum')
     await expectConverted(vhost, names)
   })
@@ -123,7 +134,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
 
   it('loses nothing if it is killed, and goes on', async () => {
     const vhost = 'killed'
-    const names = await build(vhost, 2)
+    const names = await build(vhost)
     const before = await bindingsOf(vhost)
     for (const after of [1500, 8000]) {
       const child = spawnOurs(broker, ['convert_queues', '-p', vhost], ownName)

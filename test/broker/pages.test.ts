@@ -32,6 +32,7 @@ const prepared: Record<string, string> = {
   'docs/getting-started.md': isNew,
   'docs/rabbitmqctl.md': queues,
   'docs/troubleshooting.md': queues,
+  'docs/upgrade.md': queues,
   // The shovel is a consumer.
   'docs/terminal.md': `
     rmqctl declare_queue --vhost orders --type quorum invoices

@@ -31,7 +31,7 @@ afterAll(async () => {
 })
 
 const e = encodeURIComponent
-const count = 1000
+const [count, kills] = process.env.RMQCTL_TEST_FULL ? [1000, 20] : [300, 3]
 const numbers = Array.from({length: count}, (_, at) => `${at}`)
 
 const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
@@ -155,7 +155,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await build(vhost)
     const before = await surroundings(vhost)
     const file = writeFile(vhost)
-    for (let kill = 0; kill < Number(process.env.RMQCTL_TEST_KILLS ?? 3); kill++) {
+    for (let kill = 0; kill < kills; kill++) {
       const child = spawnOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
       child.stdout.resume()
       child.stderr.resume()
@@ -327,13 +327,13 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect([refused.exitCode, refused.stderr]).toEqual([2, 'Error: nothing was changed: it needs --disconnect.\n'])
     const done = await startedOurs(broker, ['apply', '--replace', '--disconnect', file], ownName)
     expect([done.exitCode, done.stderr]).toEqual([0, ''])
-    await sleep(3000)
+    const wanted = client.confirmed.length + 100
+    await expect.poll(() => client.confirmed.length, {timeout: 60_000}).toBeGreaterThan(wanted)
     await client.stop()
     expect((await send('GET', '/user-limits/worker'))[0].value).toEqual({'max-connections': 7})
     expect(client.reconnects).toBeGreaterThan(0)
     const arrived = new Set([...client.done, ...(await drain(broker, vhost, 'jobs'))])
     expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
-    expect(client.confirmed.length).toBeGreaterThan(100)
   })
 })
 

@@ -1,8 +1,10 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
+import {onTestFinished} from 'vitest'
 
 /** A client that publishes straight to its queue, consumes from it slowly, and connects again when it is disconnected. */
 export class Worker {
+  readonly queue = 'jobs'
   readonly confirmed: string[] = []
   readonly done: string[] = []
   reconnects = -1
@@ -19,6 +21,7 @@ export class Worker {
 
   async start() {
     this.#running = this.#run()
+    onTestFinished(() => this.stop())
     while (this.confirmed.length === 0) await sleep(50)
   }
 
@@ -32,7 +35,7 @@ export class Worker {
       try {
         await this.#work()
       } catch {
-        await sleep(100)
+        await sleep(500)
       }
     }
   }
@@ -48,9 +51,9 @@ export class Worker {
     connection.on('error', () => {})
     const channel = await connection.createConfirmChannel()
     channel.on('error', () => {})
-    if (this.declares) await channel.assertQueue('jobs')
+    if (this.declares) await channel.assertQueue(this.queue)
     await channel.prefetch(20)
-    await channel.consume('jobs', (message) => {
+    await channel.consume(this.queue, (message) => {
       if (!message) return
       setTimeout(() => {
         try {
@@ -69,13 +72,13 @@ export class Worker {
       const id = `${this.#next++}`
       await new Promise<void>((resolve) => {
         connection.once('close', resolve)
-        channel.sendToQueue('jobs', Buffer.from(id), {persistent: true}, (error) => {
+        channel.sendToQueue(this.queue, Buffer.from(id), {persistent: true}, (error) => {
           if (!error) this.confirmed.push(id)
           connection.off('close', resolve)
           resolve()
         })
       })
-      await sleep(2)
+      await sleep(10)
     }
     if (!isClosed) await connection.close()
   }

@@ -1,0 +1,56 @@
+import {type ChildProcessWithoutNullStreams, spawn, spawnSync} from 'node:child_process'
+import {once} from 'node:events'
+import {createInterface} from 'node:readline'
+import {fileURLToPath} from 'node:url'
+
+import {expect, onTestFinished} from 'vitest'
+
+import {installPackage, isCI, thisMachine, whyNoPackages} from '../helpers/broker/machine.js'
+
+/** Other installations of Python do not see Debian's packages. */
+const python = '/usr/bin/python3'
+const script = fileURLToPath(new URL('../data/clients/worker.py', import.meta.url))
+
+/** Lists Python's client libraries that this machine has, after installing what it can. In CI, all must be there. */
+export const findLibraries = (): string[] =>
+  ['pika', 'kombu'].filter((library) => {
+    if (spawnSync(python, ['-c', `import ${library}`]).status === 0) return true
+    const machine = thisMachine()
+    if (!whyNoPackages(machine) && installPackage(machine, `python3-${library}`)) return true
+    if (isCI) throw new Error(`The package python3-${library} cannot be installed.`)
+    return false
+  })
+
+/** Like Worker, in Python. Its queue has the name of its library. */
+export class PythonWorker {
+  readonly confirmed: string[] = []
+  readonly done: string[] = []
+  reconnects = 0
+  #child: ChildProcessWithoutNullStreams | undefined
+
+  constructor(
+    private readonly port: number,
+    private readonly vhost: string,
+    readonly queue: string,
+  ) {}
+
+  async start() {
+    const url = `amqp://worker:s3cret@127.0.0.1:${this.port}/${encodeURIComponent(this.vhost)}`
+    const child = spawn(python, ['-u', script, this.queue, url])
+    this.#child = child
+    onTestFinished(() => void child.kill())
+    child.stderr.resume()
+    createInterface(child.stdout).on('line', (line) => {
+      const [event, number = ''] = line.split(' ')
+      if (event === 'confirmed' || event === 'done') this[event].push(number)
+      else this.reconnects++
+    })
+    await expect.poll(() => this.confirmed, {timeout: 60_000}).not.toEqual([])
+  }
+
+  async stop() {
+    if (!this.#child) return
+    this.#child.stdin.end()
+    await once(this.#child, 'close')
+  }
+}
