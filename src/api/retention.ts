@@ -3,8 +3,11 @@ import type {EffectivePolicy} from './effective_policy.js'
 import type {Queue} from './queue.js'
 import {isAtLeast} from './releases.js'
 
+/** The limits for messages that wait in a queue. */
+export const waitingLimits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const
+
 /** Where both set a limit, the stricter one counts. */
-const limits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'delivery-limit', 'max-age'] as const
+const limits = [...waitingLimits, 'delivery-limit', 'max-age'] as const
 
 export type Limit = (typeof limits)[number]
 
@@ -42,7 +45,24 @@ export class Retention {
 
   /** Whether a full queue drops its oldest messages, and does not refuse new ones. */
   get dropsOldest(): boolean {
-    return !String(this.get('overflow')).startsWith('reject')
+    const overflow = this.get('overflow')
+    // A quorum queue accepts reject-publish-dlx, and ignores it.
+    return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.#queue.type !== 'classic')
+  }
+
+  /** Whether it may be meant to hold messages for a while, and then to send them on. */
+  get isDelay(): boolean {
+    return Number.isFinite(this.limit('message-ttl')) && this.get('dead-letter-exchange') !== undefined
+  }
+
+  /**
+   * Lists the limits by which it drops messages that nobody consumes.
+   * @param other leaves out the limits by which this other queue drops at least as many
+   */
+  listLosingLimits(other?: Retention): Limit[] {
+    const dropsAt = (queue: Retention | undefined, name: Limit) =>
+      queue && (queue.dropsOldest || !name.startsWith('max-length')) ? queue.limit(name) : Number.POSITIVE_INFINITY
+    return waitingLimits.filter((name) => dropsAt(this, name) < dropsAt(other, name))
   }
 }
 

@@ -6,6 +6,7 @@ import {vhost} from '../command_line/flags.js'
 import {UsageError} from '../errors.js'
 import {describeTarget, OldCluster} from '../migration/clusters.js'
 import {translate} from '../migration/definitions.js'
+import {printLine, remark} from '../output/streams.js'
 import {listed} from '../output/words.js'
 import {Comparison} from '../provisioning/comparison.js'
 import {vhost as vhosts} from '../provisioning/kinds/index.js'
@@ -66,6 +67,12 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
   override async finally() {
     await this.old?.http.close()
     await super.finally()
+  }
+
+  /** Says what was done. If a program reads the output, the sentence is kept out of it. */
+  protected printEnd(sentence: string): void {
+    if (this.formatterName === 'json') remark(sentence)
+    else printLine(sentence)
   }
 
   /** All virtual hosts, unless --vhost names one. What the new cluster has already may belong to somebody else, and stays. */

@@ -133,7 +133,9 @@ async function findShovelUser(now: Http): Promise<string | undefined> {
  */
 export async function notePartner(old: OldCluster, now: Http, wantsUser: boolean): Promise<string | undefined> {
   const {id, nodes} = await identify(old.http)
-  const user = (await findShovelUser(now)) ?? (wantsUser ? temporaryName('migrate') : undefined)
+  // Otherwise a policymaker could delete the note, and the next start would put an administrator's password into the shovels.
+  const hadUser = (await users.list(old.http, ['name'])).some(({name}) => name.startsWith(migrationPrefix))
+  const user = (await findShovelUser(now)) ?? (wantsUser || hadUser ? temporaryName('migrate') : undefined)
   await parameters.setGlobal(now, {name: partner, value: {id, nodes: nodes.map(({name}) => name), ...(user && {user})}})
   return user
 }
@@ -162,14 +164,13 @@ export async function describeTarget(http: Http, queueType?: string): Promise<Ta
   const {rabbitmq_version: release} = await overview.get(http)
   const [types, allUsers, allVhosts, deprecated] = await Promise.all([
     exchanges.listTypes(http),
-    users.list(http, ['name']),
+    users.list(http, ['name', 'password_hash']),
     vhosts.list(http, ['name', 'default_queue_type']),
     isAtLeast(release, '4.1') ? features.listDeprecated(http, 'all') : [],
   ])
-  const names = (items: readonly {name: string}[]) => new Set(items.map(({name}) => name))
   return {
     release,
-    users: names(allUsers),
+    users: new Map(allUsers.map(({name, password_hash: hash}) => [name, hash])),
     vhosts: new Map(allVhosts.map(({name, default_queue_type: type}) => [name, type])),
     exchangeTypes: new Set(types),
     refusesTransient: deprecated.some(({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied'),

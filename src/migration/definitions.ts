@@ -16,7 +16,8 @@ import {asExport} from '../provisioning/undo.js'
 /** The new cluster, as far as it decides what it can get. */
 export interface Target {
   release: string
-  users: ReadonlySet<string>
+  /** The hash of the password of each user. */
+  users: ReadonlyMap<string, string>
   /** The default queue type of each virtual host. */
   vhosts: ReadonlyMap<string, string | undefined>
   exchangeTypes: ReadonlySet<string>
@@ -42,14 +43,19 @@ export interface Translation {
  */
 export async function translate(old: Http, target: Target, chosen?: string): Promise<Translation> {
   const notes: string[] = []
-  const items = (await readAll(old, chosen)).flatMap(({kind, item}) => {
+  const all = await readAll(old, chosen)
+  const permitted = new Set(all.map(({item}) => item.user))
+  const isNeeded = ({kind, item}: Item) => kind !== user || chosen === undefined || permitted.has(item.name)
+  const converted = new Set<JsonObject>()
+  const items = all.filter(isNeeded).flatMap(({kind, item}) => {
     const {item: changed, note} = changes.get(kind)?.(item, target) ?? {item}
     if (note !== undefined) notes.push(`${fullNameIn({kind, item})} ${note}`)
+    if (changed && changed.type !== item.type) converted.add(changed)
     return changed ? [{kind, item: changed}] : []
   })
   const {release} = target
   notes.push(...behaviourNotes(items, release))
-  return {definitions: asExport(release, [...items, ...partners(items, release)]), notes}
+  return {definitions: asExport(release, [...items, ...partners(items, converted, release)]), notes}
 }
 
 interface Item {
@@ -68,10 +74,10 @@ const byVhost = (items: readonly Item[], release: string): {queues: JsonObject[]
     return {queues: of(queue), rules}
   })
 
-/** The policies that quorum queues need, since those of classic queues do not apply to them. */
-const partners = (items: readonly Item[], release: string): Item[] =>
+/** The policies that converted queues need, since those of classic queues do not apply to them. */
+const partners = (items: readonly Item[], converted: ReadonlySet<JsonObject>, release: string): Item[] =>
   byVhost(items, release).flatMap(({queues, rules}) => {
-    const quorum = queues.filter(({type}) => type === 'quorum')
+    const quorum = queues.filter((item) => converted.has(item))
     return partnersFor(quorum, rules).map((item) => ({kind: policy, item}))
   })
 
@@ -97,11 +103,7 @@ interface Change {
 
 /** What differs on the new cluster, by kind. */
 const changes = new Map<Kind, (item: JsonObject, target: Target) => Change>([
-  [
-    user,
-    // Somebody may log in there with another password, such as this command.
-    (item, {users}) => (users.has(String(item.name)) ? {} : {item}),
-  ],
+  [user, changeUser],
   [
     vhost,
     ({name, description, tags, default_queue_type: before}, target) => {
@@ -128,6 +130,15 @@ const changes = new Map<Kind, (item: JsonObject, target: Target) => Change>([
         : {item},
   ],
 ])
+
+/** Somebody may log in there with another password, such as this command. */
+function changeUser(item: JsonObject, {users}: Target): Change {
+  const name = String(item.name)
+  if (!users.has(name)) return {item}
+  return users.get(name) === item.password_hash
+    ? {}
+    : {note: 'is on the new cluster already: it keeps its password there, and gets the permissions of the old one'}
+}
 
 function changeQueue(item: JsonObject, target: Target): Change {
   const {release, refusesTransient} = target

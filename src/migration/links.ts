@@ -2,19 +2,16 @@ import {createHash} from 'node:crypto'
 import {setTimeout} from 'node:timers/promises'
 
 import {ifThere} from '../api/broker_errors.js'
-import * as consumers from '../api/consumers.js'
 import * as definitions from '../api/definitions.js'
 import * as exchanges from '../api/exchanges.js'
 import * as parameters from '../api/parameters.js'
-import type {Queue} from '../api/queue.js'
-import * as queues from '../api/queues.js'
 import * as shovels from '../api/shovels.js'
 import {keyOf} from '../api/snapshot.js'
 import {canonical, isObject, type JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
 import type {Place} from '../moving/counts.js'
 import {removeShovel} from '../moving/portion.js'
-import {isOwn, migrationPrefix} from '../moving/temporary.js'
+import {migrationPrefix} from '../moving/temporary.js'
 import type {UriMaker} from './clusters.js'
 import {dropReturned, keepReturned} from './returns.js'
 
@@ -142,29 +139,6 @@ export async function turn(http: Http, links: readonly Link[], home: Home, isGen
     return {vhost, component: 'shovel', name, value: startedAnew({...rest, ...gently, ...ends} as JsonObject)}
   })
   await definitions.create(http, 'parameters', turned)
-}
-
-/** A queue that both clusters have. */
-export interface Shared extends Place {
-  /** Whether the new cluster has messages or consumers of its own in it. */
-  isUsed: boolean
-}
-
-/** Lists the queues that both clusters have and that can be connected. Streams keep their messages where they are. */
-export async function listShared(old: Http, now: Http, vhost: string): Promise<Shared[]> {
-  const members = ['name', 'type', 'auto_delete', 'exclusive', 'messages']
-  const [before, after, using] = await Promise.all([
-    queues.list(old, vhost, members),
-    queues.list(now, vhost, members),
-    consumers.list(now, vhost, ['queue.name']),
-  ])
-  const consumed = new Set(using.map(({queue}) => queue.name))
-  const isConnectable = ({name, type, auto_delete, exclusive}: Queue) =>
-    type !== 'stream' && !auto_delete && !exclusive && !name.startsWith('amq.') && !isOwn(name)
-  const names = new Set(before.filter(isConnectable).map(({name}) => name))
-  return after
-    .filter((queue) => isConnectable(queue) && names.has(queue.name))
-    .map(({name, messages = 0}) => ({vhost, name, isUsed: messages > 0 || consumed.has(name)}))
 }
 
 /** Waits until all shovels run. @returns those that do not, with the reason of the broker */

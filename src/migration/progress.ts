@@ -10,10 +10,10 @@ import {migrationPrefix} from '../moving/temporary.js'
 import {groupsOf} from '../output/words.js'
 import type {Link} from './links.js'
 
-/** A connected queue with its messages on both clusters. */
+/** A connected queue with its messages on both clusters; `null` where the queue is missing. */
 export interface Progress extends Link {
-  old: number
-  new: number
+  old: number | null
+  new: number | null
 }
 
 /** Counts the messages of connected queues. The numbers of quorum queues are up to 10 seconds old. */
@@ -27,7 +27,8 @@ export async function countBoth(clusters: {old: Http; new: Http}, links: readonl
       }),
     )
     for (const link of links)
-      if (link.vhost === vhost) all.push({...link, old: before?.get(link.name) ?? 0, new: after?.get(link.name) ?? 0})
+      if (link.vhost === vhost)
+        all.push({...link, old: before?.get(link.name) ?? null, new: after?.get(link.name) ?? null})
   }
   return all
 }

@@ -43,15 +43,9 @@ export async function countNow(http: Http, place: Place, isEnough = (_: Count) =
 /** The bytes of messages are in the statistics, and those of new messages come after this many milliseconds. */
 const bytesAgeMs = 10_500
 
-/** Waits until the statistics know the bytes of all messages that are there now. */
-export const untilBytesAreKnown = (): Promise<void> => setTimeout(bytesAgeMs)
-
-/**
- * Adds up the bytes of the messages in a queue.
- * @param known waits for the statistics, which many queues can share
- */
-export async function countBytes(http: Http, {vhost, name}: Place, known = untilBytesAreKnown): Promise<number> {
-  await known()
+/** Adds up the bytes of the messages in a queue, once the statistics know all that are there now. */
+export async function countBytes(http: Http, {vhost, name}: Place): Promise<number> {
+  await setTimeout(bytesAgeMs)
   const {message_bytes: bytes = 0} = await queues.get(http, vhost, name, ['message_bytes'])
   return bytes
 }

@@ -3,7 +3,7 @@ import * as overview from '../api/overview.js'
 import * as policies from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
 import * as queues from '../api/queues.js'
-import {Retention} from '../api/retention.js'
+import {Retention, waitingLimits} from '../api/retention.js'
 import {Routing} from '../api/routing.js'
 import type {Http} from '../http/client.js'
 import {duration, size} from '../output/numbers.js'
@@ -40,6 +40,8 @@ export interface Load {
   /** See countBytes. It is asked only if the bytes matter. */
   bytes: () => Promise<number>
 }
+
+export const noLoad: Load = {messages: 0, bytes: async () => 0}
 
 /**
  * How many messages can come without that one of these queues refuses any. A shovel puts a refused message back, which a
@@ -85,10 +87,9 @@ export async function findLetterBoxes(http: Http, vhost: string): Promise<(queue
   return (queue) => keepsLetters(queue)
 }
 
-const limits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const
-
 /** Whether a queue may refuse or lose messages at all. */
-export const isLimited = ({keeps}: Keeper): boolean => limits.some((limit) => Number.isFinite(keeps.limit(limit)))
+export const isLimited = ({keeps}: Keeper): boolean =>
+  waitingLimits.some((limit) => Number.isFinite(keeps.limit(limit)))
 
 /**
  * Says in a clause why a queue would lose messages that are moved there; nothing if it keeps them. What becomes a dead

@@ -168,7 +168,7 @@ async function makeAll(http: Http, changes: readonly Change[], caller: Caller): 
   await replaceObjects(
     http,
     replaced.filter(({result}) => result === undefined),
-    goesOn,
+    caller,
   )
   const left = changes.filter((change) => change.result === undefined && !isReplaced(change))
   let isCutOff = false

@@ -193,7 +193,10 @@ export function partnersFor(converted: readonly JsonObject[], rules: PolicyRules
     if (!found || partners.has(found)) continue
     const foreign = findForeignSettings(found, 'quorum', rules.release)
     const kept = Object.fromEntries(Object.entries(found.definition).filter(([setting]) => !foreign.includes(setting)))
-    if (foreign.length === 0 || canonical(kept) === canonical(next?.definition ?? {})) continue
+    // Whoever has a policy for each type has chosen what quorum queues get.
+    const isSettled =
+      foreign.length === 0 && (next?.['apply-to'] === 'quorum_queues' || found['apply-to'] !== 'classic_queues')
+    if (isSettled || canonical(kept) === canonical(next?.definition ?? {})) continue
     const title = `${found.name}-quorum`
     partners.set(found, {
       ...(found as unknown as JsonObject),

@@ -79,7 +79,7 @@ function compare(
     'message-ttl': isStricter('message-ttl') && mayHold && !isTtlNamed,
     // A new queue counts from the beginning.
     'delivery-limit': isStricter('delivery-limit') && type === 'quorum' && !hasDeadLetters(to) && !isReplaced,
-    'dead-letter-exchange': hasDeadLetters(from) && !hasDeadLetters(to) && mayHold,
+    'dead-letter-exchange': hasDeadLetters(from) && !hasDeadLetters(to) && (mayHold || isReplaced),
   }
   const names = (Object.keys(lost) as (keyof typeof lost)[]).filter((each) => lost[each])
   if (names.length === 0) return undefined

@@ -8,19 +8,24 @@ import {queue, vhost} from './kinds/index.js'
 import {noteFailure} from './outcome.js'
 import type {Change} from './plan.js'
 
+interface Caller {
+  allowsLoss: boolean
+  goesOn: () => boolean
+}
+
 /**
  * Replaces queues and exchanges, one virtual host after the other, and writes the result into each change. A new default queue
  * type comes with the queues, since clients that name no type could declare neither old nor new ones otherwise.
  */
-export async function replaceObjects(http: Http, changes: readonly Change[], goesOn: () => boolean): Promise<void> {
+export async function replaceObjects(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
   const homeOf = ({kind, item}: Change) => String(kind === vhost ? item.name : item.vhost)
-  for (const own of groupBy(changes, homeOf).values()) if (goesOn()) await replaceIn(http, own, goesOn)
+  for (const own of groupBy(changes, homeOf).values()) if (caller.goesOn()) await replaceIn(http, own, caller)
 }
 
-async function replaceIn(http: Http, changes: readonly Change[], goesOn: () => boolean): Promise<void> {
+async function replaceIn(http: Http, changes: readonly Change[], {goesOn, allowsLoss}: Caller): Promise<void> {
   const home = changes.find(({kind}) => kind === vhost)
   const replaced = changes.filter(({kind}) => kind !== vhost)
-  const byItem = new Map(replaced.map((change) => [replacementFor(change), change]))
+  const byItem = new Map<Item, Change>(replaced.map((change) => [{...replacementFor(change), allowsLoss}, change]))
   const users = new Set(replaced.flatMap(({keepOut = []}) => keepOut))
   for (const change of replaced) change.isUnderWay = true
   try {

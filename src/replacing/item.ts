@@ -19,6 +19,8 @@ export interface Item {
   name: string
   from: Definition
   to: Definition
+  /** Whether the new queue may drop messages that the old one kept. */
+  allowsLoss?: boolean
   /** The queue that is empty and about to be deleted. */
   emptied?: string
 }

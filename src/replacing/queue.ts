@@ -7,15 +7,16 @@ import * as policies from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
 import * as queues from '../api/queues.js'
 import {shellWord} from '../command_line/shell.js'
-import {canonical, type JsonObject} from '../erlang/json.js'
+import {canonical} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {count, countBytes, countNow, type Place} from '../moving/counts.js'
 import {movePortion} from '../moving/portion.js'
-import {findKeepers, type Keeper, whyDropped, whyLost} from '../moving/room.js'
+import {findKeepers, type Keeper, noLoad, whyDropped} from '../moving/room.js'
 import {Route, through} from '../moving/route.js'
 import {replaceOrUndo, Surplus} from './attempt.js'
 import {passBindings} from './bindings.js'
+import {createHolder, declareSafely} from './holder.js'
 import {type Definition, holderOf, type Item} from './item.js'
 import {endMoves} from './pause.js'
 import {removeRemains} from './remains.js'
@@ -32,14 +33,8 @@ interface Work {
   note: () => Promise<unknown>
 }
 
-/** A quorum queue that is younger than a second may lose everything if the broker is killed (3.10.8 to 4.3.6). */
-const youngMs = 1300
-
 /** How long to wait for clients to give back what they hold. */
 const patienceMs = 10_000
-
-/** How often a message may be delivered out of the holder. */
-const deliveries = 1_000_000
 
 /**
  * Replaces a queue, with its messages and bindings. Another queue, the holder, keeps them while the queue is away. Each step
@@ -65,6 +60,7 @@ export async function replaceQueue(http: Http, item: Item, more: Pick<Work, 'isO
       for (const place of [item, work.holder]) await removeRemains(http, place, item.emptied === place.name)
       const queue = await find(http, item)
       if (queue && !isLike(queue, item.to)) await takeAway(work, queue)
+      if (!item.allowsLoss && !(await isReplaced())) await expectRoom(work)
       await bringBack(work, item.to)
     },
   })
@@ -87,7 +83,7 @@ function isLike(queue: Queue, wanted: Definition): boolean {
 /** Moves everything to the holder, and deletes the queue once it is empty and nobody uses it. */
 async function takeAway(work: Work, queue: Queue): Promise<void> {
   const {http, item, holder} = work
-  await createHolder(work, queue)
+  if (!(await find(http, holder))) await createHolder(http, holder, {...queue, vhost: item.vhost})
   const route = await Route.toQueue(http, holder.vhost, holder.name, `${holder.name}-out`)
   await through(route, async () => {
     await pass(work, queue, route)
@@ -101,36 +97,16 @@ async function takeAway(work: Work, queue: Queue): Promise<void> {
   })
 }
 
-/** The holder has a policy of its own, since others may limit all queues. Messages that expire in it become dead letters too. */
-async function createHolder({http, item, holder}: Work, queue: Queue): Promise<void> {
-  const {vhost, name} = holder
-  if (await find(http, holder)) return
-  await policies.set(http, 'policies', vhost, name, {
-    pattern: `^${name}$`,
-    'apply-to': 'queues',
-    priority: 1_000_000_000,
-    definition: {'delivery-limit': deliveries},
+/** Looks again before the new queue is created: messages may have come since the plan, above all after an interruption. */
+async function expectRoom({http, item, holder}: Work): Promise<void> {
+  const both = [item.from, item.to].map(({arguments: own}) => {
+    return {name: item.name, type: String(own['x-queue-type'] ?? 'classic'), arguments: own}
   })
-  const [{keeps: old}] = (await findKeepers(http, vhost, [queue])) as [Keeper]
-  const letters = (['dead-letter-exchange', 'dead-letter-routing-key'] as const).flatMap((setting) => {
-    const value = old.get(setting)
-    return value === undefined ? [] : [[`x-${setting}`, value]]
-  })
-  const own: JsonObject = {'x-queue-type': 'quorum', 'x-delivery-limit': deliveries, ...Object.fromEntries(letters)}
-  const [keeper] = (await findKeepers(http, vhost, [{name, type: 'quorum', arguments: own}])) as [Keeper]
-  const {messages} = await count(http, item)
-  const coming = {messages, bytes: () => countBytes(http, item)}
-  const present = {messages: 0, bytes: async () => 0}
-  // Even dead letters would not come back with the others.
-  const reason =
-    (await whyDropped(keeper, coming, present)) ?? (await whyLost(http, keeper, coming, {...present, isIdle: true}))
-  if (reason !== undefined)
-    throw new ToolError(
-      `an operator policy applies to all queues, also to the one that holds the messages meanwhile: ${reason}.`,
-      'unavailable',
-    )
-  await queues.declare(http, vhost, name, {durable: true, auto_delete: false, arguments: own})
-  await setTimeout(youngMs)
+  const [before, after] = (await findKeepers(http, item.vhost, both)) as [Keeper, Keeper]
+  if (after.keeps.listLosingLimits(before.keeps).length === 0 || !(await find(http, holder))) return
+  const messages = await countReady(http, holder)
+  const reason = messages > 0 && (await whyDropped(after, {messages, bytes: () => countBytes(http, holder)}, noLoad))
+  if (reason) throw new ToolError(`the new ${reason}. To replace it all the same, add --allow-data-loss.`, 'differs')
 }
 
 /** Creates the queue if it is missing, and gives it what the holder has. Old messages come first, so that they keep their order. */
@@ -143,8 +119,7 @@ async function bringBack(work: Work, definition: Definition): Promise<void> {
       delete item.emptied
       await work.note()
     }
-    await queues.declare(http, vhost, name, definition)
-    await setTimeout(youngMs)
+    await declareSafely(http, item, definition)
   }
   if (await find(http, holder)) {
     const route = await Route.toQueue(http, vhost, name, `${holder.name}-back`)

@@ -4,7 +4,7 @@ import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {drain, fill} from './filled_queue.js'
+import {drain, fill, rejectAll} from './filled_queue.js'
 import {findLibraries, PythonWorker} from './python_worker.js'
 import {makeVhost, sendTo} from './send.js'
 import {ownName, spawnOurs, startedOurs} from './tools.js'
@@ -114,6 +114,17 @@ describe('convert_queues', {timeout: 600_000}, () => {
     expect((await send('GET', '/user-limits/worker'))[0].value).toEqual({'max-connections': 7})
     if (!isOld) expect((await send('GET', `/vhosts/${e(vhost)}`)).default_queue_type).toBe('quorum')
     await expectConverted(vhost, names)
+  })
+
+  it('keeps the dead letters of a queue whose policy is for classic queues alone', {skip: isOld}, async () => {
+    await makeVhost(broker, 'typed')
+    for (const name of ['jobs', 'failed']) await send('PUT', `/queues/typed/${name}`, {durable: true})
+    const definition = {'dead-letter-exchange': '', 'dead-letter-routing-key': 'failed'}
+    await send('PUT', '/policies/typed/letters', {pattern: '^jobs$', 'apply-to': 'classic_queues', definition})
+    expect(await convert('typed', 'jobs')).toMatchObject({exitCode: 0})
+    await fill(broker, 'typed', 'jobs', 1)
+    await rejectAll(broker, 'typed', 'jobs', 1)
+    await expect.poll(() => drain(broker, 'typed', 'failed'), {timeout: 30_000, interval: 500}).toEqual(['0'])
   })
 
   it('advises to use another user if clients have the same one', async () => {

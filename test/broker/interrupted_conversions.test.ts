@@ -1,4 +1,7 @@
+import {writeFileSync} from 'node:fs'
+import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
+import {promisify} from 'node:util'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
@@ -29,23 +32,36 @@ const readState = () =>
     send('GET', '/bindings/shop'),
   ])
 
+/** The statistics may still show a publisher, which would have to be kept out. */
+const untilNobodyIsSeen = () =>
+  expect
+    .poll(() => send('GET', '/vhosts/shop/channels'), {timeout: 30_000})
+    .not.toContainEqual(expect.objectContaining({user: broker.username}))
+
 /** Makes one classic queue with messages and a binding. */
-async function build() {
+async function build(own = {}) {
   await makeVhost(broker, 'shop')
-  await send('PUT', '/queues/shop/jobs', {durable: true})
+  await send('PUT', '/queues/shop/jobs', {durable: true, arguments: own})
   await send('POST', '/bindings/shop/e/amq.topic/q/jobs', {routing_key: 'job.#'})
   await fill(broker, 'shop', 'jobs', numbers.length)
-  // Otherwise the statistics may still show the publisher, which would have to be kept out.
-  await expect.poll(() => send('GET', '/vhosts/shop/channels'), {timeout: 30_000}).toEqual([])
+  await untilNobodyIsSeen()
   return readState()
 }
 
-async function publishLate() {
+/** Publishes through the binding. @returns how many messages the broker has accepted */
+async function publishLate(count = 1) {
   const connection = await amqp.connect(`${broker.amqpUrl}/shop`)
   const channel = await connection.createConfirmChannel()
-  channel.publish('amq.topic', 'job.late', Buffer.from('late'), {persistent: true})
-  await channel.waitForConfirms()
+  const publish = promisify(channel.publish.bind(channel))
+  let accepted = 0
+  for (let at = 0; at < count; at++)
+    await publish('amq.topic', 'job.late', Buffer.from('late'), {persistent: true}).then(
+      () => accepted++,
+      () => {},
+    )
   await connection.close()
+  await untilNobodyIsSeen()
+  return accepted
 }
 
 async function listLeases() {
@@ -118,5 +134,41 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
     expect(await outcome).toMatchObject({exitCode: 0})
     expect(await readState()).toEqual(before)
     expect(await drain(broker, 'shop', 'jobs')).toEqual(numbers)
+  })
+})
+
+describe('messages that come between two runs', () => {
+  /** Kills a command when the temporary queue has the binding. */
+  async function interrupt(args: string[]) {
+    const wire = new Tripwire()
+    const child = spawnOurs(await wire.before(broker), args, ownName)
+    const {request, outcome} = await wire.trip(child, 'SIGKILL', (each) => each.startsWith('DELETE /api/bindings/'))
+    expect(request, (await outcome).stderr).toBeDefined()
+    await endLeases()
+  }
+
+  it('keep a queue from being replaced by one that has no room for them', async () => {
+    const before = await build()
+    const file = join(broker.folder, 'short.json')
+    writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: {'x-max-length': 55}}]}))
+    await interrupt(['apply', '--replace', file])
+    await publishLate(10)
+    expect(await ours(broker, ['apply', '--replace', file], ownName)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining("the new 'jobs' keeps at most 55 messages and would drop 5 of 60"),
+    })
+    expect(await readState()).toEqual(before)
+    expect(await drain(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(10).fill('late')])
+  })
+
+  it('push out no others if the queue would have refused them', async () => {
+    await build({'x-overflow': 'reject-publish'})
+    await send('PUT', '/operator-policies/shop/short', {pattern: '.*', definition: {'max-length': 55}})
+    await interrupt(words)
+    const accepted = await publishLate(20)
+    expect(accepted).toBeLessThan(20)
+    await send('DELETE', '/operator-policies/shop/short')
+    expect(await convert()).toMatchObject({exitCode: 0})
+    expect(await drain(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(accepted).fill('late')])
   })
 })

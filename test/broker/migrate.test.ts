@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
@@ -233,6 +233,30 @@ describe('migrate', {timeout: 600_000}, () => {
     expect(await migrate('finish', '-p', 'full')).toMatchObject({exitCode: 0})
     for (const broker of [blue, green])
       expect(JSON.stringify(await sendTo(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
+  })
+
+  it('connects no queue that a shovel would harm, and copies no user of another virtual host', async () => {
+    await makeVhost(blue, 'special')
+    onTestFinished(async () => {
+      for (const broker of [blue, green]) await api(broker, 'DELETE', '/vhosts/special')
+    })
+    await sendTo(blue, 'PUT', '/users/stranger', {password: 's3cret', tags: 'administrator'})
+    const letters = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work'}
+    for (const [name, own] of Object.entries({
+      work: {},
+      delay: {...letters, 'x-message-ttl': 100, 'x-expires': 600_000},
+      full: {...letters, 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx'},
+    }))
+      await sendTo(blue, 'PUT', `/queues/special/${name}`, {durable: true, arguments: own})
+    const {exitCode, text} = await migrate('start', '-p', 'special')
+    expect(text).toContain("'delay' in vhost 'special' is not connected, since it only delays messages")
+    expect(text).toContain("'full' in vhost 'special' was not connected: it has overflow reject-publish-dlx")
+    expect(text).toContain('user "guest" is on the new cluster already: it keeps its password there')
+    expect(exitCode).toBe(3)
+    expect(await sendTo(green, 'GET', '/parameters/shovel/special')).toMatchObject([{name: 'rmqctl-migrate-work'}])
+    expect((await api(green, 'GET', '/users/stranger')).status).toBe(404)
+    await fill(green, 'special', 'delay', 1)
+    await expect.poll(() => drain(blue, 'special', 'work'), {timeout: 60_000, interval: 500}).toEqual(['0'])
   })
 
   it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {

@@ -4,7 +4,6 @@ import {clientText} from '../../findings/text.js'
 import {expectPartner, forgetPartner} from '../../migration/clusters.js'
 import {listLinks, removeLinks} from '../../migration/links.js'
 import {findFull, listPeople} from '../../migration/progress.js'
-import {printLine} from '../../output/streams.js'
 import {counted} from '../../output/words.js'
 
 export default class Finish extends MigrationCommand<typeof Finish> {
@@ -53,7 +52,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     await this.makePlan()
     if (this.comparison.plan.changes.length > 0) await this.printPlan()
     const place = askedVhost === undefined ? '' : ` in vhost '${askedVhost}'`
-    printLine(
+    this.printEnd(
       `Nothing connects the clusters${place} any more. ${old.name} has no messages and no clients${place && ' there'}.`,
     )
   }

@@ -5,9 +5,10 @@ import {clusters, MigrationCommand, queueType} from '../../base_commands/migrati
 import {planFlags} from '../../base_commands/plan.js'
 import {ToolError} from '../../errors.js'
 import {expectPartner, expectTwo, notePartner} from '../../migration/clusters.js'
-import {findStuck, listLinks, listShared, makeLinks} from '../../migration/links.js'
+import {findStuck, listLinks, makeLinks} from '../../migration/links.js'
 import {makeShovelUser} from '../../migration/shovel_user.js'
-import {printLine} from '../../output/streams.js'
+import {listTwins, staysApart, type Twins, whyFlooded} from '../../migration/twins.js'
+import {remark} from '../../output/streams.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Prepare a new cluster, and connect its queues with those of an old one'
@@ -24,9 +25,14 @@ export default class Start extends MigrationCommand<typeof Start> {
     'make-user': Flags.boolean({
       summary: 'Create a user for the shovels on the old cluster, so that they do not hold your password',
     }),
+    'allow-data-loss': planFlags['allow-data-loss'],
     'dry-run': planFlags['dry-run'],
   }
   static override verifyWith = 'migrate status'
+
+  protected override get allowed() {
+    return this.flags
+  }
 
   protected override banner() {
     return 'Preparing the new cluster ...'
@@ -46,23 +52,24 @@ export default class Start extends MigrationCommand<typeof Start> {
   }
 
   private async connectQueues() {
-    const {old, http, askedVhost} = this
-    const known =
-      askedVhost === undefined ? (await vhosts.list(old.http, ['name'])).map(({name}) => name) : [askedVhost]
-    const there = new Set((await vhosts.list(http, ['name'])).map(({name}) => name))
-    const shared = await Promise.all(
-      known.filter((name) => there.has(name)).map((name) => listShared(old.http, http, name)),
-    )
+    const {old, http} = this
     const links = await listLinks(http)
     const linked = new Set(links.map(keyOf))
-    const all = shared.flat()
-    const queues = all.filter((queue) => !queue.isUsed || linked.has(keyOf(queue)))
+    const queues: Twins[] = []
+    const refusals: string[] = []
+    for (const queue of await this.listQueues()) {
+      const name = `'${queue.name}' in vhost '${queue.vhost}'`
+      const refusal = this.whyRefused(queue)
+      if (linked.has(keyOf(queue))) queues.push(queue)
+      else if (staysApart(queue)) remark(`Note: ${name} is not connected, since it only delays messages, and expires.`)
+      else if (refusal) refusals.push(`${name} ${refusal}`)
+      else queues.push(queue)
+    }
     if (queues.length > 0) {
       const user = await notePartner(old, http, this.flags['make-user'])
       const homes = new Set(queues.map(({vhost}) => vhost))
       const login = user === undefined ? undefined : await makeShovelUser(old.http, user, homes, links)
-      const uriOf = await old.findUris(this.flags['from-amqp'], login)
-      await makeLinks({old: old.http, new: http}, queues, uriOf)
+      await makeLinks({old: old.http, new: http}, queues, await old.findUris(this.flags['from-amqp'], login))
     }
     const [stuck] = await findStuck(http, await listLinks(http))
     if (stuck)
@@ -70,14 +77,25 @@ export default class Start extends MigrationCommand<typeof Start> {
         `the new cluster cannot carry messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
         'unavailable',
       )
-    printLine(
+    this.printEnd(
       `${queues.length === 1 ? '1 queue is' : `${queues.length} queues are`} connected. What is published on the new cluster goes to ${old.name}.`,
     )
-    const taken = all.find((queue) => !queues.includes(queue))
-    if (taken)
-      throw new ToolError(
-        `'${taken.name}' in vhost '${taken.vhost}' is in use on the new cluster, so it was not connected: its messages would go to ${old.name}. When it is empty and has no consumers, run migrate start again.`,
-        'partial',
-      )
+    if (refusals.length > 0) throw new ToolError(refusals.join('\n'), 'partial')
+  }
+
+  private async listQueues(): Promise<Twins[]> {
+    const {old, http, askedVhost} = this
+    const known =
+      askedVhost === undefined ? (await vhosts.list(old.http, ['name'])).map(({name}) => name) : [askedVhost]
+    const there = new Set((await vhosts.list(http, ['name'])).map(({name}) => name))
+    const shared = known.filter((name) => there.has(name))
+    return (await Promise.all(shared.map((name) => listTwins({old: old.http, new: http}, name)))).flat()
+  }
+
+  private whyRefused(queue: Twins): string | undefined {
+    if (queue.new.isUsed)
+      return `is in use on the new cluster, so it was not connected: its messages would go to ${this.old.name}. When it is empty and has no consumers, run migrate start again.`
+    const reason = this.flags['allow-data-loss'] ? undefined : whyFlooded(queue.old)
+    return reason && `was not connected: it ${reason}. Change that, or add --allow-data-loss.`
   }
 }

@@ -5,6 +5,8 @@ import {listLinks} from '../../migration/links.js'
 import {countBoth, listPeople} from '../../migration/progress.js'
 import {count} from '../../output/numbers.js'
 import {remark} from '../../output/streams.js'
+import {counted} from '../../output/words.js'
+import {binding} from '../../provisioning/kinds/index.js'
 
 /** People see this many queues. Programs get all. */
 const shown = 15
@@ -23,14 +25,17 @@ export default class Status extends MigrationCommand<typeof Status> {
     const links = (await listLinks(http)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
     const all = await countBoth({old: old.http, new: http}, links)
     const isForPeople = this.formatterName === 'aligned'
-    // A queue needs a look while it has messages where its consumers are not.
-    const left = all.filter((each) => each[each.home === 'new' ? 'old' : 'new'] > 0)
+    // A queue needs a look while it is missing, or has messages where its consumers are not.
+    const left = all.filter((each) => each[each.home] === null || each[each.home === 'new' ? 'old' : 'new'] !== 0)
     const rows = (isForPeople && all.length > shown ? left.slice(0, shown) : all).map((each) =>
       Object.entries({vhost: each.vhost, name: each.name, home: each.home, old: each.old, new: each.new}),
     )
     if (rows.length > 0 || !isForPeople) await this.printRows(rows)
     const moved = all.filter(({home}) => home === 'new').length
     remark(`${count(moved)} of ${count(all.length)} queues have their home on the new cluster.`)
+    const lacking = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
+    if (lacking.length > 0)
+      remark(`The new cluster lacks ${counted(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
     const people = await listPeople(old.http, askedVhost)
     for (const client of people.slice(0, shown)) remark(`Still on ${old.name}: ${clientText(client)}`)
     if (people.length > shown) remark(`… and ${people.length - shown} more applications`)

@@ -2,12 +2,12 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
 import {clusters, MigrationCommand} from '../../base_commands/migration.js'
+import {planFlags} from '../../base_commands/plan.js'
 import {ToolError, UsageError} from '../../errors.js'
 import {expectPartner} from '../../migration/clusters.js'
 import {findStarted, findStuck, type Link, listLinks, turn} from '../../migration/links.js'
 import {keepReturned} from '../../migration/returns.js'
-import {whyAnyLost} from '../../migration/room.js'
-import {printLine} from '../../output/streams.js'
+import {listTwins, whyWorse} from '../../migration/twins.js'
 import {readMatch} from '../../views/conditions.js'
 
 export default class Switch extends MigrationCommand<typeof Switch> {
@@ -28,6 +28,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     gently: Flags.boolean({
       summary: 'Take from the old cluster only what its consumers leave, so that instances can move one by one',
     }),
+    'allow-data-loss': planFlags['allow-data-loss'],
   }
   static override verifyWith = 'migrate status'
 
@@ -53,15 +54,14 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     const {http, flags} = this
     const home = flags.back ? 'old' : 'new'
     const chosen = this.choose((await listLinks(http)).filter(({vhost}) => vhost === flags.vhost))
-    if (chosen.length === 0) return printLine('No queues match.')
+    if (chosen.length === 0) return this.printEnd('No queues match.')
     const isGentle = ({value}: Link) => value['src-consumer-args'] !== undefined
     const isStarted = await findStarted(http)
     const open = chosen.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
     const turned = open.filter((link) => link.home !== home)
     const {http: old} = this.old
     if (open.length > 0) await Promise.all([old, http].map((cluster) => keepReturned(cluster, [flags.vhost])))
-    const reason = await (flags.back ? whyAnyLost(http, old, turned) : whyAnyLost(old, http, turned))
-    if (reason !== undefined) throw new ToolError(`nothing was switched: ${reason}. Raise its limit first.`, 'differs')
+    if (turned.length > 0 && !flags['allow-data-loss']) await this.expectNoLoss(turned)
     if (open.length > 0) await turn(http, open, home, flags.gently)
     const [stuck] = await findStuck(http, chosen)
     if (stuck)
@@ -70,7 +70,24 @@ export default class Switch extends MigrationCommand<typeof Switch> {
         'unavailable',
       )
     const what = chosen.length === 1 ? `'${chosen[0]?.name}'` : `${chosen.length} queues`
-    printLine(`The consumers of ${what} can be on the ${home} cluster now.`)
+    this.printEnd(`The consumers of ${what} can be on the ${home} cluster now.`)
+  }
+
+  /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
+  private async expectNoLoss(links: readonly Link[]) {
+    const {vhost, back, gently} = this.flags
+    const all = await listTwins({old: this.old.http, new: this.http}, vhost)
+    const to = back ? 'old' : 'new'
+    for (const {name, home} of links) {
+      const twins = all.find((each) => each.name === name)
+      // The shovel of a queue that is missing fails, and its messages stay.
+      const reason = twins && whyWorse(twins[home], twins[to], gently)
+      if (reason)
+        throw new ToolError(
+          `nothing was switched: on the ${to} cluster, '${name}' ${reason}. Change that first, or add --allow-data-loss.`,
+          'differs',
+        )
+    }
   }
 
   /** @throws ToolError (65) for a queue that is not connected, or a virtual host without any */

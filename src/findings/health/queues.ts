@@ -1,5 +1,4 @@
 import type {SeenQueue} from '../../api/recent.js'
-import type {Retention} from '../../api/retention.js'
 import {amount, rate} from '../../output/numbers.js'
 import type {Cluster} from '../cluster.js'
 import type {Finding, Rule} from '../finding.js'
@@ -95,11 +94,8 @@ const needsConsumer = (cluster: Cluster, queue: SeenQueue) =>
   queue.type !== 'stream' &&
   !queue.exclusive &&
   !queue.name.startsWith('mqtt-subscription-') &&
-  !isDelay(cluster.keeps(queue)) &&
+  !cluster.keeps(queue).isDelay &&
   findReachedLimit(cluster, queue) === undefined
-
-const isDelay = (keeps: Retention) =>
-  Number.isFinite(keeps.limit('message-ttl')) && keeps.get('dead-letter-exchange') !== undefined
 
 export const noConsumer: Rule<Cluster> = {
   name: 'no-consumer',

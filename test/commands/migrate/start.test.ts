@@ -48,7 +48,7 @@ describe('migrate start', () => {
   const celery = {vhost: '/', name: 'celery', type: 'classic', durable: true, arguments: {}, messages: 0}
   it.each([
     ['messages', {'/api/queues/%2F': [{...celery, messages: 1}]}],
-    ['consumers', {'/api/consumers/%2F': [{queue: {name: 'celery'}}]}],
+    ['consumers', {'/api/consumers/%2F': [{queue: {name: 'celery'}, channel_details: {user: 'web'}}]}],
   ])('leaves a queue alone that has %s on the new cluster', async (_, used) => {
     const common = {'/api/vhosts': [{name: '/'}], '/api/queues/%2F': [celery]}
     clusters({blue: common, green: {...common, ...used}})

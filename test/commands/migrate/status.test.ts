@@ -20,9 +20,22 @@ describe('migrate status', () => {
     })
     expect(await migrate('status')).toEqual({
       exitCode: 0,
-      stdout: 'vhost\tname\thome\told\tnew\n/\ta\tnew\t3\t0\n/\tb\told\t0\t7\n',
+      stdout: 'vhost\tname\thome\told\tnew\n/\ta\tnew\t3\t\n/\tb\told\t\t7\n',
       stderr:
         '1 of 2 queues have their home on the new cluster.\nStill on http://blue:15672: shop (user web, 10.0.0.1:5)\n',
     })
+  })
+
+  it('says that somebody has made a binding on the old cluster since the start', async () => {
+    const both = {
+      '/api/vhosts': [{name: '/'}],
+      '/api/exchanges/%2F': [{name: 'amq.direct', type: 'direct', durable: true, arguments: {}}],
+      '/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', durable: true, arguments: {}, messages: 0}],
+    }
+    const made = [
+      {vhost: '/', source: 'amq.direct', destination: 'a', destination_type: 'queue', routing_key: 'k', arguments: {}},
+    ]
+    clusters({blue: {...both, '/api/exchanges/%2F/amq.direct/bindings/source': made}, green: both})
+    expect((await migrate('status')).stderr).toContain('The new cluster lacks 1 binding of http://blue:15672')
   })
 })

@@ -49,8 +49,39 @@ describe('migrate switch', () => {
     expect(await migrate('switch', 'a')).toMatchObject({
       exitCode: 2,
       stderr:
-        "Error: nothing was switched: 'a' keeps at most 100 messages and would drop 2900 of 3000. Raise its limit first.\n",
+        "Error: nothing was switched: on the new cluster, 'a' drops more messages, with max-length 100. Change that first, or add --allow-data-loss.\n",
     })
+  })
+
+  const refusing = {'x-max-length': 5, 'x-overflow': 'reject-publish-dlx'}
+  const letters = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}
+  const brief = {'x-message-ttl': 5000}
+  it.each([
+    ['drops more messages, with message-ttl 5000', {}, {arguments: brief}],
+    ['drops more messages, with max-length 5', refusing, {type: 'quorum', arguments: refusing}],
+    ["does not send its dead letters to 'failed'", letters, {}],
+    ['has no consumer yet, and drops messages with message-ttl 5000', brief, {arguments: brief}],
+    ['has overflow reject-publish-dlx', {}, {arguments: {...refusing, ...letters}}],
+  ])('switches even an empty queue only with --allow-data-loss if the other one %s', async (reason, before, after) => {
+    const failed = {vhost: '/', name: 'failed', type: 'classic', arguments: {}, messages: 0}
+    clusters({
+      blue: {
+        '/api/queues/%2F': [failed, {...failed, name: 'a', arguments: before}],
+        '/api/consumers/%2F': [{queue: {name: 'a'}, channel_details: {user: 'web'}}],
+      },
+      green: {
+        '/api/queues/%2F': [failed, {...failed, name: 'a', ...after}],
+        '/api/parameters': [link('a', 'old')],
+        '/api/shovels': [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}],
+      },
+    })
+    expect(await migrate('switch', '--gently', 'a')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining(reason),
+    })
+    const request = nock('http://green:15672').post('/api/definitions').reply(204, '', {vary: 'origin'})
+    expect(await migrate('switch', '--gently', '--allow-data-loss', 'a')).toMatchObject({exitCode: 0})
+    request.done()
   })
 
   it('takes all messages again after --gently', async () => {

@@ -1,0 +1,57 @@
+import {setTimeout} from 'node:timers/promises'
+
+import * as policies from '../api/policies.js'
+import type {Queue} from '../api/queue.js'
+import * as queues from '../api/queues.js'
+import type {JsonObject} from '../erlang/json.js'
+import {ToolError} from '../errors.js'
+import type {Http} from '../http/client.js'
+import {count, countBytes, type Place} from '../moving/counts.js'
+import {findKeepers, type Keeper, noLoad, whyDropped, whyLost} from '../moving/room.js'
+
+/** A quorum queue that is younger than a second may lose everything if the broker is killed (3.10.8 to 4.3.6). */
+const youngMs = 1300
+
+/** How often a message may be delivered out of the holder. */
+const deliveries = 1_000_000
+
+/** Creates a queue, and waits until messages are safe in it. */
+export async function declareSafely(http: Http, {vhost, name}: Place, declaration: queues.Declaration): Promise<void> {
+  await queues.declare(http, vhost, name, declaration)
+  await setTimeout(youngMs)
+}
+
+/**
+ * Creates the queue that holds the messages of another one. It has a policy of its own, since others may limit all queues. It makes
+ * dead letters, and refuses messages when it is full, if the other queue does.
+ *
+ * @throws ToolError (69) if an operator policy would let it lose messages
+ */
+export async function createHolder(http: Http, holder: Place, queue: Queue): Promise<void> {
+  const {vhost, name} = holder
+  await policies.set(http, 'policies', vhost, name, {
+    pattern: `^${name}$`,
+    'apply-to': 'queues',
+    priority: 1_000_000_000,
+    definition: {'delivery-limit': deliveries},
+  })
+  const [{keeps: old}] = (await findKeepers(http, vhost, [queue])) as [Keeper]
+  const letters = (['dead-letter-exchange', 'dead-letter-routing-key'] as const).flatMap((setting) => {
+    const value = old.get(setting)
+    return value === undefined ? [] : [[`x-${setting}`, value]]
+  })
+  const own: JsonObject = {'x-queue-type': 'quorum', 'x-delivery-limit': deliveries, ...Object.fromEntries(letters)}
+  const [keeper] = (await findKeepers(http, vhost, [{name, type: 'quorum', arguments: own}])) as [Keeper]
+  const {messages} = await count(http, queue)
+  const coming = {messages, bytes: () => countBytes(http, queue)}
+  // Even dead letters would not come back with the others.
+  const reason =
+    (await whyDropped(keeper, coming, noLoad)) ?? (await whyLost(http, keeper, coming, {...noLoad, isIdle: true}))
+  if (reason !== undefined)
+    throw new ToolError(
+      `an operator policy applies to all queues, also to the one that holds the messages meanwhile: ${reason}.`,
+      'unavailable',
+    )
+  const overflow = old.dropsOldest ? {} : {'x-overflow': 'reject-publish'}
+  await declareSafely(http, holder, {durable: true, auto_delete: false, arguments: {...own, ...overflow}})
+}
