@@ -35,6 +35,10 @@ export interface Finding {
   command?: string[]
 }
 
+/** The words of a command for one queue, whose name may look like an option. */
+export const onQueue = (command: string, {vhost, name}: {vhost: string; name: string}, ...options: string[]) =>
+  name.startsWith('-') ? [command, '-p', vhost, ...options, '--', name] : [command, '-p', vhost, name, ...options]
+
 /** A kind of problem. `find` looks for it in facts that were read before, and asks nobody. */
 export interface Rule<Facts> {
   name: string

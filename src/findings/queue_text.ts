@@ -110,10 +110,16 @@ function deadLettersText({exchange, routing_key: key, queues}: NonNullable<Descr
 
 function consumerEntry({consumer, client, held}: Consuming): Entry {
   const {consumer_tag: tag, ack_required: acknowledges, prefetch_count: limit, active} = consumer
-  const holds = held === undefined ? '' : `holds ${count(held)}${limit > 0 ? ` of at most ${count(limit)}` : ''}`
+  const holds = held === undefined ? '' : heldText(held, limit)
   const ownTag = tag.startsWith('amq.ctag-') ? '' : `tag ${tag}`
   const facts = [acknowledges ? holds : 'does not acknowledge', active ? '' : 'waits for its turn', ownTag]
   return [client ? clientText(client) : 'unknown', facts.filter(Boolean).join(', ')]
+}
+
+/** The broker counts for the whole channel, which may have other consumers. */
+function heldText(held: number, limit: number): string {
+  if (limit === 0) return `holds ${count(held)}`
+  return held > limit ? `its channel holds ${count(held)}` : `holds ${count(held)} of at most ${count(limit)}`
 }
 
 /** A description for programs, with names as in the API. */

@@ -99,6 +99,11 @@ describe('the rules of doctor', () => {
     expect(say({queues})).toEqual(['queue "orders" has 5 messages and no consumer'])
   })
 
+  it('suggest a command that works for a queue whose name looks like an option', () => {
+    const [found] = find({queues: [queue('-q', {messages: 1})]})
+    expect(found?.command).toEqual(['describe_queue', '-p', '/', '--', '-q'])
+  })
+
   it('find out from policies that a queue is full', () => {
     const full = {messages: 9, messages_ready: 9}
     expect(say({queues: [queue('a', full)], policies: [policy('short', '', 0)]})).toEqual([

@@ -3,7 +3,7 @@ import type {NamedPolicy} from '../../api/policies.js'
 import type {SeenQueue} from '../../api/recent.js'
 import {groupBy} from '../../output/words.js'
 import type {Cluster} from '../cluster.js'
-import type {Finding, Rule} from '../finding.js'
+import {type Finding, onQueue, type Rule} from '../finding.js'
 
 /** Somebody expects what a policy says, if it matches a queue. But only one policy is in effect for each queue. */
 export const unusedPolicy: Rule<Cluster> = {
@@ -50,7 +50,7 @@ function explain(policy: NamedPolicy, cluster: Cluster, governed: Governed): Fou
     return {
       objects: [{kind: 'policy', vhost, name}],
       message: `has no effect on queue ${JSON.stringify(queue.name)} or any other, since ${obstacleText(obstacle, queue.type)}`,
-      command: ['describe_queue', '-p', vhost, queue.name],
+      command: onQueue('describe_queue', {vhost, name: queue.name}),
     }
   }
   return undefined

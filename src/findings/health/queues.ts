@@ -1,7 +1,7 @@
 import type {SeenQueue} from '../../api/recent.js'
 import {amount, rate} from '../../output/numbers.js'
 import type {Cluster} from '../cluster.js'
-import type {Finding, Rule} from '../finding.js'
+import {type Finding, onQueue, type Rule} from '../finding.js'
 
 const objects = ({vhost, name}: SeenQueue): Finding['objects'] => [{kind: 'queue', vhost, name}]
 
@@ -111,4 +111,4 @@ export const noConsumer: Rule<Cluster> = {
       })),
 }
 
-const describe = ({vhost, name}: SeenQueue) => ['describe_queue', '-p', vhost, name]
+const describe = (queue: SeenQueue) => onQueue('describe_queue', queue)

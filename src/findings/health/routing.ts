@@ -2,7 +2,7 @@ import type {SeenChannel, SeenQueue} from '../../api/recent.js'
 import {count, rate} from '../../output/numbers.js'
 import {groupBy, groupsOf} from '../../output/words.js'
 import type {Cluster} from '../cluster.js'
-import {inVhost, type Rule, type Subject} from '../finding.js'
+import {inVhost, onQueue, type Rule, type Subject} from '../finding.js'
 
 const dropped = ({message_stats: stats}: SeenChannel) => Number(stats?.drop_unroutable_details?.avg_rate ?? 0)
 
@@ -66,7 +66,7 @@ export const deadLetters: Rule<Cluster> = {
       return {
         objects: [end.object],
         message: `${end.problem}, so the dead letters of queue ${JSON.stringify(first)}${others} are lost`,
-        command: ['describe_queue', '-p', String(end.object.vhost), first],
+        command: onQueue('describe_queue', {vhost: String(end.object.vhost), name: first}),
       }
     })
   },

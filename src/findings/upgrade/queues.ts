@@ -5,7 +5,7 @@ import {isAtLeast} from '../../api/releases.js'
 import {byBytes} from '../../erlang/byte_order.js'
 import {agree, groupsOf, listed} from '../../output/words.js'
 import type {Cluster} from '../cluster.js'
-import type {Finding} from '../finding.js'
+import {type Finding, onQueue} from '../finding.js'
 import type {Upgrade, UpgradeRule} from './facts.js'
 
 const byName = (one: Queue, other: Queue) => byBytes(one.vhost, other.vhost) || byBytes(one.name, other.name)
@@ -63,7 +63,7 @@ export const transientQueues: UpgradeRule = {
       queues.filter((queue) => !isOfCelery(queue)),
       (own) => ({
         message: `${agree(own, 'is', 'are')} ${problem}: ${advice}`,
-        command: ['delete_queue', '-p', own[0].vhost, own[0].name, '--if-empty', '--if-unused'],
+        command: onQueue('delete_queue', own[0], '--if-empty', '--if-unused'),
       }),
     )
   },
@@ -108,7 +108,7 @@ export const unsynchronisedMirrors: UpgradeRule = {
   find: ({cluster, unsynchronised = []}) =>
     describeQueues(cluster, unsynchronised, ([{vhost, name}, ...more]) => ({
       message: `${agree([name, ...more], 'has a mirror that lacks', 'have mirrors that lack')} messages: while the node of the queue restarts, nobody can use it, or messages are lost`,
-      command: ['sync_queue', '-p', vhost, name],
+      command: onQueue('sync_queue', {vhost, name}),
     })),
 }
 
