@@ -27,6 +27,8 @@ const environment = ({node, home, folder, ports, inetrc}: Settings, path: string
   RABBITMQ_CONF_ENV_FILE: join(folder, 'rabbitmq-env.conf'),
   RABBITMQ_ENABLED_PLUGINS_FILE: join(folder, 'enabled_plugins'),
   RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: loopbackOnly,
+  // Otherwise all nodes would bind their first scheduler to the same processor.
+  RABBITMQ_SCHEDULER_BIND_TYPE: 'u',
   RABBITMQ_CTL_ERL_ARGS: loopbackOnly,
   // The tools listen on any free port for the Erlang distribution.
   RABBITMQ_CTL_DIST_PORT_MIN: '0',
