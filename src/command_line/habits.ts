@@ -18,9 +18,17 @@ export function withOwnOptions(words: readonly string[], definitions: Switches):
   const replaced = words.map((word, at) => {
     const [typed = ''] = word.split('=', 1)
     const own = at < end && optionTyped(typed, definitions) === undefined ? habits.get(typed) : undefined
-    return own === undefined ? word : own + word.slice(typed.length)
+    // An error names the option as it was typed.
+    const isKnown = own !== undefined && optionTyped(own.replace(/=.*/, ''), definitions) !== undefined
+    return isKnown ? own + word.slice(typed.length) : word
   })
   return replaced.every((word, at) => word === words[at]) ? words : replaced
+}
+
+/** @throws UsageError for a second --match, which seems to narrow the first one as --where does, and would replace it */
+export function expectOneMatch(words: readonly string[], options: Options): void {
+  if (options.has('match') && words.filter((word) => /^--match(=|$)/.test(word)).length > 1)
+    throw new UsageError("--match can be given once: for another pattern, add --where 'name~PATTERN'")
 }
 
 /** @throws UsageError for `-n 5`, which elsewhere is a number of lines, and here a node */

@@ -1,7 +1,7 @@
 import {UsageError} from '../errors.js'
 import {type FormatterName, formatterNames} from '../output/index.js'
 import {argumentsOf, globals, optionsOf, originalOptionsOf} from './flags.js'
-import {expectNode, withOwnOptions} from './habits.js'
+import {expectNode, expectOneMatch, withOwnOptions} from './habits.js'
 import {type Invocation, lastValue} from './invocation.js'
 import type {CommandClass} from './load.js'
 import {isShown, mask, withoutSecrets} from './masking.js'
@@ -30,6 +30,7 @@ export async function readOptions(invocation: Invocation, Class: CommandClass): 
     if (formatter !== undefined && !formatterNames.includes(formatter as FormatterName))
       throw new UsageError(`unknown formatter '${formatter}', use one of ${formatterNames.join(', ')}`)
     if (!invocation.tool.isOriginal) expectNode(options, definitions)
+    expectOneMatch(words, options)
     checkCount(Class, given, options)
   }
   return {...invocation, args: Class.ignoresMore ? [] : given, options}

@@ -33,6 +33,7 @@ export function readCondition(text: string, columns: Columns<never>): Condition 
   // A variable of a shell may be empty by mistake.
   if (wanted === '') throw new UsageError(`'${text}' has no value: to find empty ones, write '${column}~${empty}'`)
   if (operator === '~') return matching(column, before === '' ? after + wanted : wanted)
+  if (wanted.startsWith('=')) throw new UsageError(`'${text}' has an equals sign too many: remove it`)
   if ((before === '') !== (after === '') || /\s$/.test(wanted))
     throw new UsageError(`'${text}' has a space too many: remove it`)
   const number = numberIn(wanted)
@@ -84,7 +85,8 @@ interface Comparison {
 }
 
 function findDifference({column, operator, wanted, number, value, text}: Comparison): string | undefined {
-  const isSame = text === wanted || (isNumber(value) && Number(text) === number)
+  const isAmong = Array.isArray(value) && value.some((each) => cell(each) === wanted)
+  const isSame = text === wanted || isAmong || (isNumber(value) && Number(text) === number)
   if (operator === '=') return isSame ? undefined : `${column} is ${text}, not ${wanted}`
   if (isSame) return `${column} is ${text}`
   // A misspelt value would make everything match.

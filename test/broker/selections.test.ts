@@ -116,6 +116,18 @@ it('purges what matches, and says which queues cannot be purged', async () => {
   expect(await run('check_queue', '-p', vhost, 'p-classic', 'messages=0')).toMatchObject({exitCode: 0})
 })
 
+it('finds a tag among the others of a user', async () => {
+  await send('PUT', '/users/tagged-boss', {password: 's3cret', tags: 'monitoring,administrator'})
+  await send('PUT', '/users/tagged-clerk', {password: 's3cret', tags: 'monitoring'})
+  const remove = (where: string) =>
+    ours(broker, ['delete_user', '--match', '^tagged-', '--where', where, '--yes'], ownName)
+  const left = async () => JSON.stringify(await send('GET', '/users')).match(/tagged-\w+/g)
+  await remove('tags!=administrator')
+  expect(await left()).toEqual(['tagged-boss'])
+  await remove('tags=administrator')
+  expect(await left()).toBeNull()
+})
+
 it('sees the consumers of others, also with few rights', async () => {
   const lesser = {RMQCTL_USERNAME: 'selecting', RMQCTL_PASSWORD: 's3cret'}
   await send('PUT', '/users/selecting', {password: 's3cret', tags: 'management'})

@@ -121,6 +121,8 @@ describe('a list', () => {
   })
 
   for (const [words, reason] of [
+    [['--match', 'a', '--match=b'], '--match can be given once'],
+    [['--where', 'messages==0'], 'has an equals sign too many'],
     [['--match', ''], "--match '' matches every name"],
     [['--where', 'consumer=0'], 'Did you mean consumers?'],
     [['--sort', 'size'], 'Info key(s) size are not supported'],

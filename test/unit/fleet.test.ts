@@ -109,6 +109,7 @@ describe('--profile with a pattern', () => {
 
   it.each([
     [['--profile', 'nosuch*', 'list_vhosts'], 78, "No profile matches 'nosuch*': there are prod-eu, prod-us, staging."],
+    [['--profile', '!prod-EU', '--yes', 'add_vhost', 'a'], 78, "No profile matches 'prod-EU'"],
     [['--profile', 'prod-*', '--url', 'http://mq:15672', 'list_vhosts'], 64, '--url is for one cluster'],
     [['--profile', 'prod-*', 'top'], 64, 'top works with one cluster at a time, since it fills the screen'],
     [['--profile', 'prod-*', 'config', 'show'], 64, 'since it asks no broker'],
