@@ -32,6 +32,8 @@ export class Known {
     return this.#wanted.listed.has(key) || (!this.#wanted.absent.has(key) && this.#live.find(kind, item) !== undefined)
   }
 
+  isAbsent = (kind: Kind, item: JsonObject): boolean => this.#wanted.absent.has(keyOf(kind, item))
+
   lacksNothing = (each: Listed): boolean => this.missing(each) === undefined
 
   /** The object without which another cannot be. */
@@ -60,6 +62,7 @@ export function needsOf(kind: Kind, item: JsonObject): Found[] {
 export async function homelessError(all: readonly Listed[], known: Known): Promise<ToolError> {
   const pairs = all.map((each) => ({each, missing: known.missing(each) as Found}))
   const lines = await linesOn(pairs, ({kind, item}) => {
+    if (known.isAbsent(kind, item)) return ', which is listed under absent: list both there, or neither'
     const advice = ` (add it to the files as vhosts: [{name: ${JSON.stringify(item.name)}}], or create it with add_vhost)`
     return `${kind === vhost ? advice : ''}, which is neither in the files nor on the broker`
   })

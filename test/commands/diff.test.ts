@@ -39,6 +39,16 @@ ${production} overrides queue "a" (arguments.x-max-length, arguments.x-overflow)
     )
   })
 
+  it('says if a binding needs a queue that is to be absent', async () => {
+    clusters({blue: {'/api/vhosts': [{name: '/'}]}, green: {}})
+    const base = definitionsFile('queues: [{name: a}]\nbindings: [{source: amq.fanout, destination: a}]')
+    const production = definitionsFile('rmqctl: {absent: {queues: [{name: a}]}}')
+    expect(await run('diff', '--url', 'http://guest:s3cret@blue:15672', base, '--override', production)).toMatchObject({
+      exitCode: 65,
+      stderr: expect.stringContaining('needs the queue "a", which is listed under absent'),
+    })
+  })
+
   it('prints a plan for a pull request with --formatter markdown, which no name can end', async () => {
     brokerWith([classic('a', {durable: false}), classic('b```'), classic('c')])
     usageOf([classic('a', {messages: 1}), classic('b```', {messages: 19})])
