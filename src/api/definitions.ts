@@ -124,6 +124,15 @@ export const create = (http: Http, category: string, items: readonly JsonObject[
 export const createTogether = (http: Http, all: Record<string, readonly JsonObject[]>) =>
   http.post('/definitions', all, {ifLost: 'undone'})
 
+class NotMade extends ToolError {}
+
+/**
+ * Whether an import may have failed because its virtual host is still starting, after somebody else has created it. The broker lists
+ * it already, but leaves queues out or refuses them (3.10.8).
+ */
+export const mayBeTooEarly = (error: unknown): boolean =>
+  error instanceof NotMade || (HttpError.is(error, 400) && error.reason.includes('queue_supervisor_not_found'))
+
 /**
  * Makes sure that an import has made its queues and bindings. As long as fewer nodes run than the setting
  * `cluster_formation.target_cluster_size_hint` says, the broker leaves out all of them, and answers 204 (3.10.8 to 4.3.6).
@@ -138,7 +147,7 @@ export async function expectMade(http: Http, category: string, items: readonly J
       ? await isThere(http, item)
       : (await bindings.between(http, item as unknown as bindings.Identity)).length > 0
   if (!isMade)
-    throw new ToolError(
+    throw new NotMade(
       `the broker has made none of the ${category}: it waits until as many nodes run as cluster_formation.target_cluster_size_hint says.`,
       'unavailable',
     )

@@ -1,3 +1,5 @@
+import pRetry from 'p-retry'
+
 import {isGone} from '../api/broker_errors.js'
 import * as definitions from '../api/definitions.js'
 import type {JsonObject} from '../erlang/json.js'
@@ -184,8 +186,11 @@ async function importAll(http: Http, changes: readonly Change[], {isRehearsal}: 
   for (const change of changes) change.isUnderWay = true
   try {
     const items = changes.map(({item}) => definitionOf(kind, item))
-    await definitions.create(http, kind.category, items)
-    if (!isRehearsal) await definitions.expectMade(http, kind.category, items)
+    const send = async () => {
+      await definitions.create(http, kind.category, items)
+      if (!isRehearsal) await definitions.expectMade(http, kind.category, items)
+    }
+    await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => definitions.mayBeTooEarly(error)})
     for (const change of changes) change.result = 'done'
   } catch (error) {
     const vhosts = [...new Set(changes.map(({item}) => String(item.vhost)))]

@@ -32,6 +32,22 @@ describe('apply', () => {
     api.done()
   })
 
+  it('waits for a virtual host that is still starting', async () => {
+    brokerWith([classic('a')])
+    const answerImport = () => management().post('/api/definitions', {queues: [wanted]})
+    const answerLook = () => management().get('/api/queues/%2F/b').query(true)
+    answerImport().reply(204)
+    answerLook().reply(404, notFound)
+    answerImport().reply(400, {
+      error: 'bad_request',
+      reason: ['badmatch', ['error', ['queue_supervisor_not_found', []]]],
+    })
+    answerImport().reply(204)
+    answerLook().reply(200, {name: 'b'})
+    comparedWith([classic('a'), classic('b', {type: 'quorum'})])
+    expect(await run('apply', file())).toMatchObject({exitCode: 0, stderr: ''})
+  })
+
   it('imports few objects first, and more at a time if the broker is fast', async () => {
     const names = Array.from({length: 900}, (_, index) => `q${index}`)
     const sizes: number[] = []
@@ -51,9 +67,11 @@ describe('apply', () => {
     brokerWith([classic('a')], 2)
     management()
       .post('/api/definitions')
+      .times(4)
       .reply(204)
       .get('/api/queues/%2F/b')
       .query({columns: 'name', disable_stats: 'true'})
+      .times(4)
       .reply(404, notFound)
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain('failed: the broker has made none of the queues: it waits until as many nodes run as ')
