@@ -5,12 +5,14 @@ import amqp, {type ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
-import {noClients, noneOpen, openStream, until} from './clients.js'
+import {startBroker} from '../helpers/broker/index.js'
+import {noneOpen, openStream, until} from './clients.js'
 import {type Case, compareChanges, compareOutcomes} from './compare.js'
 import {ours, ownName, theirs, words} from './tools.js'
 
-const broker = connect(inject('broker'))
+// These tests count all connections of a node. On the shared broker, 3.10.8 sometimes goes on listing an internal connection of an
+// earlier test, even after its virtual host was deleted.
+const broker = await startBroker({release: inject('release')})
 const isOld = inject('release') === '3.10.8'
 
 const vhost = 'clo ä/b "c"'
@@ -19,16 +21,12 @@ const [v, u] = [vhost, user].map(encodeURIComponent) as [string, string]
 const node = broker.node
 
 beforeAll(async () => {
-  await noClients(broker)
   await api(broker, 'PUT', `/vhosts/${v}`, {})
   await api(broker, 'PUT', `/users/${u}`, {password: 's3cret', tags: 'management'})
   const grant = {configure: '.*', write: '.*', read: '.*'}
   for (const name of ['guest', user]) await api(broker, 'PUT', `/permissions/${v}/${encodeURIComponent(name)}`, grant)
 })
-afterAll(async () => {
-  await api(broker, 'DELETE', `/vhosts/${v}`)
-  await api(broker, 'DELETE', `/users/${u}`)
-})
+afterAll(() => broker.stop())
 
 /** A client that remembers why it was closed. */
 class Client {
