@@ -2,7 +2,7 @@ import {createHash} from 'node:crypto'
 import {setTimeout} from 'node:timers/promises'
 
 import {ifThere} from '../api/broker_errors.js'
-import * as definitions from '../api/definitions.js'
+import * as bulk from '../api/bulk.js'
 import * as exchanges from '../api/exchanges.js'
 import * as parameters from '../api/parameters.js'
 import * as shovels from '../api/shovels.js'
@@ -70,9 +70,9 @@ export async function makeLinks(
   await Promise.all(
     [clusters.old, clusters.new].map(async (http) => {
       await keepReturned(http, new Set(queues.map(({vhost}) => vhost)))
-      await definitions.createTogether(http, {exchanges, bindings})
+      await bulk.createTogether(http, {exchanges, bindings})
       // A shovel would lose what it publishes to an exchange without bindings.
-      await definitions.expectMade(http, 'bindings', bindings)
+      await bulk.expectMade(http, 'bindings', bindings)
     }),
   )
   const known = new Map((await listLinks(clusters.new)).map((link) => [keyOf(link), link]))
@@ -97,7 +97,7 @@ export async function makeLinks(
     if (!link || canonical(link.value) !== canonical(value)) return [{...shovel, value}]
     return isStarted(link) ? [] : [{...shovel, value: startedAnew(value)}]
   })
-  if (made.length > 0) await definitions.create(clusters.new, 'parameters', made)
+  if (made.length > 0) await bulk.create(clusters.new, 'parameters', made)
 }
 
 /**
@@ -138,7 +138,7 @@ export async function turn(http: Http, links: readonly Link[], home: Home, isGen
     const gently = isGentle ? {'src-consumer-args': {'x-priority': -5}} : {}
     return {vhost, component: 'shovel', name, value: startedAnew({...rest, ...gently, ...ends} as JsonObject)}
   })
-  await definitions.create(http, 'parameters', turned)
+  await bulk.create(http, 'parameters', turned)
 }
 
 /** Waits until all shovels run. @returns those that do not, with the reason of the broker */

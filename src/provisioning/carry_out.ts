@@ -1,7 +1,7 @@
 import pRetry from 'p-retry'
 
 import {isGone} from '../api/broker_errors.js'
-import * as definitions from '../api/definitions.js'
+import * as bulk from '../api/bulk.js'
 import type {JsonObject} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
@@ -187,10 +187,10 @@ async function importAll(http: Http, changes: readonly Change[], {isRehearsal}: 
   try {
     const items = changes.map(({item}) => definitionOf(kind, item))
     const send = async () => {
-      await definitions.create(http, kind.category, items)
-      if (!isRehearsal) await definitions.expectMade(http, kind.category, items)
+      await bulk.create(http, kind.category, items)
+      if (!isRehearsal) await bulk.expectMade(http, kind.category, items)
     }
-    await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => definitions.mayBeTooEarly(error)})
+    await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.mayBeTooEarly(error)})
     for (const change of changes) change.result = 'done'
   } catch (error) {
     const vhosts = [...new Set(changes.map(({item}) => String(item.vhost)))]
@@ -231,5 +231,5 @@ function make(http: Http, change: Change, isAdministrator: boolean): Promise<unk
 /** Creates one object. An administrator needs no permissions in the virtual host for an import. */
 const create = (http: Http, kind: Kind, item: JsonObject, isAdministrator: boolean): Promise<unknown> =>
   isAdministrator && kind.isImported
-    ? definitions.create(http, kind.category, [definitionOf(kind, item)])
+    ? bulk.create(http, kind.category, [definitionOf(kind, item)])
     : kind.create(http, item)

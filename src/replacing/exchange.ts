@@ -1,6 +1,6 @@
 import type {Identity} from '../api/bindings.js'
 import {ifThere} from '../api/broker_errors.js'
-import * as definitions from '../api/definitions.js'
+import * as bulk from '../api/bulk.js'
 import * as exchanges from '../api/exchanges.js'
 import * as permissions from '../api/permissions.js'
 import {canonical, type JsonObject} from '../erlang/json.js'
@@ -70,7 +70,7 @@ const create = (
   grants: readonly permissions.TopicGrant[] = [],
   copies: readonly Identity[] = [],
 ): Promise<unknown> =>
-  definitions.createTogether(http, {
+  bulk.createTogether(http, {
     exchanges: [{vhost, name, ...definition} as JsonObject],
     topic_permissions: grants as unknown as JsonObject[],
     bindings: copies as unknown as JsonObject[],

@@ -1,6 +1,6 @@
 import {ifThere} from '../api/broker_errors.js'
+import * as bulk from '../api/bulk.js'
 import * as connections from '../api/connections.js'
-import * as definitions from '../api/definitions.js'
 import * as limits from '../api/limits.js'
 import * as parameters from '../api/parameters.js'
 import * as session from '../api/session.js'
@@ -69,7 +69,7 @@ export async function letBack(http: Http, notes: Notes): Promise<void> {
   const there = await listShovels(http)
   const missing = notes.shovels.filter((each) => !there.some(isSame(each)))
   // An administrator needs no permissions in the virtual host of a shovel for an import.
-  if (missing.length > 0) await definitions.create(http, 'parameters', missing as unknown as JsonObject[])
+  if (missing.length > 0) await bulk.create(http, 'parameters', missing as unknown as JsonObject[])
 }
 
 /** The limit that lets nobody in. */
