@@ -2,6 +2,7 @@ import type {JsonObject} from '../erlang/json.js'
 import {HttpError, InvalidName, ToolError} from '../errors.js'
 import {type Http, path} from '../http/client.js'
 import * as bindings from './bindings.js'
+import * as deletionMarks from './deletion_marks.js'
 import {noStatistics} from './statistics.js'
 
 /**
@@ -14,8 +15,14 @@ export const create = (http: Http, category: string, items: readonly JsonObject[
   createTogether(http, {[category]: items})
 
 /** Like `create`, for several categories. What belongs to an exchange comes right after it. */
-export const createTogether = (http: Http, all: Record<string, readonly JsonObject[]>) =>
-  http.post('/definitions', all, {ifLost: 'undone'})
+export async function createTogether(http: Http, all: Record<string, readonly JsonObject[]>): Promise<void> {
+  const {exchanges} = all
+  if (exchanges)
+    await deletionMarks.clear(http, (mark) =>
+      exchanges.some(({vhost, name}) => vhost === mark.vhost && name === mark.name),
+    )
+  await http.post('/definitions', all, {ifLost: 'undone'})
+}
 
 class NotMade extends ToolError {}
 
@@ -34,7 +41,7 @@ export const mayBeTooEarly = (error: unknown): boolean =>
  */
 export async function expectMade(http: Http, category: string, items: readonly JsonObject[]): Promise<void> {
   const [item] = items
-  if (!item || (category !== 'queues' && category !== 'bindings')) return
+  if (!item || http.isRehearsal || (category !== 'queues' && category !== 'bindings')) return
   const isMade =
     category === 'queues'
       ? await isThere(http, item)

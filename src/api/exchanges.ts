@@ -1,7 +1,9 @@
+import {shellWords} from '../command_line/shell.js'
 import type {JsonObject} from '../erlang/json.js'
 import {HttpError, ToolError} from '../errors.js'
 import {type Http, path} from '../http/client.js'
 import {ExchangeNotFound} from './broker_errors.js'
+import * as deletionMarks from './deletion_marks.js'
 import * as session from './session.js'
 import {noStatistics} from './statistics.js'
 import * as vhosts from './vhosts.js'
@@ -67,11 +69,29 @@ export async function alternateOf(http: Http, vhost: string, exchange: Exchange)
 /** What a new exchange is like. The API would make it transient if `durable` were left out. */
 export type Declaration = Pick<Exchange, 'type' | 'durable' | 'auto_delete' | 'internal' | 'arguments'>
 
-/** Creates an exchange. One that is there stays as it is, and the API says so only for some members. */
+/**
+ * Creates an exchange. One that is there stays as it is, and the API says so only for some members.
+ * @throws ToolError (77) if an interrupted deletion is in the way, and the user may not clear its mark
+ */
 export async function declare(http: Http, vhost: string, name: string, exchange: Declaration): Promise<void> {
   session.expectOneLine(name)
+  const isCalledNew = (await put(http, vhost, name, exchange)) === 201
+  if (!isCalledNew || http.isRehearsal || (await find(http, vhost, name))) return
   try {
-    await http.put(path`/exchanges/${vhost}/${name}`, exchange)
+    await deletionMarks.clear(http, (mark) => mark.vhost === vhost && mark.name === name)
+  } catch (error) {
+    if (!HttpError.is(error, 401, 403)) throw error
+    throw new ToolError(
+      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${shellWords(deletionMarks.clearingWords({vhost, name}))}`,
+      'noPermission',
+    )
+  }
+  await put(http, vhost, name, exchange)
+}
+
+async function put(http: Http, vhost: string, name: string, exchange: Declaration): Promise<number> {
+  try {
+    return await http.put(path`/exchanges/${vhost}/${name}`, exchange)
   } catch (error) {
     throw HttpError.is(error, 404)
       ? await vhosts.explainNotFound(http, vhost)

@@ -115,7 +115,6 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
       name: caller.name,
       isAdministrator: session.isAdministrator(caller),
       allowsLoss: this.planOptions['allow-data-loss'],
-      isRehearsal: this.rehearsal !== undefined,
       goesOn,
     })
     if (!this.rehearsal) await verify(http, comparison, caller.name)

@@ -93,13 +93,16 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     try {
       const {vhost} = this.flags
       const now = await addLinks(http, await takeSnapshot(http, vhost), vhost)
-      const findings = withOptions(findAll(healthRules, new Cluster(now)), connectionWords(this.invocation.options))
+      const findings = findAll(healthRules, new Cluster(now))
       // Another rmqctl may be moving messages at this moment.
       const lasting = findings.filter(({objects}) => !objects.every(({name}) => mayBeInUse(name)))
       const isPartial = vhost === undefined && (await hasHiddenVhosts(http, now))
       // What an interrupted run has left may be the cause of the rest.
       return {
-        findings: [...(await findInterrupted(http, vhost)), ...lasting],
+        findings: withOptions(
+          [...(await findInterrupted(http, vhost)), ...lasting],
+          connectionWords(this.invocation.options),
+        ),
         hidden: [...now.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
       }
     } finally {

@@ -68,6 +68,11 @@ export class Http {
     return this.#endpoints.changes
   }
 
+  /** Whether changes are only recorded, as for `explain`. Then it is of no use to look what they have done. */
+  get isRehearsal(): boolean {
+    return this.#endpoints.recorder !== undefined
+  }
+
   /** The last requests that succeeded, for messages. */
   get answered(): readonly string[] {
     return this.#endpoints.answered

@@ -27,7 +27,7 @@ export class Endpoints {
   readonly #timeout: number | undefined
   /** The longest time to wait before a request is repeated. */
   readonly #patienceMs: number
-  readonly #recorder: Recorder | undefined
+  readonly recorder: Recorder | undefined
   #deadline: number | undefined
   readonly retries: number
   readonly changes = new Changes()
@@ -46,7 +46,7 @@ export class Endpoints {
     this.#timeout = timeout
     // Without a limit for answers there is none here either.
     this.#patienceMs = idleMs || Number.POSITIVE_INFINITY
-    this.#recorder = recorder
+    this.recorder = recorder
     this.retries = retries
   }
 
@@ -78,7 +78,7 @@ export class Endpoints {
    */
   send(request: Request, login?: Login): Promise<Answer> {
     const ask = () => this.#ask(request, login)
-    return this.#recorder ? this.#recorder.record(request, this.current, login, ask) : ask()
+    return this.recorder ? this.recorder.record(request, this.current, login, ask) : ask()
   }
 
   async #ask(request: Request, login?: Login): Promise<Answer> {

@@ -3,6 +3,7 @@ import {setTimeout} from 'node:timers/promises'
 
 import {ifThere} from '../api/broker_errors.js'
 import * as bulk from '../api/bulk.js'
+import * as deletionMarks from '../api/deletion_marks.js'
 import * as exchanges from '../api/exchanges.js'
 import * as parameters from '../api/parameters.js'
 import * as shovels from '../api/shovels.js'
@@ -162,13 +163,13 @@ const patienceMs = 10_000
  */
 export async function removeLinks(clusters: {old: Http; new: Http}, vhost?: string): Promise<void> {
   const isMeant = (each: {vhost: string}) => vhost === undefined || each.vhost === vhost
+  const isOwn = (each: Place) => each.name.startsWith(migrationPrefix) && isMeant(each)
   for (const link of (await listLinks(clusters.new)).filter(isMeant))
     await removeShovel(clusters.new, {vhost: link.vhost, name: link.shovel})
   for (const http of [clusters.old, clusters.new]) {
     await dropReturned(http, isMeant)
-    const own = (await exchanges.listEverywhere(http)).filter(
-      (each) => each.name.startsWith(migrationPrefix) && isMeant(each),
-    )
-    for (const each of own) await ifThere(exchanges.remove(http, each.vhost, each.name))
+    for (const each of (await exchanges.listEverywhere(http)).filter(isOwn))
+      await ifThere(exchanges.remove(http, each.vhost, each.name))
+    await deletionMarks.clear(http, isOwn)
   }
 }

@@ -20,8 +20,6 @@ export interface Caller {
   isAdministrator: boolean
   /** Whether queues may lose messages, since the caller has seen the plan and allowed it. */
   allowsLoss: boolean
-  /** Whether nothing is changed in fact, so that there is nothing new to see either. */
-  isRehearsal: boolean
   /** Asked before each change; once it says no, none is begun any more. */
   goesOn: () => boolean
 }
@@ -80,7 +78,7 @@ function stagesOf(changes: readonly Change[], caller: Caller): Stage[] {
   return [
     first as Stage,
     stage(changes.filter(isEarly)),
-    (http) => raiseLimits(http, of(vhostLimits, false), caller),
+    (http) => raiseLimits(http, of(vhostLimits, false)),
     ...rest,
     ...kinds
       .filter((kind) => !isOfPolicies(kind))
@@ -98,7 +96,7 @@ const comesWithQueues = ({kind, action, item, differences}: Change, all: readonl
   all.some((other) => other.kind === queue && other.action === 'replace' && other.item.vhost === item.name)
 
 /** Lifts limits before the queues that they would refuse; the stage of the limits then sets those that are lowered. */
-async function raiseLimits(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
+async function raiseLimits(http: Http, changes: readonly Change[]): Promise<void> {
   const raised = changes.flatMap((change) => {
     const limits = change.live && loosened(change.item, change.live)
     return limits ? [{change, limits}] : []
@@ -106,7 +104,6 @@ async function raiseLimits(http: Http, changes: readonly Change[], caller: Calle
   await checkAgain(
     http,
     raised.map(({change}) => change),
-    caller,
   )
   for (const {change, limits} of raised) {
     if (change.result !== undefined || !(await attempt(change, () => vhostLimits.create(http, limits), false))) continue
@@ -116,8 +113,8 @@ async function raiseLimits(http: Http, changes: readonly Change[], caller: Calle
 }
 
 /** Marks the changes whose objects are not what the plan shows. */
-async function checkAgain(http: Http, changes: readonly Change[], {isRehearsal}: Caller): Promise<void> {
-  if (isRehearsal || changes.length === 0) return
+async function checkAgain(http: Http, changes: readonly Change[]): Promise<void> {
+  if (http.isRehearsal || changes.length === 0) return
   await lookAgain(http, changes).catch((error) => {
     for (const change of changes) noteFailure(change, error)
   })
@@ -125,7 +122,7 @@ async function checkAgain(http: Http, changes: readonly Change[], {isRehearsal}:
 
 /** Marks the changes by which queues would lose more than the plan shows. */
 async function checkQueues(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
-  if (caller.isRehearsal || caller.allowsLoss || changes.length === 0) return
+  if (http.isRehearsal || caller.allowsLoss || changes.length === 0) return
   await lookAtQueues(http, changes).catch((error) => {
     for (const change of changes) noteFailure(change, error)
   })
@@ -150,7 +147,7 @@ async function changePolicies(http: Http, changes: readonly Change[], caller: Ca
 
 async function makeAll(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
   const {isAdministrator, goesOn} = caller
-  await checkAgain(http, changes, caller)
+  await checkAgain(http, changes)
   const isReplaced = (change: Change) => change.action === 'replace' || comesWithQueues(change, changes)
   const isImported = (change: Change) =>
     isAdministrator && change.kind.isImported && change.action !== 'delete' && !isReplaced(change)
@@ -158,7 +155,7 @@ async function makeAll(http: Http, changes: readonly Change[], caller: Caller): 
   let size = firstSize
   while (imported.length > 0 && goesOn()) {
     const began = Date.now()
-    await importAll(http, imported.splice(0, size), caller)
+    await importAll(http, imported.splice(0, size))
     size = Math.min(largestSize, Math.ceil((size * importMs) / Math.max(1, Date.now() - began)))
   }
   const replaced = changes.filter((change) => change.result === undefined && isReplaced(change))
@@ -181,14 +178,14 @@ async function makeAll(http: Http, changes: readonly Change[], caller: Caller): 
 }
 
 /** What the broker refuses stays without a result, so that it is tried by itself, for the reason. */
-async function importAll(http: Http, changes: readonly Change[], {isRehearsal}: Caller): Promise<void> {
+async function importAll(http: Http, changes: readonly Change[]): Promise<void> {
   const [{kind}] = changes as [Change, ...Change[]]
   for (const change of changes) change.isUnderWay = true
   try {
     const items = changes.map(({item}) => definitionOf(kind, item))
     const send = async () => {
       await bulk.create(http, kind.category, items)
-      if (!isRehearsal) await bulk.expectMade(http, kind.category, items)
+      await bulk.expectMade(http, kind.category, items)
     }
     await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.mayBeTooEarly(error)})
     for (const change of changes) change.result = 'done'

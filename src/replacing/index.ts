@@ -1,8 +1,10 @@
+import * as deletionMarks from '../api/deletion_marks.js'
 import {expectOneLine} from '../api/session.js'
 import * as vhosts from '../api/vhosts.js'
 import {InvalidName, ToolError} from '../errors.js'
 import {type Http, path} from '../http/client.js'
 import {inParallel} from '../http/parallel.js'
+import {isTemporary} from '../moving/temporary.js'
 import {remark} from '../output/streams.js'
 import {Overtaken, Surplus, Unfinished} from './attempt.js'
 import {replaceExchange} from './exchange.js'
@@ -77,6 +79,7 @@ async function finish(left: Job): Promise<Surplus | undefined> {
     else if (error && !(error instanceof Unfinished)) remark(`Warning: '${name}' stays as it was: ${error.message}`)
   }
   await work(left, {done})
+  await deletionMarks.clear(left.http, ({vhost, name}) => vhost === left.notes.vhost && isTemporary(name))
   return surplus
 }
 

@@ -1,7 +1,12 @@
+import {setTimeout} from 'node:timers/promises'
+
+import * as deletionMarks from '../api/deletion_marks.js'
 import * as queues from '../api/queues.js'
+import {keyOf, listIfVisible} from '../api/snapshot.js'
 import {ToolError} from '../errors.js'
 import {type Finding, findAll, inVhost, type Rule} from '../findings/finding.js'
 import type {Http} from '../http/client.js'
+import {isOwn} from '../moving/temporary.js'
 import {listed} from '../output/words.js'
 import {listRuns, type Notes} from './job.js'
 
@@ -20,15 +25,35 @@ const interrupted: Rule<readonly Notes[]> = {
     }),
 }
 
+const halfDeleted: Rule<readonly deletionMarks.Mark[]> = {
+  name: 'interrupted-deletion',
+  level: 'stuck',
+  find: (all) =>
+    all.map(({vhost, name}) => ({
+      objects: [{kind: 'exchange', vhost, name}],
+      message: 'cannot be created again, since its deletion was interrupted: the broker ignores declarations of it',
+      command: deletionMarks.clearingWords({vhost, name}),
+    })),
+}
+
 /**
- * Finds runs that were killed and that nobody is finishing, for `doctor`.
+ * Finds runs and deletions that were cut off and that nobody is finishing, for `doctor`.
  * @param vhost undefined for all
  */
 export async function findInterrupted(http: Http, vhost?: string): Promise<Finding[]> {
   const dead: Notes[] = []
   for (const {name, notes} of await listRuns(http))
     if ((vhost ?? notes.vhost) === notes.vhost && !(await mayLive(http, notes.vhost, name))) dead.push(notes)
-  return findAll([interrupted], dead)
+  return [...findAll([interrupted], dead), ...findAll([halfDeleted], await listLastingMarks(http, vhost))]
+}
+
+/** Looks twice, since each deletion has a mark for a moment. rmqctl itself clears those of its own exchanges. */
+async function listLastingMarks(http: Http, vhost?: string): Promise<deletionMarks.Mark[]> {
+  const all = await listIfVisible('parameters', deletionMarks.list(http), [])
+  const first = all.filter((mark) => (vhost ?? mark.vhost) === mark.vhost && !isOwn(mark.name)).map(keyOf)
+  if (first.length === 0) return []
+  await setTimeout(1000)
+  return (await deletionMarks.list(http)).filter((mark) => first.includes(keyOf(mark)))
 }
 
 /** The lease of a run may be hidden from the user. */

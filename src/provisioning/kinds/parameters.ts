@@ -1,3 +1,4 @@
+import * as deletionMarks from '../../api/deletion_marks.js'
 import * as parameters from '../../api/parameters.js'
 import {isObject, type Json, type JsonObject} from '../../erlang/json.js'
 import type {Http} from '../../http/client.js'
@@ -48,14 +49,15 @@ export const parameter: Kind = {
       .filter((each) => vhosts.includes(String(each.vhost)) && !elsewhere.has(String(each.component)))
       .map((each) => parameter.normalise(each))
   },
-  // A shovel that moves what is there and then ends is a job, not a state.
-  isBuiltIn: ({component, value}) =>
-    component === 'shovel' && isObject(value) && ![undefined, 'never'].includes(value['src-delete-after'] as undefined),
+  isBuiltIn: ({component, value}) => component === deletionMarks.component || (component === 'shovel' && isJob(value)),
   isImported: true,
   create: set,
   update: set,
   remove: (http, item) => parameters.clear(http, item as unknown as parameters.Parameter),
 }
+
+/** A shovel that moves what is there and then ends is a job, not a state. */
+const isJob = (shovel: Json | undefined) => isObject(shovel) && (shovel['src-delete-after'] ?? 'never') !== 'never'
 
 function set(http: Http, item: JsonObject): Promise<void> {
   return parameters.set(http, item as unknown as parameters.Parameter)

@@ -1,0 +1,70 @@
+import {afterAll, beforeEach, describe, expect, inject, it} from 'vitest'
+
+import {holderOf} from '../../src/replacing/item.js'
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {drain, fill} from './filled_queue.js'
+import {makeVhost, sendTo} from './send.js'
+import {ours, ownName} from './tools.js'
+
+const broker = connect(inject('broker'))
+const marks = '/parameters/exchange-delete-in-progress/marked'
+
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const rmqctl = (...words: string[]) => ours(broker, ['-q', '-p', 'marked', ...words], ownName)
+const exists = async () => (await api(broker, 'GET', '/exchanges/marked/events')).status === 200
+
+/** Leaves what the broker leaves if a client goes away while an exchange is deleted. */
+const mark = (name: string) => send('PUT', `${marks}/${name}`, {value: true})
+
+beforeEach(async () => {
+  await makeVhost(broker, 'marked')
+  for (const name of ['events', 'other']) await mark(name)
+})
+afterAll(async () => {
+  await api(broker, 'DELETE', '/vhosts/marked')
+  await api(broker, 'DELETE', '/users/marked')
+})
+
+describe('an exchange whose deletion was interrupted', () => {
+  it('is created by declare_exchange, although the broker ignores a plain declaration', async () => {
+    await send('PUT', '/exchanges/marked/events', {type: 'direct'})
+    expect(await exists()).toBe(false)
+    expect(await rmqctl('declare_exchange', 'events')).toMatchObject({exitCode: 0})
+    expect(await exists()).toBe(true)
+    expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
+  })
+
+  it('is created by apply', async () => {
+    const stdin = JSON.stringify({exchanges: [{vhost: 'marked', name: 'events'}]})
+    expect(await ours(broker, ['apply', '-'], {...ownName, stdin})).toMatchObject({exitCode: 0})
+    expect(await exists()).toBe(true)
+    expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
+  })
+
+  it('makes a user without the policymaker tag ask for a command that helps', async () => {
+    await send('PUT', '/users/marked', {password: 's3cret', tags: 'management'})
+    await send('PUT', '/permissions/marked/marked', {configure: '.*', write: '', read: ''})
+    const declare = () => rmqctl('--username', 'marked', '--password', 's3cret', 'declare_exchange', 'events')
+    const {exitCode, stderr} = await declare()
+    expect(exitCode).toBe(77)
+    await rmqctl(...String(/ to run (.*)/.exec(stderr)?.[1]).split(' '))
+    expect(await declare()).toMatchObject({exitCode: 0})
+    expect(await exists()).toBe(true)
+  })
+
+  it('is named by doctor, and its mark is not dumped', async () => {
+    expect((await rmqctl('doctor')).stdout).toMatch(/^stuck +exchange "events" .*cannot be created/m)
+    expect(await rmqctl('dump')).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining('events')})
+  })
+
+  it('does not stop convert_queues, if it is one of its own', async () => {
+    await send('PUT', '/queues/marked/jobs', {durable: true})
+    await fill(broker, 'marked', 'jobs', 2)
+    for (const way of ['out', 'back']) await mark(`${holderOf({kind: 'queue', name: 'jobs'})}-${way}`)
+    await expect.poll(() => send('GET', '/vhosts/marked/channels'), {timeout: 30_000}).toEqual([])
+    expect(await rmqctl('convert_queues', 'jobs')).toMatchObject({exitCode: 0})
+    expect((await send('GET', '/queues/marked/jobs')).type).toBe('quorum')
+    expect(await drain(broker, 'marked', 'jobs')).toEqual(['0', '1'])
+  })
+})
