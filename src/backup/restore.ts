@@ -22,7 +22,7 @@ export class Restoration {
   /** Those through our own exchanges. */
   readonly #opened: Promise<Route>[] = []
   readonly #intakes = new Map<string, Promise<Intake>>()
-  #isOver = false
+  #closing: Promise<void> | undefined
 
   /** @param isLossAllowed whether a full queue may drop its oldest messages for those that come back */
   constructor(
@@ -51,6 +51,7 @@ export class Restoration {
 
   /** @returns whether a queue took it; an exchange that does not exist has no queue */
   async #send(message: messages.Message, exchange: string): Promise<boolean> {
+    if (this.#closing) await endOfProgram()
     try {
       return await messages.publish(this.http, this.vhost, {...message, exchange})
     } catch (error) {
@@ -80,9 +81,8 @@ export class Restoration {
 
   async #open(queue: string): Promise<string> {
     const {http, vhost} = this
-    // After an interruption, a message that is on its way must not open the exchange again.
-    if (this.#isOver) await new Promise(() => {})
     if (!(await queues.exists(http, vhost, queue))) throw queues.missing(vhost, queue)
+    if (this.#closing) await endOfProgram()
     // The same name each time, so that the next command removes what a killed one has left.
     const name = `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
     const route = Route.toQueue(http, vhost, queue, name)
@@ -90,10 +90,14 @@ export class Restoration {
     return (await route).exchange
   }
 
-  /** Deletes our own exchanges. */
-  async close(): Promise<void> {
-    this.#isOver = true
-    for (const opened of this.#opened.splice(0)) {
+  /** Deletes our own exchanges. If an interruption calls it, `publish` sends nothing more. */
+  close(): Promise<void> {
+    this.#closing ??= this.#closeRoutes()
+    return this.#closing
+  }
+
+  async #closeRoutes(): Promise<void> {
+    for (const opened of this.#opened) {
       const route = await opened.catch(() => undefined)
       await route?.close().catch(() => {
         remark(
@@ -103,5 +107,7 @@ export class Restoration {
     }
   }
 }
+
+const endOfProgram = () => new Promise<never>(() => {})
 
 const wayOf = (exchange: string, queue: string) => JSON.stringify([exchange, queue])

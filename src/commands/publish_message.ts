@@ -104,8 +104,8 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
       if (this.published === 0 || !(error instanceof ToolError)) throw error
       throw new ToolError(`${this.done}, then: ${error.message}`, 'partial', {cause: error})
     } finally {
-      release()
       await restoration.close()
+      release()
     }
     const {published} = this
     if (unrouted === 0) return published === 1 ? 'Message published' : `${published} messages published`

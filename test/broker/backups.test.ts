@@ -11,7 +11,8 @@ import {api} from '../helpers/broker/api.js'
 import {connect} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
 import {drain, fill, rejectAll} from './filled_queue.js'
-import {ours, ownName} from './tools.js'
+import {ours, ownName, spawnOurs} from './tools.js'
+import {Tripwire} from './tripwire.js'
 
 const broker = connect(inject('broker'))
 const vhost = 'backups/ä 1'
@@ -41,7 +42,7 @@ const backup = ['get_messages', '-q', '-p', vhost, '--remove', '--formatter', 'j
 async function inShell(
   script: string,
   args: string[],
-  {url = broker.url, signal, after}: {url?: string; signal?: NodeJS.Signals; after?: () => Promise<boolean>} = {},
+  {url = broker.url, signal}: {url?: string; signal?: NodeJS.Signals} = {},
 ) {
   const words = ['-c', script, 'bash', inject('node'), ownName.link, ...args]
   const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url, TMPDIR: folder, file}
@@ -54,7 +55,6 @@ async function inShell(
     })
   if (signal) {
     await sleep(250 + Math.random() * 300)
-    while (after && !(await after())) await sleep(50)
     child.kill(signal)
   }
   const [exitCode] = await closed
@@ -334,18 +334,20 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     // Each line again and again, so that there is time to end the command.
     const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean)
     const endless = join(folder, 'endless.jsonl')
-    writeFileSync(endless, Array<string>(3000).fill(lines.join('\n')).join('\n'))
+    writeFileSync(endless, Array<string>(100).fill(lines.join('\n')).join('\n'))
     const restore = ['publish_message', '-p', vhost, '--from']
-    for (const [signal, left] of [
-      ['SIGINT', 0],
-      ['SIGKILL', 1],
-    ] as const) {
-      await inShell('exec "$@"', [...restore, endless], {
-        signal,
-        after: async () => (await own()).length === 1,
-      })
-      expect(await own()).toHaveLength(left)
+    // The broker has done the fifth publish, and nothing else is on its way.
+    const end = async (signal: NodeJS.Signals, sent = 0) => {
+      const wire = new Tripwire()
+      const child = spawnOurs(await wire.before(broker), [...restore, endless], ownName)
+      return (await wire.trip(child, signal, (request) => request.endsWith('/publish') && ++sent === 5)).outcome
     }
+    const {stderr} = await end('SIGINT')
+    expect(stderr).toMatch(/^Interrupted: \d+ messages were published, [^\n]*\n$/)
+    expect(await own()).toEqual([])
+    expect([0, 1]).toContain((await drain(broker, vhost, 'many')).length - Number(/\d+/.exec(stderr)))
+    await end('SIGKILL')
+    expect(await own()).toHaveLength(1)
     await rmqctl('purge_queue', 'many')
     expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(0)
     expect(await own()).toEqual([])
