@@ -137,12 +137,16 @@ export async function buildTopology(broker: Broker): Promise<ChannelModel> {
   return connection
 }
 
-/** Waits until the broker has counted every queue and every acknowledgement. */
+/** Waits until the broker has counted every queue, message and acknowledgement. */
 const statistics = (broker: Broker) =>
   until(broker, `/queues/${encodeURIComponent(awkwardVhost)}`, (queues) =>
     queues.every(
-      ({name, messages, consumers, messages_unacknowledged: held}) =>
-        messages !== undefined && consumers !== undefined && (name !== 'busy' || held === 2),
+      ({name, messages, consumers, message_bytes: bytes, messages_unacknowledged: held}) =>
+        messages !== undefined &&
+        consumers !== undefined &&
+        (name !== 'busy' || held === 2) &&
+        // Messages and their bytes are counted at different times.
+        (!['busy', "it's", 'quorum', 'a b'].includes(String(name)) || (Number(messages) > 0 && Number(bytes) > 0)),
     ),
   )
 
