@@ -98,7 +98,7 @@ export async function get(
     if (error instanceof TooLarge)
       throw new TooLarge(`${count} messages of '${name}' are too large for one answer: get fewer with --count.`)
     throw HttpError.is(error, 400)
-      ? new ToolError(`'${name}' gives no messages this way: ${error.reason}`, 'unavailable')
+      ? new ToolError(`'${name}' gives no messages this way: ${error.reason}`, 'unavailable', {cause: error})
       : error
   }
 }

@@ -32,6 +32,8 @@ export interface Queue {
   consumer_capacity?: number
   consumer_utilisation?: number
   memory?: number
+  /** By node. Only a quorum queue that runs reports it. */
+  open_files?: Record<string, number>
   leader?: string
   members?: string[]
   online?: string[]

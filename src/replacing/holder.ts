@@ -1,33 +1,23 @@
-import {setTimeout} from 'node:timers/promises'
-
 import * as policies from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
-import * as queues from '../api/queues.js'
+import type * as queues from '../api/queues.js'
 import type {JsonObject} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {count, countBytes, type Place} from '../moving/counts.js'
 import {findKeepers, type Keeper, noLoad, whyDropped, whyLost} from '../moving/room.js'
 
-/** A quorum queue that is younger than a second may lose everything if the broker is killed (3.10.8 to 4.3.6). */
-const youngMs = 1300
-
 /** How often a message may be delivered out of the holder. */
 const deliveries = 1_000_000
 
-/** Creates a queue, and waits until messages are safe in it. */
-export async function declareSafely(http: Http, {vhost, name}: Place, declaration: queues.Declaration): Promise<void> {
-  await queues.declare(http, vhost, name, declaration)
-  await setTimeout(youngMs)
-}
-
 /**
- * Creates the queue that holds the messages of another one. It has a policy of its own, since others may limit all queues. It makes
+ * Prepares the queue that holds the messages of another one. It has a policy of its own, since others may limit all queues. It makes
  * dead letters, and refuses messages when it is full, if the other queue does.
  *
+ * @returns how to declare it
  * @throws ToolError (69) if an operator policy would let it lose messages
  */
-export async function createHolder(http: Http, holder: Place, queue: Queue): Promise<void> {
+export async function prepareHolder(http: Http, holder: Place, queue: Queue): Promise<queues.Declaration> {
   const {vhost, name} = holder
   await policies.set(http, 'policies', vhost, name, {
     pattern: `^${name}$`,
@@ -53,5 +43,5 @@ export async function createHolder(http: Http, holder: Place, queue: Queue): Pro
       'unavailable',
     )
   const overflow = old.dropsOldest ? {} : {'x-overflow': 'reject-publish'}
-  await declareSafely(http, holder, {durable: true, auto_delete: false, arguments: {...own, ...overflow}})
+  return {durable: true, auto_delete: false, arguments: {...own, ...overflow}}
 }

@@ -21,8 +21,13 @@ export interface Item {
   to: Definition
   /** Whether the new queue may drop messages that the old one kept. */
   allowsLoss?: boolean
-  /** The queue that is empty and about to be deleted. */
-  emptied?: string
+  /** The last request that may have been cut off. rmqctl has put no messages into its queue since. */
+  pending?: Pending
+}
+
+export interface Pending {
+  action: 'create' | 'delete'
+  queue: string
 }
 
 /**

@@ -39,6 +39,7 @@ export class Job {
   /** The client for all work of the run. Its changes fail with Overtaken once another run has taken over. */
   readonly http: Http
   #written: Promise<unknown> = Promise.resolve()
+  #isWriteWaiting = false
 
   private constructor(
     http: Http,
@@ -106,12 +107,15 @@ export class Job {
     }
   }
 
-  /** Writes the notes, one version after the other. */
+  /** Writes the notes, one version after the other. All who ask during one request share the next. */
   write = async (): Promise<void> => {
     this.notes.owner = this.lease.owner
-    const value = this.notes as unknown as Json
-    const write = () => parameters.setGlobal(this.http, {name: this.name, value})
-    this.#written = this.#written.then(write, write)
+    const write = () => {
+      this.#isWriteWaiting = false
+      return parameters.setGlobal(this.http, {name: this.name, value: this.notes as unknown as Json})
+    }
+    if (!this.#isWriteWaiting) this.#written = this.#written.then(write, write)
+    this.#isWriteWaiting = true
     await this.#written
   }
 

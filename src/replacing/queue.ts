@@ -16,7 +16,7 @@ import {findKeepers, type Keeper, noLoad, whyDropped} from '../moving/room.js'
 import {Route, through} from '../moving/route.js'
 import {replaceOrUndo, Surplus} from './attempt.js'
 import {passBindings} from './bindings.js'
-import {createHolder, declareSafely} from './holder.js'
+import {prepareHolder} from './holder.js'
 import {type Definition, holderOf, type Item} from './item.js'
 import {endMoves} from './pause.js'
 import {removeRemains} from './remains.js'
@@ -36,6 +36,9 @@ interface Work {
 /** How long to wait for clients to give back what they hold. */
 const patienceMs = 10_000
 
+/** A quorum queue that is younger than a second may lose everything if the broker is killed (3.10.8 to 4.3.6). */
+const youngMs = 1300
+
 /**
  * Replaces a queue, with its messages and bindings. Another queue, the holder, keeps them while the queue is away. Each step
  * can be repeated: if the program or the broker ends in the middle, another call goes on from there.
@@ -54,10 +57,11 @@ export async function replaceQueue(http: Http, item: Item, more: Pick<Work, 'isO
     async undo() {
       // A shovel that still runs would put messages into the holder after it was found empty.
       await endMoves(http, [item])
+      await endPending(work)
       await bringBack(work, item.from)
     },
     async replace() {
-      for (const place of [item, work.holder]) await removeRemains(http, place, item.emptied === place.name)
+      await endPending(work)
       const queue = await find(http, item)
       if (queue && !isLike(queue, item.to)) await takeAway(work, queue)
       if (!item.allowsLoss && !(await isReplaced())) await expectRoom(work)
@@ -83,7 +87,8 @@ function isLike(queue: Queue, wanted: Definition): boolean {
 /** Moves everything to the holder, and deletes the queue once it is empty and nobody uses it. */
 async function takeAway(work: Work, queue: Queue): Promise<void> {
   const {http, item, holder} = work
-  if (!(await find(http, holder))) await createHolder(http, holder, {...queue, vhost: item.vhost})
+  if (!(await find(http, holder)))
+    await create(work, holder.name, await prepareHolder(http, holder, {...queue, vhost: item.vhost}))
   const route = await Route.toQueue(http, holder.vhost, holder.name, `${holder.name}-out`)
   await through(route, async () => {
     await pass(work, queue, route)
@@ -113,14 +118,7 @@ async function expectRoom({http, item, holder}: Work): Promise<void> {
 async function bringBack(work: Work, definition: Definition): Promise<void> {
   const {http, item, holder} = work
   const {vhost, name} = item
-  if (!(await find(http, item))) {
-    // Else the next run could take the new queue for the rest of the old one.
-    if (item.emptied === name) {
-      delete item.emptied
-      await work.note()
-    }
-    await declareSafely(http, item, definition)
-  }
+  if (!(await find(http, item))) await create(work, name, definition)
   if (await find(http, holder)) {
     const route = await Route.toQueue(http, vhost, name, `${holder.name}-back`)
     await through(route, async () => {
@@ -195,9 +193,26 @@ async function removeUnused(work: Work, type: string): Promise<boolean> {
   }
 }
 
+/** Creates a queue, and waits until messages are safe in it. */
+async function create({http, item, note}: Work, name: string, declaration: queues.Declaration): Promise<void> {
+  item.pending = {action: 'create', queue: name}
+  await note()
+  await queues.declare(http, item.vhost, name, declaration)
+  delete item.pending
+  await Promise.all([note(), setTimeout(youngMs)])
+}
+
+/** Cleans up after a request that was cut off. That has to come before any message is moved. */
+async function endPending({http, item, note}: Work): Promise<void> {
+  if (!item.pending) return
+  await removeRemains(http, item.vhost, item.pending)
+  delete item.pending
+  await note()
+}
+
 /** Notes that a queue is empty, and deletes it. */
 async function removeEmpty({http, item, note}: Work, name: string, conditions: queues.Condition[]): Promise<void> {
-  item.emptied = name
+  item.pending = {action: 'delete', queue: name}
   await note()
   await ifThere(queues.remove(http, item.vhost, name, conditions))
 }

@@ -1,38 +1,38 @@
 import {setTimeout} from 'node:timers/promises'
 
-import {QueueNotFound} from '../api/broker_errors.js'
+import {ifThere} from '../api/broker_errors.js'
 import * as messages from '../api/messages.js'
 import {hasStatistics} from '../api/new_queues.js'
 import * as queues from '../api/queues.js'
-import {HttpError} from '../errors.js'
+import {HttpError, ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import type {Place} from '../moving/counts.js'
+import type {Pending} from './item.js'
 
-/** A queue that works answers sooner, and has told the statistics how many messages it has. */
+/** A queue that works answers sooner, and has reported to the statistics. */
 const patienceMs = 10_000
 
 /**
  * Deletes what a killed program has left of a quorum queue. If it waited for the answer to a declaration or a deletion, the
  * broker has stopped in the middle: the queue is listed, but takes no messages and never answers (3.10.8 to 4.3.6).
  *
- * @param wasEmptied whether the queue was about to be deleted. Otherwise only a queue that has never worked is deleted.
+ * @throws ToolError (69) if the queue does not answer, and may have messages
  */
-export async function removeRemains(http: Http, place: Place, wasEmptied: boolean): Promise<void> {
-  if (!wasEmptied && !(await hasNeverWorked(http, place))) return
-  const sign = await ask(http, place)
-  // A queue with messages can be silent too, if the broker is busy.
-  if ((sign === 'dead' && wasEmptied) || (sign !== 'works' && (await hasNeverWorked(http, place))))
-    await queues.remove(http, place.vhost, place.name, [])
-}
-
-async function hasNeverWorked(http: Http, {vhost, name}: Place): Promise<boolean> {
-  try {
-    const {type, messages: count} = await queues.get(http, vhost, name, ['type', 'messages'])
-    return type === 'quorum' && count === undefined && (await hasStatistics(http))
-  } catch (error) {
-    if (error instanceof QueueNotFound) return false
-    throw error
-  }
+export async function removeRemains(http: Http, vhost: string, {action, queue: name}: Pending): Promise<void> {
+  const find = () => ifThere(queues.get(http, vhost, name, ['type', 'open_files']))
+  // The numbers of messages tell nothing: they may be those of an earlier queue with this name.
+  const hasReported = async () => (await find())?.open_files !== undefined
+  if ((await find())?.type !== 'quorum') return
+  const sign = await ask(http, {vhost, name})
+  if (sign === 'works') return
+  // Clients may have filled the queue since, and it can be silent because the broker is busy.
+  const isEmpty = (sign === 'dead' && action === 'delete') || ((await hasStatistics(http)) && !(await hasReported()))
+  if (!isEmpty)
+    throw new ToolError(
+      `the queue '${name}' does not answer: if that lasts and it has no messages, delete it.`,
+      'unavailable',
+    )
+  await ifThere(queues.remove(http, vhost, name, []))
 }
 
 /** Tries to read a queue. If it has messages, that counts as a delivery of the first one. */
@@ -46,8 +46,12 @@ async function read(http: Http, place: Place): Promise<'works' | 'dead' | 'silen
       return 'works'
     } catch (error) {
       if (/noproc/.test(String(error))) return 'dead'
-      // The broker answers 500 while the process of a queue ends.
-      if (!HttpError.is(error, 500)) return 'works'
+      // The broker has internal errors while the process of a queue ends.
+      if (HttpError.is(error, 500) || /: 541 /.test(String(error))) continue
+      // A queue with a single active consumer refuses, for example.
+      if (error instanceof ToolError && HttpError.is(error.cause, 400)) return 'works'
+      if (await queues.exists(http, place.vhost, place.name)) throw error
+      return 'dead'
     }
   return 'silent'
 }

@@ -100,7 +100,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const isSuspect = release === '4.0.5' && libraries.includes('kombu')
     if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) has a prefetch/)
     const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
-    expect([done.exitCode, done.exitCode === 0 || done.stdout + done.stderr]).toEqual([0, true])
+    expect(done.exitCode, done.stdout + done.stderr).toBe(0)
     for (const client of clients) {
       const handled = client.done.length
       await expect.poll(() => client.done.length, {timeout: 60_000}).toBeGreaterThan(handled + 5)
@@ -156,7 +156,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
       if (child.exitCode === null) await once(child, 'close')
     }
     const {exitCode, stderr} = await convert(vhost)
-    expect([exitCode, exitCode === 0 || stderr]).toEqual([0, true])
+    expect(exitCode, stderr).toBe(0)
     if (!isOld) expect((await send('GET', `/vhosts/${e(vhost)}`)).default_queue_type).toBe('quorum')
     expect(await bindingsOf(vhost)).toEqual(before)
     await expectConverted(vhost, names)

@@ -119,7 +119,7 @@ describe.runIf(inject('release') === release)('a cluster of two nodes', () => {
 
   it('convert_queues makes quorum queues with a member on each node', async () => {
     const {exitCode, stderr} = await startedOurs(one, ['convert_queues', large], ownName)
-    expect([exitCode, exitCode === 0 || stderr]).toEqual([0, true])
+    expect(exitCode, stderr).toBe(0)
     const {body} = await api(one, 'GET', `/queues/%2F/${large}`)
     expect({type: body.type, members: [...body.members].sort()}).toEqual({
       type: 'quorum',

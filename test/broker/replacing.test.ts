@@ -165,7 +165,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       if (child.exitCode === null) await once(child, 'close')
     }
     const outcome = await startedOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
-    expect([outcome.exitCode, outcome.exitCode === 0 || outcome.stderr]).toEqual([0, true])
+    expect(outcome.exitCode, outcome.stderr).toBe(0)
     // A message that was published while two queues had the binding is there twice, and here nobody publishes.
     expect(await expectAllThere(vhost, before)).toEqual(none)
   })
@@ -184,7 +184,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       await run
     }
     const outcome = await startedOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
-    expect([outcome.exitCode, outcome.exitCode === 0 || outcome.stderr]).toEqual([0, true])
+    expect(outcome.exitCode, outcome.stderr).toBe(0)
     // RabbitMQ may deliver messages twice after a crash.
     await expectAllThere(vhost, before)
   })
@@ -237,7 +237,13 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const body = JSON.stringify({durable: true, arguments: {'x-queue-type': 'quorum'}})
     const login = Buffer.from(`${broker.username}:${broker.password}`).toString('base64')
     const halves = Array.from({length: 20}, (_, at) => `half ${at}`)
+    // The statistics keep the numbers of the queues that had these names before.
+    for (const name of halves) await send('PUT', `/queues/halves/${e(name)}`, {durable: true})
+    await expect
+      .poll(() => send('GET', '/queues/halves?columns=messages'), {timeout: 30_000, interval: 500})
+      .toEqual(halves.map(() => ({messages: 0})))
     for (const [at, name] of halves.entries()) {
+      await send('DELETE', `/queues/halves/${e(name)}`)
       const socket = connect(broker.managementPort, '127.0.0.1')
       const head = ['host: x', `authorization: Basic ${login}`, `content-length: ${Buffer.byteLength(body)}`]
       socket.write([`PUT /api/queues/halves/${e(name)} HTTP/1.1`, ...head, '', body].join('\r\n'))
@@ -248,7 +254,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     for (const name of young) await send('PUT', `/queues/halves/${name}`, JSON.parse(body))
     await fill(broker, 'halves', 'full', 3)
     const http = Http.connect(settings(broker.url, {password: broker.password}))
-    await Promise.all([...halves, ...young].map((name) => removeRemains(http, {vhost: 'halves', name}, false)))
+    await Promise.all([...halves, ...young].map((queue) => removeRemains(http, 'halves', {action: 'create', queue})))
     await http.close()
     expect(await drain(broker, 'halves', 'full')).toEqual(['0', '1', '2'])
     // All that are left answer.
