@@ -100,7 +100,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       // What an interrupted run has left may be the cause of the rest.
       return {
         findings: withOptions(
-          [...(await findInterrupted(http, vhost)), ...lasting],
+          [...(await findInterrupted(http, now, vhost)), ...lasting],
           connectionWords(this.invocation.options),
         ),
         hidden: [...now.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],

@@ -2,12 +2,16 @@ import {setTimeout} from 'node:timers/promises'
 
 import * as deletionMarks from '../api/deletion_marks.js'
 import * as queues from '../api/queues.js'
-import {keyOf, listIfVisible} from '../api/snapshot.js'
+import type {SeenQueue} from '../api/recent.js'
+import * as session from '../api/session.js'
+import {keyOf, listIfVisible, type Snapshot} from '../api/snapshot.js'
 import {ToolError} from '../errors.js'
 import {type Finding, findAll, inVhost, type Rule} from '../findings/finding.js'
 import type {Http} from '../http/client.js'
-import {isOwn} from '../moving/temporary.js'
+import {isOwn, isTemporary} from '../moving/temporary.js'
+import {amount} from '../output/numbers.js'
 import {listed} from '../output/words.js'
+import {holderOf} from './item.js'
 import {listRuns, type Notes} from './job.js'
 
 const interrupted: Rule<readonly Notes[]> = {
@@ -25,6 +29,23 @@ const interrupted: Rule<readonly Notes[]> = {
     }),
 }
 
+/** A queue that was replaced, and the temporary one that still has some of its messages. */
+interface Rest {
+  queue: SeenQueue
+  holder: SeenQueue
+}
+
+const leftBehind: Rule<readonly Rest[]> = {
+  name: 'messages-left-behind',
+  level: 'stuck',
+  find: (all) =>
+    all.map(({queue: {vhost, name}, holder}) => ({
+      objects: [{kind: 'queue', vhost, name}],
+      message: `was full when it was replaced, so "${holder.name}" still holds ${amount(holder.messages ?? 0, 'message')} for it`,
+      command: ['move_messages', '-p', vhost, '--', holder.name, name],
+    })),
+}
+
 const halfDeleted: Rule<readonly deletionMarks.Mark[]> = {
   name: 'interrupted-deletion',
   level: 'stuck',
@@ -40,11 +61,28 @@ const halfDeleted: Rule<readonly deletionMarks.Mark[]> = {
  * Finds runs and deletions that were cut off and that nobody is finishing, for `doctor`.
  * @param vhost undefined for all
  */
-export async function findInterrupted(http: Http, vhost?: string): Promise<Finding[]> {
+export async function findInterrupted(http: Http, now: Snapshot, vhost?: string): Promise<Finding[]> {
   const dead: Notes[] = []
-  for (const {name, notes} of await listRuns(http))
+  const runs = await listRuns(http)
+  for (const {name, notes} of runs)
     if ((vhost ?? notes.vhost) === notes.vhost && !(await mayLive(http, notes.vhost, name))) dead.push(notes)
-  return [...findAll([interrupted], dead), ...findAll([halfDeleted], await listLastingMarks(http, vhost))]
+  return [
+    ...findAll([interrupted], dead),
+    ...findAll([leftBehind], runs.length === 0 ? await listRests(http, now) : []),
+    ...findAll([halfDeleted], await listLastingMarks(http, vhost)),
+  ]
+}
+
+/** Only administrators surely know that no run is at work. One may also have ended since the snapshot. */
+async function listRests(http: Http, now: Snapshot): Promise<Rest[]> {
+  const rests: Rest[] = []
+  for (const holder of now.queues.filter(({name, messages}) => messages && isTemporary(name))) {
+    const queue = now.queues.find(
+      ({vhost, name}) => vhost === holder.vhost && holderOf({kind: 'queue', name}) === holder.name,
+    )
+    if (queue && (await queues.exists(http, holder.vhost, holder.name))) rests.push({queue, holder})
+  }
+  return rests.length > 0 && session.isAdministrator(await session.whoami(http)) ? rests : []
 }
 
 /** Looks twice, since each deletion has a mark for a moment. rmqctl itself clears those of its own exchanges. */

@@ -161,6 +161,24 @@ describe('messages that come between two runs', () => {
     expect(await drain(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(10).fill('late')])
   })
 
+  it('are named by doctor if the new queue refuses them', async () => {
+    await build()
+    const file = join(broker.folder, 'refusing.json')
+    const own = {'x-max-length': 55, 'x-overflow': 'reject-publish'}
+    writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: own}]}))
+    await interrupt(['apply', '--replace', file])
+    await publishLate(10)
+    expect((await ours(broker, ['apply', '--replace', file], ownName)).stderr).toContain('5 are still in')
+    const examine = async () => (await ours(broker, ['doctor'], ownName)).stdout
+    await expect
+      .poll(examine, {timeout: 30_000, interval: 1000})
+      .toMatch(/^stuck +queue "jobs" .* still holds 5 messages/m)
+    const advice = String(/move_messages .*/.exec(await examine())).split(' ')
+    const first = await drain(broker, 'shop', 'jobs')
+    expect(await ours(broker, advice, ownName)).toMatchObject({exitCode: 0})
+    expect([...first, ...(await drain(broker, 'shop', 'jobs'))]).toEqual([...numbers, ...Array(10).fill('late')])
+  })
+
   it('push out no others if the queue would have refused them', async () => {
     await build({'x-overflow': 'reject-publish'})
     await send('PUT', '/operator-policies/shop/short', {pattern: '.*', definition: {'max-length': 55}})
