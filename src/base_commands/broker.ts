@@ -40,14 +40,14 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   protected override async prepare(): Promise<void> {
     await super.prepare()
-    if (!this.flags['dry-run']) await this.fallback?.expectAnswer(this.http)
+    if (!this.isDryRun) await this.fallback?.expectAnswer(this.http)
     await this.checkNode(this.settings as Settings)
   }
 
   /** Refuses a node of another cluster before anything is read or changed. */
   private async checkNode(settings: Settings): Promise<void> {
     const {node} = settings
-    if (!node || node.isFound || this.flags['dry-run']) return
+    if (!node || node.isFound || this.isDryRun) return
     await this.expectNode(node.name)
     this.settings = {...settings, node: {...node, isFound: true}}
   }

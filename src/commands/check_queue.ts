@@ -11,6 +11,8 @@ import {queueColumns} from '../views/queues.js'
 const limit = (summary: string) =>
   Flags.string({multiple: true, multipleNonGreedy: true, helpValue: '<column=number>', summary})
 
+const fail = (message: string) => ({passed: false, message: `Error: ${message}`, object: {result: 'error', message}})
+
 export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override isOwn = true
   static override summary = 'Fail unless a queue exists and its columns have certain values'
@@ -21,6 +23,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override examples = [
     '<%= config.bin %> <%= command.id %> -p orders invoices state=running --max messages=1000',
   ]
+  static override givesVerdict = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override access = 'the management tag and access to the virtual host'
@@ -61,10 +64,10 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const name = this.args.queue
     const members = [...new Set(['name', ...this.expected.needs])]
     const queue = await ifThere(queues.find(this.http, vhost, name, members))
-    if (!queue) return {passed: false, message: `Error: there is no queue '${name}' in vhost '${vhost}'.`}
+    if (!queue) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
     const faults = this.expected.faultsOf(queue)
     return faults.length > 0
-      ? {passed: false, message: `Error: queue '${name}' in vhost '${vhost}': ${faults.join('; ')}.`}
+      ? fail(`queue '${name}' in vhost '${vhost}': ${faults.join('; ')}.`)
       : {passed: true, message: `Queue '${name}' in vhost '${vhost}' is as expected.`}
   }
 }

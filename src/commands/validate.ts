@@ -13,6 +13,7 @@ export default class Validate extends LocalCommand<typeof Validate> {
     'Check definitions files without a broker and without their secrets. References to missing objects are listed, but are not an error'
   static override usage = 'validate <file> [<file> ...] [--override <file>]'
   static override examples = ['<%= config.bin %> <%= command.id %> orders.yaml']
+  static override givesVerdict = true
   static override section = 'Definitions'
   static override args = files
   static override flags = {...vhost, ...overrideFlag}

@@ -38,6 +38,17 @@ describe('check_queue', () => {
     })
   })
 
+  it('says in JSON why it fails', async () => {
+    queue('name', [])
+    const {stderr} = await check('--formatter', 'json')
+    expect(JSON.parse(stderr)).toEqual({result: 'error', message: "there is no queue 'q' in vhost 'orders'."})
+  })
+
+  it('also fails with --dry-run', async () => {
+    queue('name', [])
+    expect(await check('--dry-run')).toMatchObject({exitCode: 69})
+  })
+
   it('finds a queue with an awkward name', async () => {
     queue('name', [{name: awkward.name}], {vhost: awkward.segment, pattern: '^ä\\/b\\ \\"c\\"\\ \\#1\\?\\&\\%2F$'})
     expect(await run('check_queue', '-s', '-p', awkward.name, awkward.name)).toEqual({...passed, stdout: ''})

@@ -26,6 +26,10 @@ describe('validate', () => {
     })
   })
 
+  it.each(['validate', 'diff'])('does not let a wrong file pass in %s --dry-run', async (command) => {
+    expect(await run(command, '--dry-run', write('dry.yaml', 'queues: 7'))).toMatchObject({exitCode: 65})
+  })
+
   it('lists broken references, which are not an error', async () => {
     const file = write('refs.yaml', "users:\n  - name: a\n    password: '${env:NOBODY_SETS_THIS}'\n")
     expect(await run('validate', file)).toEqual({
