@@ -78,6 +78,19 @@ export async function create(http: Http, name: string, metadata: VhostMetadata):
   if (status === 201) await removeOwnPermissions(http, name)
 }
 
+/**
+ * Like `create`, but by an import, which the broker finishes even if this program is killed. It would stop a PUT in the middle: the
+ * virtual host would not run, and lack its built-in exchanges for good (3.10.8 and 4.3.6).
+ */
+export async function createWhole(http: Http, name: string, metadata: Metadata): Promise<void> {
+  // No request could reach a virtual host with a name such as `..`, so this throws.
+  path`/${name}`
+  if (await exists(http, name)) return
+  await expectUnchanged(http, 'vhost', metadata.tags ?? [])
+  await http.post('/definitions', {vhosts: [{name, metadata}]}, {ifLost: 'undone'})
+  await removeOwnPermissions(http, name)
+}
+
 /** Removes the permissions that the user was given for creating the virtual host. */
 export async function removeOwnPermissions(http: Http, vhost: string): Promise<void> {
   try {

@@ -148,7 +148,7 @@ describe('apply looks again right before a change:', () => {
   it('a password that was changed meanwhile stays', async () => {
     const text = 'vhosts: [{name: prune-c}]\nusers: [{name: prune-user, password: s3cret-2}]'
     const act = () => send('PUT', '/users/prune-user', {password: 's3cret-3', tags: ''})
-    expect(await applyWhile(text, 'PUT /api/vhosts/prune-c', act)).toEqual({
+    expect(await applyWhile(text, 'POST /api/definitions', act)).toEqual({
       exitCode: 3,
       errors: ['it has changed since the plan was made. Run apply again.'],
     })
@@ -163,7 +163,7 @@ describe('apply looks again right before a change:', () => {
     await send('PUT', '/permissions/prune-b/guest', all)
     const text = 'rmqctl: {absent: {vhosts: [{name: prune-b}]}}\nvhosts: [{name: prune-c}]'
     const act = () => send('PUT', '/queues/prune-b/new', queue)
-    expect(await applyWhile(text, 'PUT /api/vhosts/prune-c', act)).toEqual({
+    expect(await applyWhile(text, 'POST /api/definitions', act)).toEqual({
       exitCode: 3,
       errors: ['it holds the queue "new" since the plan was made. Run apply again.'],
     })
@@ -178,7 +178,7 @@ policies: [{vhost: prune-a, name: small, pattern: '^q$', definition: {max-length
     const act = async () => {
       for (let at = 0; at < 3; at++) await send('POST', '/exchanges/prune-a/amq.default/publish', message)
     }
-    expect(await applyWhile(text, 'PUT /api/vhosts/prune-c', act)).toEqual({
+    expect(await applyWhile(text, 'POST /api/definitions', act)).toEqual({
       exitCode: 3,
       errors: ['the queue "q" would lose messages by now. Run apply again.'],
     })

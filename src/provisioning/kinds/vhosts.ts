@@ -57,9 +57,9 @@ export const vhost: Kind = {
     return undefined
   },
   async create(http, {name, description = '', tags = [], default_queue_type: type, protected_from_deletion}) {
-    await vhosts.create(http, String(name), {
+    await vhosts.createWhole(http, String(name), {
       description: String(description),
-      tags: (tags as string[]).join(','),
+      tags: tags as string[],
       ...(type !== undefined && {default_queue_type: String(type)}),
     })
     if (protected_from_deletion === true) await vhosts.protect(http, String(name), true)

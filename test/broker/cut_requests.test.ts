@@ -3,6 +3,7 @@ import {afterAll, beforeEach, describe, expect, inject, it} from 'vitest'
 import {holderOf} from '../../src/replacing/item.js'
 import {api} from '../helpers/broker/api.js'
 import {connect} from '../helpers/broker/index.js'
+import {Gate} from '../helpers/gate.js'
 import {drain, fill} from './filled_queue.js'
 import {makeVhost, sendTo} from './send.js'
 import {ours, ownName} from './tools.js'
@@ -17,16 +18,17 @@ const exists = async () => (await api(broker, 'GET', '/exchanges/marked/events')
 /** Leaves what the broker leaves if a client goes away while an exchange is deleted. */
 const mark = (name: string) => send('PUT', `${marks}/${name}`, {value: true})
 
-beforeEach(async () => {
-  await makeVhost(broker, 'marked')
-  for (const name of ['events', 'other']) await mark(name)
-})
 afterAll(async () => {
   await api(broker, 'DELETE', '/vhosts/marked')
   await api(broker, 'DELETE', '/users/marked')
 })
 
 describe('an exchange whose deletion was interrupted', () => {
+  beforeEach(async () => {
+    await makeVhost(broker, 'marked')
+    for (const name of ['events', 'other']) await mark(name)
+  })
+
   it('is created by declare_exchange, although the broker ignores a plain declaration', async () => {
     await send('PUT', '/exchanges/marked/events', {type: 'direct'})
     expect(await exists()).toBe(false)
@@ -67,4 +69,22 @@ describe('an exchange whose deletion was interrupted', () => {
     expect((await send('GET', '/queues/marked/jobs')).type).toBe('quorum')
     expect(await drain(broker, 'marked', 'jobs')).toEqual(['0', '1'])
   })
+})
+
+it.each([1, 2, 4, 8])('apply leaves a whole virtual host if its connection ends after %d ms', async (ms) => {
+  await api(broker, 'DELETE', '/vhosts/marked')
+  const gate = new Gate(broker.managementPort)
+  await gate.open()
+  gate.watch = (request, cut) => {
+    if (request.startsWith('GET ')) return
+    cut()
+    setTimeout(() => gate.close(), ms)
+  }
+  const options = {...ownName, stdin: JSON.stringify({vhosts: [{name: 'marked'}]})}
+  expect((await ours({...broker, url: gate.url}, ['apply', '--retries', '0', '-'], options)).exitCode).not.toBe(0)
+  expect(await ours(broker, ['apply', '-'], options)).toMatchObject({exitCode: 0})
+  await expect
+    .poll(() => send('GET', '/vhosts/marked'), {timeout: 10_000})
+    .toMatchObject({cluster_state: {[broker.node]: 'running'}})
+  expect(await send('GET', '/exchanges/marked')).toHaveLength(7)
 })
