@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
@@ -46,6 +46,13 @@ afterAll(async () => {
   rmSync(folder, {recursive: true})
 })
 
+// A migration that one test leaves open would keep the next from finishing.
+beforeEach(async () => {
+  for (const broker of [green, blue])
+    for (const {name} of await sendTo(broker, 'GET', '/vhosts?columns=name'))
+      if (name !== '/') await sendTo(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+})
+
 /** Three queues behind a topic exchange on the old cluster. */
 async function build() {
   await sendTo(blue, 'PUT', `/vhosts/${v}`, {})
@@ -81,7 +88,9 @@ class App {
     await channel.prefetch(10)
     let isOver = false
     const working = this.work(channel, () => isOver)
+    onTestFinished(this.stop)
     this.#stop = async () => {
+      this.#stop = undefined
       isOver = true
       await working
       await channel.waitForConfirms()
@@ -113,7 +122,6 @@ describe('migrate', {timeout: 600_000}, () => {
       expect([step.script, exitCode, exitCode === step.exitCode || output]).toEqual([step.script, step.exitCode, true])
     }
     guide.remove()
-    for (const broker of [blue, green]) await sendTo(broker, 'DELETE', '/vhosts/orders')
   })
 
   it('moves applications one by one, and loses nothing', async () => {
@@ -179,6 +187,7 @@ describe('migrate', {timeout: 600_000}, () => {
 
     expect(await migrate('switch', '-p', vhost, '--all')).toMatchObject({exitCode: 0})
     const device = connect(mqtt, '127.0.0.1').on('error', () => {})
+    onTestFinished(() => void device.destroy())
     device.write(mqttConnect('meter'))
     await once(device, 'data')
     await expect
@@ -237,9 +246,6 @@ describe('migrate', {timeout: 600_000}, () => {
 
   it('connects no queue that a shovel would harm, and copies no user of another virtual host', async () => {
     await makeVhost(blue, 'special')
-    onTestFinished(async () => {
-      for (const broker of [blue, green]) await api(broker, 'DELETE', '/vhosts/special')
-    })
     await sendTo(blue, 'PUT', '/users/stranger', {password: 's3cret', tags: 'administrator'})
     const letters = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work'}
     for (const [name, own] of Object.entries({
@@ -295,8 +301,7 @@ describe('migrate', {timeout: 600_000}, () => {
   })
 
   it('loses nothing if rmqctl or a broker is killed', async () => {
-    await sendTo(blue, 'PUT', '/vhosts/crash', {})
-    await sendTo(blue, 'PUT', '/permissions/crash/guest', all)
+    await makeVhost(blue, 'crash')
     await sendTo(blue, 'PUT', '/queues/crash/jobs', {durable: true})
     await fill(blue, 'crash', 'jobs', 20_000)
     const words = (name: string, ...more: string[]) =>
@@ -312,7 +317,7 @@ describe('migrate', {timeout: 600_000}, () => {
         if (child.exitCode === null && child.signalCode === null) await once(child, 'close')
       }
       const outcome = await startedOurs(green, [...words(name, ...more)], ownName)
-      expect([name, outcome.exitCode, outcome.exitCode === 0 || outcome.stderr]).toEqual([name, 0, true])
+      expect(outcome.exitCode, `${name}: ${outcome.stderr}`).toBe(0)
     }
     await runKilled('start', '--queue-type', 'quorum')
     await runKilled('switch', '--all')
