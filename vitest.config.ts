@@ -73,7 +73,7 @@ const onMachines = (release: Release) => ({
   test: {
     name: `cluster ${release}`,
     include: ['test/cluster/*.test.ts'],
-    provide: {release, node: process.execPath},
+    provide: {release},
     hookTimeout: 300_000,
     sequence: {groupOrder: 2},
   },

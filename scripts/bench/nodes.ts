@@ -1,6 +1,6 @@
 import {execFileSync} from 'node:child_process'
 
-import {nodeOf} from '../../test/helpers/nodes.js'
+import {portableNodeOf} from '../../test/helpers/nodes.js'
 
 /** A release of Node.js to measure with. */
 export interface Node {
@@ -10,7 +10,7 @@ export interface Node {
 }
 
 export async function nodeAt(major: number): Promise<Node> {
-  const file = await nodeOf(major)
+  const file = await portableNodeOf(major)
   return {file, version: execFileSync(file, ['-p', 'process.versions.node'], {encoding: 'utf8'}).trim()}
 }
 

@@ -44,7 +44,7 @@ async function inShell(
   args: string[],
   {url = broker.url, signal}: {url?: string; signal?: NodeJS.Signals} = {},
 ) {
-  const words = ['-c', script, 'bash', inject('node'), ownName.link, ...args]
+  const words = ['-c', script, 'bash', process.execPath, ownName.link, ...args]
   const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url, TMPDIR: folder, file}
   const child = spawn('bash', words, {env, stdio: ['ignore', 'pipe', 'pipe']})
   const closed = once(child, 'close')

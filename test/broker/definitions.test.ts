@@ -195,7 +195,7 @@ describe('definitions', () => {
   it('leave the old file unchanged if the new one cannot be written', async () => {
     writeFileSync(file, 'old')
     chmodSync(file, 0o640)
-    const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', inject('node'), linkTo('rabbitmqctl')]
+    const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, linkTo('rabbitmqctl')]
     const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: own.url}
     const {status, stderr} = spawnSync('sh', [...limited, 'export_definitions', '-q', file], {env, encoding: 'utf8'})
     expect({status, stderr}).toEqual({status: 65, stderr: `Error:\nCould not write to file ${file}: efbig\n`})

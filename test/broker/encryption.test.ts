@@ -23,7 +23,7 @@ async function oursLegacy(lines: string[][]): Promise<string[]> {
   const script = `const {main} = await import(${JSON.stringify(main)})
     for (const line of JSON.parse(process.argv[1])) process.stdout.write('\\0' + (await main(line, 'rabbitmqctl')) + '\\0')`
   const args = ['--openssl-legacy-provider', '--input-type=module', '-e', script, JSON.stringify(lines)]
-  const {stdout} = await promisify(execFile)(inject('node'), args)
+  const {stdout} = await promisify(execFile)(process.execPath, args)
   const parts = stdout.split('\0')
   return lines.map((_, index) => `${parts[2 * index]}${parts[2 * index + 1]}`)
 }

@@ -29,7 +29,7 @@ describe.skipIf(reason)('on a narrow terminal', () => {
   const show = async (columns: number, words: string) => {
     const env = {RMQCTL_URL: broker.url, PS1: '$ '}
     terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env, columns, rows: 60})
-    await terminal.type(`'${inject('node')}' '${linkTo('rmqctl')}' -q ${words}; echo done\n`)
+    await terminal.type(`'${process.execPath}' '${linkTo('rmqctl')}' -q ${words}; echo done\n`)
     const screen = await terminal.waitFor(/^done$/m)
     return screen.split('\n').slice(1, -2)
   }

@@ -49,7 +49,7 @@ beforeAll(async () => {
   await api(broker, 'PUT', `/vhosts/${encodeURIComponent(vhost)}`, {})
   mkdirSync(join(folder, 'bin'))
   for (const tool of ['rmqctl', 'rabbitmqctl'])
-    writeFileSync(join(folder, 'bin', tool), `#!/bin/sh\nexec '${inject('node')}' '${linkTo(tool)}' "$@"\n`, {
+    writeFileSync(join(folder, 'bin', tool), `#!/bin/sh\nexec '${process.execPath}' '${linkTo(tool)}' "$@"\n`, {
       mode: 0o755,
     })
 })

@@ -47,7 +47,7 @@ const environment = (broker: Broker, env: Record<string, string>) => ({
 
 /** Starts rmqctl as a script would start rabbitmqctl, with nothing but the URL of the broker. */
 export const spawnOurs = (broker: Broker, args: string[], {env = {}, link = linkTo('rabbitmqctl')}: Options = {}) =>
-  spawn(inject('node'), [link, ...args], {env: environment(broker, env), stdio: 'pipe'})
+  spawn(process.execPath, [link, ...args], {env: environment(broker, env), stdio: 'pipe'})
 
 /** Like `ours`, but always in a process of its own. */
 export async function startedOurs(broker: Broker, args: string[], options: Options = {}): Promise<Outcome> {
@@ -65,7 +65,7 @@ export async function startedOurs(broker: Broker, args: string[], options: Optio
   return expectQuiet(link, searchOutcome({...outcome, exitCode}, args, env))
 }
 
-const resident = new Resident(inject('node'))
+const resident = new Resident(process.execPath)
 const residents = new Residents()
 
 /** Ends the processes that the tests of a file have started, and removes the links. */

@@ -44,7 +44,7 @@ describe.skipIf(reason)('top', () => {
   /** Starts it from a shell, which prints the exit code and the modes of the terminal afterwards. */
   async function start(url = broker.url, size = {columns: 120, rows: 24}) {
     terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env: {RMQCTL_URL: url, PS1: '$ '}, ...size})
-    const program = `echo $$ > ${folder}/pid; exec '${inject('node')}' '${linkTo('rmqctl')}' top -p ${vhost}`
+    const program = `echo $$ > ${folder}/pid; exec '${process.execPath}' '${linkTo('rmqctl')}' top -p ${vhost}`
     await terminal.type(`before=$(stty -a); sh -c "${program.replace('$$', '\\$\\$')}"\n`)
     await terminal.waitFor(/QUEUE/)
   }

@@ -42,7 +42,7 @@ describe('--watch', () => {
 
     const start = async (url: string, rows: number) => {
       terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env: {RMQCTL_URL: url, PS1: '$ '}, rows})
-      await terminal.type(`clear; '${inject('node')}' '${linkTo('rmqctl')}' -q list_users --watch 1\n`)
+      await terminal.type(`clear; '${process.execPath}' '${linkTo('rmqctl')}' -q list_users --watch 1\n`)
     }
 
     it('writes in place, says how many rows are hidden, and leaves the last state', async () => {

@@ -16,7 +16,7 @@ afterAll(() => rmSync(folder, {recursive: true}))
 let node = ''
 beforeAll(async () => {
   node = await nodeOf(24)
-}, 120_000)
+}, 300_000)
 
 let home = ''
 let compiled = ''

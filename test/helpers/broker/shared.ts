@@ -1,6 +1,5 @@
 import {writeFileSync} from 'node:fs'
 import type {TestProject} from 'vitest/node'
-import {nodeOf} from '../nodes.js'
 import {type BrokerInfo, startBroker} from './index.js'
 import {NoInstallation} from './locate.js'
 import {isOf, type Release} from './releases.js'
@@ -12,8 +11,6 @@ declare module 'vitest' {
     broker: BrokerInfo
     /** the URL of the residents of the broker */
     residents: string
-    /** the Node.js that runs rmqctl in comparisons; a release with a compile cache starts in half the time */
-    node: string
   }
 }
 
@@ -31,7 +28,6 @@ async function start(release: Release) {
  *   names
  */
 export default async function setup(project: TestProject) {
-  project.provide('node', await nodeOf(24).catch(() => process.execPath))
   try {
     const {rabbitmqctl, tool, died, stop, ...info} = await start(project.getProvidedContext().release)
     const {url, close} = await serveResidents(info)
