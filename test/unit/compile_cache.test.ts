@@ -27,7 +27,11 @@ beforeEach(() => {
 
 /** Runs a command that needs no broker, and expects its usual output. */
 async function start(env: NodeJS.ProcessEnv = {}) {
-  const child = spawn(node, [program, 'list_vhosts', '--dry-run', '-q'], {cwd: home, env: {HOME: home, ...env}})
+  const child = spawn(node, [program, 'list_vhosts', '--dry-run', '-q'], {
+    cwd: home,
+    env: {HOME: home, ...env},
+    timeout: 50_000,
+  })
   const [stdout, stderr, [exitCode]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'exit')])
   expect({stdout, stderr, exitCode}).toEqual({stdout: '', stderr: '', exitCode: 0})
 }
