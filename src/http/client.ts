@@ -174,6 +174,12 @@ export class Http {
     return new Http(this.#endpoints.share(settings), this.#terms)
   }
 
+  /** A client with the same connections, whose requests end with TimedOut so many seconds after the first one. */
+  within(timeout: number): Http {
+    const {retries, recorder} = this.#endpoints
+    return new Http(this.#endpoints.share({timeout, retries, recorder}), this.#terms)
+  }
+
   /** Closes the connections, also for clients made with `as`. Safe to call twice, or before any request. */
   close = (): Promise<void> => this.#endpoints.close()
 

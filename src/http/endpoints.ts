@@ -10,8 +10,11 @@ import type {Recorder} from './recorder.js'
 
 export interface ClientSettings extends Settings {
   /** Takes the requests of a command that must not change anything. */
-  recorder?: Recorder
+  recorder?: Recorder | undefined
 }
+
+/** What clients with the same connections may do in their own way. */
+type OwnSettings = Pick<ClientSettings, 'timeout' | 'retries' | 'recorder'>
 
 /** What all commands that share the connections to a cluster know about it. */
 interface Cluster {
@@ -35,12 +38,7 @@ export class Endpoints {
   answered: string[] = []
 
   /** @param isOwner whether `close` ends the connections */
-  private constructor(
-    cluster: Cluster,
-    {timeout, retries, recorder}: ClientSettings,
-    idleMs: number,
-    isOwner: boolean,
-  ) {
+  private constructor(cluster: Cluster, {timeout, retries, recorder}: OwnSettings, idleMs: number, isOwner: boolean) {
     this.#cluster = cluster
     this.#isOwner = isOwner
     this.#timeout = timeout
@@ -60,7 +58,7 @@ export class Endpoints {
   }
 
   /** The same endpoints and connections, for requests that have a time of their own. */
-  share(settings: ClientSettings): Endpoints {
+  share(settings: OwnSettings): Endpoints {
     return new Endpoints(this.#cluster, settings, usualLimits.idleMs, false)
   }
 

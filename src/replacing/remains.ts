@@ -4,13 +4,13 @@ import {ifThere} from '../api/broker_errors.js'
 import * as messages from '../api/messages.js'
 import {hasStatistics} from '../api/new_queues.js'
 import * as queues from '../api/queues.js'
-import {HttpError, ToolError} from '../errors.js'
+import {HttpError, TimedOut, ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import type {Place} from '../moving/counts.js'
 import type {Pending} from './item.js'
 
-/** A queue that works answers sooner, and has reported to the statistics. */
-const patienceMs = 10_000
+/** A queue that works answers sooner, and has reported to the statistics. In seconds. */
+const patience = 10
 
 /**
  * Deletes what a killed program has left of a quorum queue. If it waited for the answer to a declaration or a deletion, the
@@ -36,15 +36,13 @@ export async function removeRemains(http: Http, vhost: string, {action, queue: n
 }
 
 /** Tries to read a queue. If it has messages, that counts as a delivery of the first one. */
-const ask = (http: Http, place: Place): Promise<'works' | 'dead' | 'silent'> =>
-  Promise.race([read(http, place), setTimeout(patienceMs, 'silent' as const)])
-
-async function read(http: Http, place: Place): Promise<'works' | 'dead' | 'silent'> {
-  for (const end = Date.now() + patienceMs; Date.now() < end; await setTimeout(500))
+async function ask(http: Http, place: Place): Promise<'works' | 'dead' | 'silent'> {
+  for (const brief = http.within(patience); ; await setTimeout(500))
     try {
-      await messages.get(http, place, {count: 1, fate: 'keep', truncate: 1})
+      await messages.get(brief, place, {count: 1, fate: 'keep', truncate: 1})
       return 'works'
     } catch (error) {
+      if (error instanceof TimedOut) return 'silent'
       if (/noproc/.test(String(error))) return 'dead'
       // The broker has internal errors while the process of a queue ends.
       if (HttpError.is(error, 500) || /: 541 /.test(String(error))) continue
@@ -53,5 +51,4 @@ async function read(http: Http, place: Place): Promise<'works' | 'dead' | 'silen
       if (await queues.exists(http, place.vhost, place.name)) throw error
       return 'dead'
     }
-  return 'silent'
 }

@@ -8,6 +8,7 @@ import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {Http} from '../../src/http/client.js'
+import {inParallel} from '../../src/http/parallel.js'
 import {Job} from '../../src/replacing/job.js'
 import {removeRemains} from '../../src/replacing/remains.js'
 import {api} from '../helpers/broker/api.js'
@@ -254,7 +255,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     for (const name of young) await send('PUT', `/queues/halves/${name}`, JSON.parse(body))
     await fill(broker, 'halves', 'full', 3)
     const http = Http.connect(settings(broker.url, {password: broker.password}))
-    await Promise.all([...halves, ...young].map((queue) => removeRemains(http, 'halves', {action: 'create', queue})))
+    await inParallel([...young, ...halves], (queue) => removeRemains(http, 'halves', {action: 'create', queue}))
     await http.close()
     expect(await drain(broker, 'halves', 'full')).toEqual(['0', '1', '2'])
     // All that are left answer.
