@@ -8,24 +8,26 @@ import amqp, {type Options} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
 import {drain, fill, rejectAll} from './filled_queue.js'
 import {ours, ownName, spawnOurs} from './tools.js'
 import {Tripwire} from './tripwire.js'
 
-const broker = connect(inject('broker'))
+/** Not the shared one: if a client is killed while it reads messages, the broker keeps a connection that other tests would see. */
+let broker: StartedBroker
 const vhost = 'backups/ä 1'
 const v = encodeURIComponent(vhost)
 const folder = mkdtempSync(join(tmpdir(), 'backups-'))
 const file = join(folder, 'backup.jsonl')
 
 beforeAll(async () => {
+  broker = await startBroker({release: inject('release')})
   await api(broker, 'PUT', `/vhosts/${v}`, {})
   await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
 })
 afterAll(async () => {
-  await api(broker, 'DELETE', `/vhosts/${v}`)
+  await broker?.stop()
   rmSync(folder, {recursive: true})
 })
 
