@@ -23,7 +23,8 @@ const reasons = ['rejected', 'expired', 'maxlen', 'delivery_limit']
  * which it became a dead letter last. Older ones have only the first such queue. What belongs to no queue goes back to the
  * source.
  *
- * Beside each queue there is another one that keeps nothing, whose statistics say how many messages went there.
+ * Beside each queue there is a short one that counts how many messages went there: few by its length, and many by its statistics.
+ * The statistics alone would not do, since they sometimes miss a shovel that has run only for a moment.
  */
 export class Detour {
   readonly route: Route
@@ -71,7 +72,8 @@ export class Detour {
     const limits = {
       'x-queue-type': 'classic',
       'x-expires': counterMs,
-      'x-max-length': 1,
+      'x-max-length': 1000,
+      'x-max-length-bytes': 10_000_000,
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
@@ -93,8 +95,10 @@ export class Detour {
    */
   async count(total: number): Promise<Map<string, number> | undefined> {
     for (const end = Date.now() + patienceMs; Date.now() < end; await setTimeout(250)) {
-      const stats = await queues.list(this.http, this.source.vhost, ['name', 'message_stats'])
-      const given = new Map(stats.map(({name, message_stats: own}) => [name, own?.publish ?? 0]))
+      const stats = await queues.list(this.http, this.source.vhost, ['name', 'messages', 'message_stats'])
+      const given = new Map(
+        stats.map(({name, messages = 0, message_stats: own}) => [name, Math.max(messages, own?.publish ?? 0)]),
+      )
       const all = [...this.#counters].map(([name, counter]) => [name, given.get(counter) ?? 0] as const)
       if (all.reduce((sum, [, count]) => sum + count, 0) >= total) return new Map(all)
     }

@@ -1,19 +1,17 @@
 import {once} from 'node:events'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {connect} from '../helpers/broker/index.js'
 import {drain, fill, rejectAll} from './filled_queue.js'
+import {makeVhost} from './send.js'
 import {ours, ownName, spawnOurs} from './tools.js'
 
 const broker = connect(inject('broker'))
 const vhost = 'moves/ä "1"'
 const v = encodeURIComponent(vhost)
 
-beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${v}`, {})
-  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
-})
+beforeAll(() => makeVhost(broker, vhost))
 afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
 
 const rmqctl = (...args: string[]) => ours(broker, ['-q', '-p', vhost, ...args], ownName)
@@ -261,6 +259,16 @@ describe('move_messages', {timeout: 120_000}, () => {
 })
 
 describe('requeue_messages', {timeout: 120_000}, () => {
+  beforeEach(() => makeVhost(broker, vhost))
+
+  it('counts more messages than its own queues keep', async () => {
+    await declare('dead')
+    await declare('many', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
+    await fill(broker, vhost, 'many', 1010)
+    await rejectAll(broker, vhost, 'many', 1010)
+    expect((await rmqctl('requeue_messages', 'dead')).stdout).toContain("1010 messages went back to 'many'")
+  })
+
   for (const type of ['classic', 'quorum'])
     it(`sends dead letters of ${type} queues back to where they come from, and keeps the others`, async () => {
       const dead = `${type} dead`
