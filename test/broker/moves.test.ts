@@ -1,5 +1,5 @@
 import {once} from 'node:events'
-import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {connect} from '../helpers/broker/index.js'
@@ -11,7 +11,7 @@ const broker = connect(inject('broker'))
 const vhost = 'moves/ä "1"'
 const v = encodeURIComponent(vhost)
 
-beforeAll(() => makeVhost(broker, vhost))
+beforeEach(() => makeVhost(broker, vhost))
 afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
 
 const rmqctl = (...args: string[]) => ours(broker, ['-q', '-p', vhost, ...args], ownName)
@@ -259,8 +259,6 @@ describe('move_messages', {timeout: 120_000}, () => {
 })
 
 describe('requeue_messages', {timeout: 120_000}, () => {
-  beforeEach(() => makeVhost(broker, vhost))
-
   it('counts more messages than its own queues keep', async () => {
     await declare('dead')
     await declare('many', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
