@@ -1,5 +1,5 @@
 import {defineConfig} from 'vitest/config'
-import {type Release, releases} from './test/helpers/broker/releases.js'
+import {condaReleases, type Release, releases} from './test/helpers/broker/releases.js'
 
 /** CI prints only the first line of each error. */
 const chaiConfig = {truncateThreshold: 250}
@@ -66,6 +66,11 @@ const onBroker = (name: string, release: Release, files: {include: string[]; exc
   },
 })
 
+/** A test that shows that nothing is lost has one attempt. */
+const safety = (release: Release) => ({
+  test: {...onBroker(`safety ${release}`, release, {include: ['test/safety/**/*.test.ts']}).test, retry: 0},
+})
+
 /** docs/cluster.md has a part for each of these releases. */
 const walked: readonly Release[] = ['3.10.8', '4.0.5']
 
@@ -100,6 +105,7 @@ export default defineConfig({
           ],
         }),
       ),
+      ...condaReleases.map(safety),
       ...walked.map(onMachines),
     ],
   },

@@ -16,7 +16,7 @@ import {install, root} from './setup.js'
 install()
 const {tsImport} = await import('tsx/esm/api')
 const {isCI} = await tsImport('../test/helpers/broker/machine.ts', import.meta.url)
-const {releases, sourceOf} = await tsImport('../test/helpers/broker/releases.ts', import.meta.url)
+const {condaReleases, releases, sourceOf} = await tsImport('../test/helpers/broker/releases.ts', import.meta.url)
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-test-'))
 const tool = (path) => join(root, 'node_modules', path)
 const chosen = process.argv.slice(2)
@@ -45,7 +45,12 @@ const checks = [
 const mocked = testStep('mocked', 'Tests, mocked', 'unit', 'commands')
 const onOne = testStep(`${releases[0]} alone`, `Tests on RabbitMQ ${releases[0]} alone`, 'one release')
 const onEach = releases.map((release) => testStep(release, `Tests on RabbitMQ ${release}`, `broker ${release}`))
-const tests = [mocked, onOne, ...onEach]
+const safety = condaReleases.map((release) =>
+  testStep(`${release} safety`, `Safety tests on RabbitMQ ${release}`, `safety ${release}`),
+)
+// The safety tests start clusters and are never retried, so they do not compete with the others for processors.
+const rounds = [[mocked, onOne, ...onEach], safety]
+const tests = rounds.flat()
 const steps = [...checks, ...tests]
 
 /** Runs a step, and adds to it whether it has passed, and how many seconds it took. */
@@ -68,9 +73,11 @@ for (const step of checks) {
   printTitles(step)
   await run(step)
 }
-// All tests run at the same time. Through pipes, no reporter draws over the lines of another.
-printTitles(...tests)
-await Promise.all(tests.map((step) => run(step, 'pipe')))
+// The tests of a round run at the same time. Through pipes, no reporter draws over the lines of another.
+for (const round of rounds) {
+  printTitles(...round)
+  await Promise.all(round.map((step) => run(step, 'pipe')))
+}
 
 for (const step of tests) {
   step.results = readReport(step.report, step.reason)
@@ -87,7 +94,8 @@ const byRelease = onEach.map(({results}, i) =>
 
 const stale = generated.filter(({name, committed}) => read(name) !== committed)
 // A release whose Debian suite has moved on cannot be installed any more, and no change to rmqctl can help that.
-const missingInCI = isCI ? onEach.filter((step) => isMissing(step) && !sourceOf(step.name).moves) : []
+const required = [...onEach.filter(({name}) => !sourceOf(name).moves), ...safety]
+const missingInCI = isCI ? required.filter(isMissing) : []
 const choseNothing = !tests.some((step) => hasFiles(step) || isMissing(step))
 
 const total = (kind) => tests.reduce((sum, {counts}) => sum + counts[kind], 0)

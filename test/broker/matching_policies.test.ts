@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-
 import {api} from '../helpers/broker/api.js'
 import {connect} from '../helpers/broker/index.js'
+import type {DebianRelease} from '../helpers/broker/releases.js'
 import {until} from './clients.js'
 import {type Case, compareRows} from './compare.js'
 import {linkTo, ours} from './tools.js'
@@ -58,7 +58,7 @@ const list = (...args: string[]) => ['list_policies_that_match', '-p', vhost, ..
 const formatters = ['table', 'json', 'csv', 'erlang']
 
 /** This formatter has its own form for definitions, which other tests compare. */
-const odd = {'3.10.8': '', '4.0.5': 'json', '4.3': 'csv'}[inject('release')]
+const odd = {'3.10.8': '', '4.0.5': 'json', '4.3': 'csv'}[inject('release') as DebianRelease]
 
 describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   compareRows(

@@ -11,7 +11,7 @@ import {fileURLToPath} from 'node:url'
 import {api} from './api.js'
 import {locate, NoInstallation} from './locate.js'
 import type {Say} from './machine.js'
-import type {Installation, Nodes, Ports, Settings, Tools} from './plan.js'
+import type {Command, Installation, Nodes, Ports, Settings, Tools} from './plan.js'
 import {freePorts} from './ports.js'
 import type {Release} from './releases.js'
 
@@ -65,6 +65,11 @@ export interface Cluster extends Started {
   nodes: [Broker, ...Broker[]]
   /** Starts killed nodes again, and resolves when all nodes of the cluster accept clients and see each other. */
   revive(...killed: Broker[]): Promise<void>
+  /**
+   * Starts a node whose process has ended, with another version and the same data: an upgrade in place. It does not wait.
+   * The node's `release` and tools are those of the new version afterwards.
+   */
+  startAs(node: Broker, release: Release): void
 }
 
 export interface StartOptions {
@@ -72,6 +77,8 @@ export interface StartOptions {
   release?: Release
   /** lines for rabbitmq.conf, which follow those of the harness */
   config?: string[]
+  /** whether statistics refresh at RabbitMQ's default interval of five seconds, instead of twice a second */
+  hasDefaultIntervals?: boolean
   /** more plugins to enable, if the installation has them */
   plugins?: string[]
   /** prints messages about slow or permanent steps, such as an installation */
@@ -95,16 +102,22 @@ export const plugins = [
   'rabbitmq_stream_management',
 ]
 
+const fastStatistics = [
+  'collect_statistics_interval = 500',
+  // The broker takes counters from samples. By default there is one in five seconds.
+  ...['global', 'basic', 'detailed'].map((kind) => `management.sample_retention_policies.${kind}.minute = 1`),
+]
+
+const fastTicks = '[{rabbit, [{quorum_tick_interval, 500}, {stream_tick_interval, 500}]}].\n'
+
 /** Makes the lines for the rabbitmq.conf of a node. */
-export const configuration = (address: string, ports: Ports) => [
+export const configuration = (address: string, ports: Ports, hasDefaultIntervals = false) => [
   `listeners.tcp.default = ${address}:${ports.amqp}`,
   `management.tcp.ip = ${address}`,
   `management.tcp.port = ${ports.management}`,
   `stream.listeners.tcp.default = ${address}:${ports.stream}`,
   'loopback_users = none',
-  'collect_statistics_interval = 500',
-  // The broker takes counters from samples. By default there is one in five seconds.
-  ...['global', 'basic', 'detailed'].map((kind) => `management.sample_retention_policies.${kind}.minute = 1`),
+  ...(hasDefaultIntervals ? [] : fastStatistics),
   'disk_free_limit.absolute = 1MB',
 ]
 
@@ -118,7 +131,8 @@ const cluster = (nodes: Nodes) => [
  * Writes a new data folder and starts its keeper. There must be no `await` between the two, or a crash would leave the
  * folder.
  */
-function launch({listen, plugins: available, launch}: Installation, ports: Ports[], config: string[], more: string[]) {
+function launch({listen, plugins: available, launch}: Installation, ports: Ports[], options: StartOptions) {
+  const {config = [], plugins: more = [], hasDefaultIntervals} = options
   const home = mkdtempSync(join(tmpdir(), 'rmqctl-'))
   const nodes = ports.map((ports, i): Settings => {
     const name = `${basename(home)}-${i + 1}`
@@ -129,11 +143,15 @@ function launch({listen, plugins: available, launch}: Installation, ports: Ports
   write('plan.json', JSON.stringify(plan), 0o600)
   write('.erlang.cookie', randomBytes(20).toString('hex'), 0o400)
   for (const {folder, ports} of nodes) {
-    const own = [...configuration(listen, ports), ...(nodes.length > 1 ? cluster(nodes) : []), ...config]
+    const own = [
+      ...configuration(listen, ports, hasDefaultIntervals),
+      ...(nodes.length > 1 ? cluster(nodes) : []),
+      ...config,
+    ]
     const name = basename(folder)
     mkdirSync(folder)
     write(`${name}/rabbitmq.conf`, `${own.join('\n')}\n`)
-    write(`${name}/advanced.config`, '[{rabbit, [{quorum_tick_interval, 500}, {stream_tick_interval, 500}]}].\n')
+    write(`${name}/advanced.config`, hasDefaultIntervals ? '[].\n' : fastTicks)
     const enabled = [...plugins, ...more].filter((plugin) => available?.includes(plugin) ?? true)
     write(`${name}/enabled_plugins`, `[${enabled.join(',')}].\n`)
   }
@@ -143,7 +161,14 @@ function launch({listen, plugins: available, launch}: Installation, ports: Ports
     env: {},
     stdio: ['pipe', 'pipe', 'ignore'],
   })
-  return {home, nodes: nodes.map((node, i) => ({...node, tools: tools[i] as Tools})), ...supervise(keeper)}
+  return {
+    home,
+    settings: nodes,
+    // The last processes of a plan are its nodes.
+    commands: plan.processes.slice(-nodes.length) as Command[],
+    nodes: nodes.map((node, i) => ({...node, tools: tools[i] as Tools})),
+    ...supervise(keeper),
+  }
 }
 
 /** Waits for the keeper's messages. The broker does not keep this process running; it ends with it. */
@@ -157,8 +182,7 @@ export function supervise(keeper: ChildProcessByStdio<Writable, Readable, null>)
     keeper.stdin.end()
     await exited
   }
-  /** @param index the position of the process in the plan */
-  const again = (index: number) => keeper.stdin.write(`${index}\n`)
+  const again = (command: Command) => keeper.stdin.write(`${JSON.stringify(command)}\n`)
   return {died, stop, again}
 }
 
@@ -178,8 +202,8 @@ async function answers({amqpPort, ...endpoint}: Endpoint, size: number): Promise
   }
 }
 
-async function start(installation: Installation, ports: Ports[], config: string[], more: string[]): Promise<Cluster> {
-  const {home, nodes, died, stop, again} = launch(installation, ports, config, more)
+async function start(installation: Installation, ports: Ports[], options: StartOptions): Promise<Cluster> {
+  const {home, settings, commands, nodes, died, stop, again} = launch(installation, ports, options)
   let trouble: string | undefined
   died.then((how) => {
     trouble = how
@@ -200,9 +224,15 @@ async function start(installation: Installation, ports: Ports[], config: string[
       await sleep(100)
     }
   }
+  const startAs = (broker: Broker, release: Release) => {
+    const index = brokers.indexOf(broker)
+    const {plan, tools} = locate(console.error, release).launch(settings)
+    commands[index] = plan.processes.at(index - settings.length) as Command
+    Object.assign(broker, connect({...broker, release, tools: tools[index] as Tools}))
+    again(commands[index])
+  }
   const revive = async (...killed: Broker[]) => {
-    // The first process in the plan is epmd.
-    for (const broker of killed) again(brokers.indexOf(broker) + 1)
+    for (const broker of killed) again(commands[brokers.indexOf(broker)] as Command)
     const limit = Date.now() + startTimeoutMs
     for (const broker of brokers) {
       while (!(await answers(broker, brokers.length))) {
@@ -212,7 +242,7 @@ async function start(installation: Installation, ports: Ports[], config: string[
     }
   }
   const [first, ...others] = brokers
-  if (first && !trouble) return {nodes: [first, ...others], died, stop, revive}
+  if (first && !trouble) return {nodes: [first, ...others], died, stop, revive, startAs}
   const log = readFileSync(join(home, 'output.log'), 'utf8')
   await stop()
   throw new StartError(`The broker ${basename(home)} did not start: ${trouble}\n${lastWords(log)}`, log)
@@ -247,12 +277,12 @@ export async function startBroker(options: StartOptions = {}): Promise<StartedBr
 
 /** Starts several nodes that form a cluster, as `startBroker` starts one. They share data folder, cookie and epmd. */
 export async function startCluster(options: StartOptions & {size: number}): Promise<Cluster> {
-  const {config = [], plugins: more = [], say = console.error, pickPorts = freePorts, release, size} = options
+  const {say = console.error, pickPorts = freePorts, release, size} = options
   const installation = options.installation ?? locate(say, release)
   if (installation.isSingle && size > 1) throw new NoInstallation('No cluster to start: containers do not meet.')
   for (let attempt = 1; ; attempt++) {
     try {
-      return await start(installation, await pickPorts(size), config, more)
+      return await start(installation, await pickPorts(size), options)
     } catch (error) {
       if (attempt === 3 || !(error instanceof StartError && error.isCollision)) throw error
     }

@@ -1,11 +1,12 @@
 // Runs the processes of one broker. When stdin closes, it ends them and removes their data folder. The parent process holds
-// the other end of stdin, so this also happens if the parent is killed. The parent can write numbers of processes in the
-// plan, counted from 0, to start them again.
+// the other end of stdin, so this also happens if the parent is killed. The parent can write a command as a line of JSON,
+// to start a node again.
 import {spawn, spawnSync} from 'node:child_process'
 import {once} from 'node:events'
 import {openSync, readFileSync, rmSync} from 'node:fs'
 import {connect} from 'node:net'
 import {join} from 'node:path'
+import {createInterface} from 'node:readline'
 import {setTimeout as sleep} from 'node:timers/promises'
 
 const folder = process.argv[2]
@@ -60,9 +61,9 @@ async function end() {
 
 process.stdout.on('error', () => {})
 process.stdin.on('end', end).on('error', end)
-process.stdin.on('data', (text) => {
-  for (const index of String(text).match(/\d+/g) ?? []) start(plan.processes[Number(index)])
-})
+createInterface({input: process.stdin})
+  .on('line', (line) => start(JSON.parse(line)))
+  .on('error', end)
 for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM']) process.on(signal, end)
 
 for (const step of plan.processes) {

@@ -2,6 +2,7 @@ import {realpathSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {chroot} from './chroot.js'
+import {condaForge} from './conda.js'
 import {docker, imageOf} from './docker.js'
 import {
   installPackage,
@@ -16,7 +17,7 @@ import {
 } from './machine.js'
 import {native} from './native.js'
 import type {Installation} from './plan.js'
-import {type Release, releases} from './releases.js'
+import {isFromConda, type Release, releases} from './releases.js'
 
 /** The release cannot be installed on this machine. */
 export class NoInstallation extends Error {}
@@ -58,9 +59,14 @@ function inDocker(image: string, say: Say, machine: Machine): Installation | str
   return docker(machine.path, homedir(), image)
 }
 
-/** Finds or installs a RabbitMQ: on this machine, in a Debian tree, or in Docker. */
+function withoutDocker(release: Release, say: Say, machine: Machine): Installation | string {
+  if (isFromConda(release)) return condaForge(release, say, machine)
+  return release === releases[0] ? own(say, machine) : chroot(release, say, machine)
+}
+
+/** Finds or installs a RabbitMQ: on this machine, in a Debian tree, from conda-forge, or in Docker. */
 export function locate(say: Say, release: Release = releases[0], machine = thisMachine()): Installation {
-  const here = release === releases[0] ? own(say, machine) : chroot(release, say, machine)
+  const here = withoutDocker(release, say, machine)
   if (typeof here !== 'string') return here
   const there = inDocker(imageOf(release), say, machine)
   if (typeof there !== 'string') return there

@@ -10,11 +10,20 @@ const sources = {
   '4.3': {suite: 'sid', moves: true},
 } as const
 
-export type Release = keyof typeof sources
+export type DebianRelease = keyof typeof sources
 
-export const releases = Object.keys(sources) as [Release, ...Release[]]
+export const releases = Object.keys(sources) as [DebianRelease, ...DebianRelease[]]
 
-export const sourceOf = (release: Release): {suite: string; moves: boolean} => sources[release]
+/** The versions from conda-forge. The tests in test/safety/ run on these. */
+export const condaReleases = ['3.13.7', '4.2.5'] as const
+
+export type CondaRelease = (typeof condaReleases)[number]
+
+export type Release = DebianRelease | CondaRelease
+
+export const isFromConda = (release: Release): release is CondaRelease => condaReleases.some((each) => each === release)
+
+export const sourceOf = (release: DebianRelease): {suite: string; moves: boolean} => sources[release]
 
 /** Whether a version, such as `4.3.6`, belongs to a release, such as `4.3`. */
 export const isOf = (release: Release, version: string) => `${version}.`.startsWith(`${release}.`)

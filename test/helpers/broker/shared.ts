@@ -2,7 +2,7 @@ import {writeFileSync} from 'node:fs'
 import type {TestProject} from 'vitest/node'
 import {type BrokerInfo, startBroker} from './index.js'
 import {NoInstallation} from './locate.js'
-import {isOf, type Release} from './releases.js'
+import {isFromConda, isOf, type Release} from './releases.js'
 import {serveResidents} from './resident_server.js'
 
 declare module 'vitest' {
@@ -15,7 +15,8 @@ declare module 'vitest' {
 }
 
 async function start(release: Release) {
-  const broker = await startBroker({release})
+  // Stale counts are the hazard that the safety tests are about.
+  const broker = await startBroker({release, hasDefaultIntervals: isFromConda(release)})
   if (isOf(release, broker.release)) return broker
   await broker.stop()
   throw new NoInstallation(`No RabbitMQ ${release} to start: the one of this machine is ${broker.release}.`)

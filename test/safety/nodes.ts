@@ -1,0 +1,31 @@
+import {existsSync} from 'node:fs'
+
+import {expect} from 'vitest'
+import {sendTo} from '../broker/send.js'
+import type {Broker} from '../helpers/broker/index.js'
+
+/** How a node goes down: `rabbitmqctl stop_app`, `rabbitmqctl shutdown`, or a crash. */
+export const outages = ['stop_app', 'shutdown', 'kill -9'] as const
+
+export type Outage = (typeof outages)[number]
+
+/** Options of `expect.poll` for what a busy cluster does eventually. */
+export const eventually = {timeout: 120_000, interval: 250}
+
+/** Runs rabbitmqctl on a node. It has to succeed. */
+export async function ctl(node: Broker, ...args: string[]): Promise<string> {
+  const {exitCode, stdout, stderr} = await node.rabbitmqctl(...args)
+  if (exitCode !== 0) expect.fail(`rabbitmqctl ${args.join(' ')}: ${exitCode} ${stderr}`)
+  return stdout
+}
+
+/** Takes a node down, and waits until `observer`, another node of its cluster, has noticed. */
+export async function takeDown(node: Broker, outage: Outage, observer: Broker): Promise<void> {
+  if (outage === 'kill -9') {
+    const pid = Number((await ctl(node, 'eval', 'list_to_integer(os:getpid()).')).trim())
+    process.kill(pid, 'SIGKILL')
+    await expect.poll(() => existsSync(`/proc/${pid}`), eventually).toBe(false)
+  } else await ctl(node, outage)
+  const nodes = () => sendTo(observer, 'GET', '/nodes?columns=name,running&disable_stats=true')
+  await expect.poll(nodes, eventually).toContainEqual({name: node.node, running: false})
+}
