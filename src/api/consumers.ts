@@ -1,5 +1,6 @@
 import type {JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
+import {isAvailable} from './queue_counts.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
@@ -78,7 +79,7 @@ export async function listQueuesWithCounts(http: Http, vhost: string, members: s
   const counts = members.includes('consumers') && session.seesAll(await session.whoami(http))
   const others = members.filter((member) => !isLive(member) && !(counts && member === 'consumers'))
   const [all, more, consumers] = await Promise.all([
-    queues.list(http, vhost, [...new Set(['name', 'type', ...members.filter(isLive)])]),
+    queues.list(http, vhost, [...new Set(['name', 'type', ...members.filter(isLive), ...(counts ? ['state'] : [])])]),
     others.length > 0 ? queues.list(http, vhost, ['name', ...others]) : [],
     counts ? countByQueue(http, vhost) : undefined,
   ])
@@ -86,7 +87,8 @@ export async function listQueuesWithCounts(http: Http, vhost: string, members: s
   const whole = all.map((queue) => ({
     ...statistics.get(queue.name),
     ...queue,
-    ...(consumers && {consumers: consumers.get(queue.name) ?? 0}),
+    // The consumers of a queue that is down are unknown: they return with it.
+    ...(consumers && isAvailable(queue) && {consumers: consumers.get(queue.name) ?? 0}),
   }))
   return queues.withLeaders(http, whole, members)
 }

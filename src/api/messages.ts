@@ -78,7 +78,7 @@ const ackModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject:
  * Reads messages from the head of a queue.
  *
  * @param truncate how many bytes of each payload are wanted, by default all
- * @throws ToolError (65) when there is no such queue, (69) for a stream
+ * @throws ToolError (65) when there is no such queue, (69) for a stream; QueueUnavailable
  */
 export async function get(
   http: Http,
@@ -94,7 +94,10 @@ export async function get(
     const found = expectList<Omit<Received, 'queue'>>(value, {payload: 'string', payload_encoding: 'string'}, source)
     return found.map((message) => ({...message, queue: name}))
   } catch (error) {
-    if (HttpError.is(error, 404)) throw queues.missing(vhost, name)
+    if (HttpError.is(error, 404)) {
+      await queues.assertAvailable(http, vhost, [name])
+      throw queues.missing(vhost, name)
+    }
     if (error instanceof TooLarge)
       throw new TooLarge(`${count} messages of '${name}' are too large for one answer: get fewer with --count.`)
     throw HttpError.is(error, 400)

@@ -17,6 +17,8 @@ const definition = ['vhost', 'name', 'type', 'state', 'durable', 'exclusive', 'a
 const totals = ['messages', 'messages_ready', 'messages_unacknowledged']
 const statistics = [
   ...['node', 'leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes', 'consumers', 'memory'],
+  // Only the statistics have the counts of a stream.
+  ...totals,
   ...['message_bytes', 'consumer_details', 'messages_details.samples', 'message_stats.publish_details.avg_rate'],
   ...['publish', 'deliver_get', 'ack'].map((name) => `message_stats.${name}_details.rate`),
 ]

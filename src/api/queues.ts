@@ -5,6 +5,7 @@ import {agree, listed} from '../output/words.js'
 import {AmqpError, ifThere, QueueNotFound, VhostNotFound} from './broker_errors.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
+import {availabilityFields, countOf, isAvailable, QueueUnavailable} from './queue_counts.js'
 import * as session from './session.js'
 import {noStatistics, withoutStatistics} from './statistics.js'
 import * as vhosts from './vhosts.js'
@@ -54,13 +55,50 @@ export const needsNoStatistics = (members: readonly string[]): boolean =>
 export const list = (http: Http, vhost: string, members: string[]): Promise<Queue[]> =>
   vhosts.listContentsIfAny(http, vhost, 'queues', (path, ...more) => listAt(http, path, [...members, ...more]))
 
-/** Lists the queues of all virtual hosts with their messages. */
+/**
+ * Like `list`, for decisions: each queue also has what `countOf` and `describeOutage` need. The counts of classic queues are current;
+ * see `hasOldCounts` for the others.
+ */
+export async function listCounted(http: Http, vhost: string, members: string[] = []): Promise<Queue[]> {
+  const all = await vhosts.listContentsIfAny(http, vhost, 'queues', (path, ...more) =>
+    listAt(http, path, ['name', 'type', ...members, 'messages', ...more], availabilityFields),
+  )
+  return all.map((queue) => ({...queue, vhost}))
+}
+
+/** Lists the queues of all virtual hosts, with what `countOf` and `describeOutage` need. Streams have no count here. */
 export const listEverywhere = (http: Http): Promise<Queue[]> =>
-  http.list<Queue>('/queues', {columns: 'vhost,name,type,messages', ...withoutStatistics}, queueShape)
+  listWithTotals(http, '/queues', ['vhost', 'name', 'messages', ...availabilityFields])
+
+/**
+ * Lists queues with the counts that they report themselves: `GET /api/queues?disable_stats=true&enable_queue_totals=true`.
+ *
+ * That response omits queues that do not respond, such as those of a killed node (3.13.7 to 4.3.6). They are added from a parallel
+ * request without totals, so they have no counts.
+ *
+ * @param path `/queues`, or that of one virtual host
+ * @param columns the fields to request, with `name`, and with `vhost` for `/queues`
+ */
+export async function listWithTotals(http: Http, path: string, columns: readonly string[]): Promise<Queue[]> {
+  const request = (fields: readonly string[], query: Record<string, string>) =>
+    // The rows are sorted later, and sorting them takes 3.10.8 up to half of its time.
+    http.list<Queue>(path, {columns: [...new Set(fields)].join(), ...query, sort: ''}, queueShape)
+  const [responding, defined] = await Promise.all([
+    request(columns, withoutStatistics),
+    request([...columns, ...availabilityFields, 'exclusive', 'auto_delete'], noStatistics),
+  ])
+  const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
+  const keys = new Set(responding.map(keyOf))
+  // Clients create and delete temporary queues all the time, so the two responses often differ in those.
+  const isOmitted = (queue: Queue) =>
+    !keys.has(keyOf(queue)) && !(isAvailable(queue) && (queue.exclusive || queue.auto_delete))
+  return [...responding, ...defined.filter(isOmitted)]
+}
 
 const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 
-async function listAt(http: Http, path: string, members: string[]): Promise<Queue[]> {
+/** @param extra fields that need no statistics, and may be missing */
+async function listAt(http: Http, path: string, members: string[], extra: readonly string[] = []): Promise<Queue[]> {
   const areAll = (known: Set<string>) => members.every((member) => known.has(member))
   const isOfQueues = areAll(liveMembers)
   // A queue has a number of consumers as soon as it has statistics.
@@ -68,17 +106,15 @@ async function listAt(http: Http, path: string, members: string[]): Promise<Queu
     ...totals.filter((total) => members.includes(total)),
     ...(members.some(isCounted) ? ['consumers' as const] : []),
   ]
-  const ask = (query: Record<string, string>, more: string[]) => {
-    const columns = [...new Set([...members, ...needed, ...more])].join(',')
-    // The rows are sorted later, and sorting them takes 3.10.8 up to half of its time.
-    return http.list<Queue>(path, {columns, ...query, sort: ''}, queueShape)
-  }
+  const columnsWith = (more: string[]) => [...new Set([...members, ...needed, ...extra, ...more])]
+  const ask = (query: Record<string, string>, more: string[]) =>
+    http.list<Queue>(path, {columns: columnsWith(more).join(), ...query, sort: ''}, queueShape)
   const statistics = (...more: string[]) => ask({}, more)
-  const live = (...more: string[]) => ask(withoutStatistics, more)
+  const live = (...more: string[]) => listWithTotals(http, path, columnsWith(more))
   if (areAll(definitionMembers)) return ask(noStatistics, [])
   const queues = await (isOfQueues ? live() : statistics())
   const isWhole = (queue: Queue) => needed.every((member) => queue[member] !== undefined)
-  if (queues.every(isWhole)) return queues
+  if (queues.every((queue) => isWhole(queue) || !isAvailable(queue))) return queues
   const {fillMissing, signs} = await import('./new_queues.js')
   const count = () => statistics(...signs)
   const lists = isOfQueues ? {live: queues, counted: await count()} : {live: await live(...signs), counted: queues}
@@ -107,7 +143,7 @@ export async function withLeaders(http: Http, queues: Queue[], members: readonly
  */
 export const hasOldCounts = ({type}: Pick<Queue, 'type'>): boolean => type !== 'classic'
 
-/** Deletes only messages that are ready. @throws QueueNotFound; ToolError (69) for a stream */
+/** Deletes only messages that are ready. @throws QueueNotFound; QueueUnavailable; ToolError (69) for a stream */
 export async function purge(http: Http, vhost: string, name: string): Promise<void> {
   session.expectOneLine(name)
   try {
@@ -116,10 +152,7 @@ export async function purge(http: Http, vhost: string, name: string): Promise<vo
       ifLost: async () => ((await find(http, vhost, name))?.messages_ready === 0 ? 'done' : 'unknown'),
     })
   } catch (error) {
-    if (HttpError.is(error, 404)) {
-      await find(http, vhost, name)
-      throw new QueueNotFound(name)
-    }
+    if (HttpError.is(error, 404)) throw await explainNotFound(http, vhost, name)
     if (HttpError.is(error, 400) && /^queue\.purge not supported/.test(error.reason)) {
       throw new ToolError('not_supported', 'unavailable', {layout: 'block'})
     }
@@ -127,14 +160,24 @@ export async function purge(http: Http, vhost: string, name: string): Promise<vo
   }
 }
 
-/** @throws QueueNotFound; ToolError (77) if the queue may be hidden from the user */
+/**
+ * Finds out what a 404 for a queue means. The broker also sends it for a queue that is down: when messages are read or purged, and
+ * on 3.10.8 for every request.
+ *
+ * @returns QueueNotFound or QueueUnavailable
+ * @throws ToolError (77) if the queue may be hidden from the user
+ */
+export async function explainNotFound(http: Http, vhost: string, name: string): Promise<ToolError> {
+  const queue = await findCounted(http, vhost, name)
+  return queue && !isAvailable(queue) ? new QueueUnavailable(queue) : new QueueNotFound(name)
+}
+
+/** @throws QueueNotFound; QueueUnavailable on 3.10.8; ToolError (77) if the queue may be hidden from the user */
 export async function get(http: Http, vhost: string, name: string, members: string[]): Promise<Queue> {
   try {
     return await http.get<Queue>(path`/queues/${vhost}/${name}`, {columns: members.join(',')})
   } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    await find(http, vhost, name)
-    throw new QueueNotFound(name)
+    throw HttpError.is(error, 404) ? await explainNotFound(http, vhost, name) : error
   }
 }
 
@@ -161,6 +204,7 @@ export async function exists(http: Http, vhost: string, name: string): Promise<b
     return true
   } catch (error) {
     if (error instanceof QueueNotFound) return false
+    if (error instanceof QueueUnavailable) return true
     throw error
   }
 }
@@ -196,19 +240,67 @@ export async function countReady(http: Http, vhost: string, name: string): Promi
   }
 }
 
-/** @throws QueueNotFound; AmqpError if a condition is not met, or not supported by this type of queue */
+/**
+ * Deletes a queue with its messages: `DELETE /api/queues/{vhost}/{name}`.
+ *
+ * @param conditions are checked before each attempt, and again by the broker
+ * @throws QueueNotFound; AmqpError if a condition is not met, or not supported by this type of queue; QueueUnavailable if the
+ *   conditions cannot be checked
+ */
 export async function remove(http: Http, vhost: string, name: string, conditions: Condition[]): Promise<void> {
   session.expectOneLine(name)
   const queue = path`/queues/${vhost}/${name}`
   const query = conditions.map((condition) => `${condition}=true`).join('&')
+  const ifLost = async () => {
+    await assertConditions(http, vhost, name, conditions)
+    return conditions.includes('if-empty') ? 'undone' : findFateOfDeleted(http, vhost, name)
+  }
   try {
-    await http.delete(query ? `${queue}?${query}` : queue, {
-      ifLost: conditions.includes('if-empty') ? 'undone' : () => findFateOfDeleted(http, vhost, name),
-    })
+    await assertConditions(http, vhost, name, conditions)
+    await http.delete(query ? `${queue}?${query}` : queue, {ifLost})
   } catch (error) {
     if (HttpError.is(error, 404)) throw new QueueNotFound(name)
+    // After `shutdown`, 4.2.5 responds with an Erlang stack trace. rabbitmqctl fails with 69 too.
+    if (HttpError.is(error, 400) && /\{badrpc,\s*nodedown\}/.test(error.reason))
+      throw new ToolError(
+        `RabbitMQ cannot delete queue '${name}' in vhost '${vhost}' until its node is started.`,
+        'unavailable',
+      )
     throw toAmqpError(error) ?? (await session.withPermissionHint(http, vhost, error))
   }
+}
+
+/**
+ * The broker's own check is not enough. It ignores the conditions for a stream, and for a classic queue whose node was stopped with
+ * `stop_app` (4.0.5 to 4.3.6).
+ */
+async function assertConditions(http: Http, vhost: string, name: string, conditions: Condition[]): Promise<void> {
+  const queue = conditions.length > 0 ? await findBeforeDeletion(http, vhost, name) : undefined
+  if (!queue) return
+  const subject = `queue '${name}' in vhost '${vhost}'`
+  if (queue.type === 'stream')
+    throw new AmqpError('not_implemented', `cannot delete ${subject}. ${conditions[0]} is not supported by streams`)
+  const ready = countOf(queue, 'messages_ready')
+  if (conditions.includes('if-empty') && !hasOldCounts(queue) && ready !== 'unknown' && ready > 0)
+    throw new AmqpError('precondition_failed', `${subject} not empty`)
+}
+
+/**
+ * Asks for the queue alone if it runs, since a listing costs the broker as much as the whole virtual host. That response has no count
+ * on 3.10.8, whose own check is reliable.
+ *
+ * @throws QueueUnavailable
+ */
+async function findBeforeDeletion(http: Http, vhost: string, name: string): Promise<Queue | undefined> {
+  const query = {columns: ['messages_ready', ...availabilityFields].join(), ...withoutStatistics}
+  const alone = await http.get<Queue>(path`/queues/${vhost}/${name}`, query).catch((error) => {
+    // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
+    if (!HttpError.is(error, 404, 500)) throw error
+  })
+  if (alone && isAvailable(alone)) return alone
+  const listed = await ifThere(findCounted(http, vhost, name))
+  if (listed && countOf(listed) === 'unknown') throw new QueueUnavailable(listed)
+  return listed
 }
 
 /** A queue that still exists may have been declared again, so it is deleted again only if it is empty. */
@@ -219,8 +311,8 @@ export async function findFateOfDeleted(http: Http, vhost: string, name: string)
 }
 
 /**
- * Finds a queue and its current totals. Only a list has current totals, so this asks for a list of one. Statistics are
- * included if `members` need them.
+ * Finds a queue and its current totals. Only a list has current totals on every version, so this asks for a list of one. Statistics
+ * are included if `members` need them. A queue that is unavailable is found too, without totals.
  * @throws QueueNotFound if the virtual host is missing; ToolError (77) if it may be hidden from the user
  */
 export async function find(
@@ -229,16 +321,30 @@ export async function find(
   name: string,
   members = ['name', 'type', 'messages_ready'],
 ): Promise<Queue | undefined> {
+  return needsNoStatistics(members)
+    ? findWithTotals(http, vhost, name, members)
+    : findIn(http, vhost, name, members, {})
+}
+
+/** Like `find`, with what `countOf` and `describeOutage` need. Streams have no count here. */
+export const findCounted = (http: Http, vhost: string, name: string): Promise<Queue | undefined> =>
+  findWithTotals(http, vhost, name, ['vhost', 'name', ...totals, ...availabilityFields])
+
+/** See `listWithTotals` for the second request. */
+const findWithTotals = async (http: Http, vhost: string, name: string, columns: string[]) =>
+  (await findIn(http, vhost, name, columns, withoutStatistics)) ??
+  findIn(http, vhost, name, [...new Set([...columns, ...availabilityFields])], noStatistics)
+
+async function findIn(
+  http: Http,
+  vhost: string,
+  name: string,
+  columns: string[],
+  statistics: Record<string, string>,
+): Promise<Queue | undefined> {
   const pattern = `^${name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')}$`
-  const query = {
-    columns: members.join(),
-    ...(members.every((member) => liveMembers.has(member)) && withoutStatistics),
-    // The broker ignores case when it compares names.
-    name: pattern,
-    use_regex: 'true',
-    page: '1',
-    page_size: '500',
-  }
+  // The broker ignores case when it compares names.
+  const query = {columns: columns.join(), ...statistics, name: pattern, use_regex: 'true', page: '1', page_size: '500'}
   try {
     const {items} = await http.get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'})
     return items.find((queue) => queue.name === name)
@@ -247,6 +353,25 @@ export async function find(
     const reason = await vhosts.explainNotFound(http, vhost)
     throw reason instanceof VhostNotFound ? new QueueNotFound(name) : reason
   }
+}
+
+/** Lists the queues of a virtual host that are down or have lost quorum, with what `describeOutage` needs. */
+export async function listUnavailable(http: Http, vhost: string): Promise<Queue[]> {
+  const all = await vhosts.listContentsIfAny(http, vhost, 'queues', (path, ...more) => {
+    const columns = ['name', ...availabilityFields, ...more].join()
+    return http.list<Queue>(path, {columns, ...noStatistics, sort: ''}, queueShape)
+  })
+  return all.filter((queue) => !isAvailable(queue)).map((queue) => ({...queue, vhost}))
+}
+
+/**
+ * Checks that queues can take or give messages now. Those that do not exist are not its concern.
+ * @throws QueueUnavailable for the first that is down or has lost quorum
+ */
+export async function assertAvailable(http: Http, vhost: string, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return
+  const unavailable = (await listUnavailable(http, vhost)).find(({name}) => names.includes(name))
+  if (unavailable) throw new QueueUnavailable(unavailable)
 }
 
 function toAmqpError(error: unknown): AmqpError | undefined {

@@ -11,6 +11,7 @@ import * as health from './health.js'
 import type {MonitoredNode} from './monitor.js'
 import * as overview from './overview.js'
 import type {NamedPolicy} from './policies.js'
+import {listWithTotals} from './queues.js'
 import {
   addChannelHistories,
   addQueueHistories,
@@ -21,7 +22,6 @@ import {
 } from './recent.js'
 import * as session from './session.js'
 import type * as shovels from './shovels.js'
-import {withoutStatistics} from './statistics.js'
 
 /**
  * A cluster at one moment, as far as the user may see it. Rates are of the last 20 seconds, and missing without traffic. A few
@@ -102,7 +102,7 @@ export async function takeSnapshot(http: Http, vhost?: string): Promise<Snapshot
   ] = await Promise.all([
     overview.get(http),
     inVhost<SeenConsumer>('consumers', {columns: columns.consumers}),
-    inVhost<SeenQueue>('queues', queueQuery(caller)),
+    ifSeen('queues', listQueues(http, vhost === undefined ? '/queues' : path`/queues/${vhost}`, caller)),
     inAll<SeenChannel>('channels'),
     inAll<Connection>('connections'),
     inAll<MonitoredNode>('nodes'),
@@ -132,13 +132,10 @@ export async function takeSnapshot(http: Http, vhost?: string): Promise<Snapshot
  * Only administrators surely see all consumers and policies. Others get them from the statistics, which takes ten times as
  * long.
  */
-const queueQuery = (caller: session.Whoami): Record<string, string> => ({
-  // Nobody needs the order.
-  sort: '',
-  ...(session.isAdministrator(caller)
-    ? {columns: columns.queues, ...withoutStatistics}
-    : {columns: `${columns.queues},consumers,effective_policy_definition`}),
-})
+const listQueues = (http: Http, at: string, caller: session.Whoami): Promise<SeenQueue[]> =>
+  session.isAdministrator(caller)
+    ? listWithTotals(http, at, columns.queues.split(','))
+    : http.list<SeenQueue>(at, {columns: `${columns.queues},consumers,effective_policy_definition`, sort: ''})
 
 /** Bindings cost the broker as much as queues do, and only dead letters make them interesting. */
 const hasDeadLetters = (queues: readonly SeenQueue[], policies: readonly NamedPolicy[]) =>

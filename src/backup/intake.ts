@@ -1,9 +1,10 @@
 import {QueueNotFound} from '../api/broker_errors.js'
 import type {Message} from '../api/messages.js'
+import type {Count} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
-import {countBytes, countNow} from '../moving/counts.js'
+import {countBytes, countIfKnown} from '../moving/counts.js'
 import {findKeepers, findLetterBoxes, isLimited, type Keeper, whyDropped} from '../moving/room.js'
 
 /** Counts what comes back into a queue, so that the queue drops nothing else for it. */
@@ -21,8 +22,8 @@ export class Intake {
     })
     const [keeper] = queue ? ((await findKeepers(http, vhost, [queue])) as [Keeper]) : []
     if (!keeper || !isLimited(keeper)) return new Intake(async () => undefined)
-    const {messages} = await countNow(http, keeper)
-    let known: Promise<number> | undefined
+    const messages = await countIfKnown(http, keeper)
+    let known: Promise<Count> | undefined
     const present = {
       messages,
       bytes: () => {

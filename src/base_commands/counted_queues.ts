@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-
 import * as consumers from '../api/consumers.js'
+import {countOf, describeMessages} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import type {Http} from '../http/client.js'
 import {amount, count} from '../output/numbers.js'
@@ -33,10 +33,13 @@ export const countedQueues = (
   /** Only its own connection can delete or purge such a queue. */
   isSpared: ({exclusive}) => exclusive === true,
   describeLoss(items) {
-    const filled = items.filter(({messages = 0}) => messages > 0)
-    const messages = filled.reduce((sum, queue) => sum + (queue.messages ?? 0), 0)
-    if (messages === 0) return undefined
-    return `${count(filled.length)} of them ${agree(filled, 'holds', 'hold')} ${amount(messages, 'message')}.`
+    const counts = items.map((queue) => countOf(queue))
+    const filled = counts.filter((each) => each !== 'unknown').filter((each) => each > 0)
+    const unknown = counts.filter((each) => each === 'unknown')
+    const total = filled.reduce((sum, each) => sum + each, 0)
+    const holding = (some: unknown[], what: string) =>
+      some.length > 0 ? [`${count(some.length)} of them ${agree(some, 'holds', 'hold')} ${what}.`] : []
+    return [...holding(filled, amount(total, 'message')), ...holding(unknown, describeMessages('unknown'))].join(' ')
   },
   findObjection(items) {
     const old = items.filter(queues.hasOldCounts).length

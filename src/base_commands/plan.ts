@@ -157,7 +157,10 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
       this.missing.length > 0
         ? `it needs ${this.missing.map((need) => `--${need}`).join(' and ')}`
         : refused[0]?.objection
-    throw new ToolError(`nothing was changed: ${advice}.`, 'differs')
+    const {changes, losses} = this.comparison.plan
+    const outage = [...changes, ...losses].find((each) => each.outage)?.outage
+    const note = outage ? ` The ${outage}, so its message count is unknown.` : ''
+    throw new ToolError(`nothing was changed: ${advice}.${note}`, 'differs')
   }
 
   /** @throws ToolError (3) when some changes were made and some not, (2) when none was */

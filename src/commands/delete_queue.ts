@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {AmqpError} from '../api/broker_errors.js'
+import {AmqpError, QueueNotFound} from '../api/broker_errors.js'
+import {QueueUnavailable} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {countedQueues, lossFlags} from '../base_commands/counted_queues.js'
 import {toDeletionError} from '../base_commands/error_texts.js'
@@ -31,7 +31,12 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     force: Flags.boolean({summary: 'Delete it even if it is protected; needs --via'}),
     ...timeout,
   }
-  static override ownFlags = lossFlags
+  static override ownFlags = {
+    ...lossFlags,
+    'allow-data-loss': Flags.boolean({
+      summary: 'Delete also if a condition cannot be checked, since a count is unknown or can be seconds old',
+    }),
+  }
   static override columns = queueColumns
   static override shownColumns = ['name', 'messages']
   static override words = {one: 'queue', many: 'queues', verb: 'delete', done: 'deleted'}
@@ -55,13 +60,28 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     if (force) await this.preferNodeTool('cannot force a deletion')
     try {
       const ready = await queues.countReady(this.http, vhost, this.args.queue_name)
-      await queues.remove(this.http, vhost, this.args.queue_name, this.conditions)
+      await this.removeNamed()
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
         complain('Note: the management API cannot force a deletion: set --via to do so.')
       throw await toDeletionError(this.http, error)
     }
+  }
+
+  private async removeNamed() {
+    const remove = (conditions: queues.Condition[]) =>
+      queues.remove(this.http, this.flags.vhost, this.args.queue_name, conditions)
+    await remove(this.conditions).catch((error) => {
+      const isUnchecked =
+        error instanceof QueueUnavailable || (error instanceof AmqpError && error.code === 'not_implemented')
+      if (!isUnchecked || !this.isLossAllowed) throw error
+      return remove([])
+    })
+  }
+
+  private get isLossAllowed() {
+    return (this.flags as {'allow-data-loss'?: boolean})['allow-data-loss'] === true
   }
 
   protected get targets() {
@@ -78,6 +98,8 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
         try {
           await queues.remove(http, flags.vhost, queue.name, queues.hasOldCounts(queue) ? [] : checks)
         } catch (error) {
+          // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
+          if (error instanceof QueueNotFound) throw await queues.explainNotFound(http, flags.vhost, queue.name)
           if (!(error instanceof AmqpError) || error.code !== 'precondition_failed') throw error
           throw new LeftAlone(error.subject.endsWith('in use') ? 'it has a consumer by now' : 'it has messages by now')
         }

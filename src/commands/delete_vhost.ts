@@ -1,4 +1,5 @@
 import * as Args from '@oclif/core/args'
+import {countOf, sumOf} from '../api/queue_counts.js'
 
 import * as queues from '../api/queues.js'
 import * as vhosts from '../api/vhosts.js'
@@ -25,8 +26,9 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
     describeLoss: async (items: readonly vhosts.Vhost[]) => {
       const names = new Set(items.map(({name}) => name))
       const lost = (await queues.listEverywhere(this.http)).filter(({vhost}) => names.has(vhost))
-      const messages = lost.reduce((sum, queue) => sum + (queue.messages ?? 0), 0)
-      return lost.length > 0 ? `Queues in them: ${count(lost.length)}, with ${count(messages)} messages.` : undefined
+      const total = sumOf(lost.map((queue) => countOf(queue)))
+      const messages = total === 'unknown' ? 'an unknown number of' : count(total)
+      return lost.length > 0 ? `Queues in them: ${count(lost.length)}, with ${messages} messages.` : undefined
     },
     remove: ({name}: vhosts.Vhost) => vhosts.remove(this.http, name),
   }

@@ -1,3 +1,4 @@
+import {countOf} from '../api/queue_counts.js'
 import type {Limit} from '../api/retention.js'
 import type {JsonObject} from '../erlang/json.js'
 import {type Entry, entries} from '../output/entries.js'
@@ -29,6 +30,14 @@ export function descriptionText(found: Description, style: Style & {bold: (headi
   return paragraphs.map(([heading, text]) => `${style.bold(heading)}\n${text || '  none'}\n`).join('\n')
 }
 
+function messagesText(queue: Description['queue']): string {
+  const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]
+  if (messages === 'unknown' || ready === 'unknown') return 'unknown'
+  return messages === 0
+    ? 'none'
+    : `${count(messages)}: ${count(ready)} ready, ${count(messages - ready)} held by consumers`
+}
+
 function factsOf(found: Description): Entry[] {
   const {queue, policy, operatorPolicy, idlePolicies, deadLetters, growth} = found
   const features = [
@@ -36,15 +45,12 @@ function factsOf(found: Description): Entry[] {
     ...(queue.exclusive ? ['exclusive'] : []),
     ...(queue.auto_delete ? ['deleted after its last consumer'] : []),
   ]
-  const {messages = 0, messages_ready: ready = 0, messages_unacknowledged: held = 0, message_stats: stats} = queue
+  const {message_stats: stats} = queue
   const perSecond = (details: {rate?: number} | undefined) => rate(details?.rate ?? 0)
   const facts: (Entry | undefined)[] = [
     ['type', [queue.type, ...features].join(', ')],
     ['state', stateText(found)],
-    [
-      'messages',
-      messages === 0 ? 'none' : `${count(messages)}: ${count(ready)} ready, ${count(held)} held by consumers`,
-    ],
+    ['messages', messagesText(queue)],
     growth === undefined ? undefined : ['growth', growthText(growth)],
     [
       'per second',

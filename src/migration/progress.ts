@@ -1,8 +1,8 @@
 import {setTimeout} from 'node:timers/promises'
-
 import {type Application, listApplications, listConnections} from '../api/clients.js'
 import * as consumers from '../api/consumers.js'
 import type {Queue} from '../api/queue.js'
+import {type Count, countOf} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {keyOf} from '../api/snapshot.js'
 import type {Http} from '../http/client.js'
@@ -12,8 +12,8 @@ import type {Link} from './links.js'
 
 /** A connected queue with its messages on both clusters; `null` where the queue is missing. */
 export interface Progress extends Link {
-  old: number | null
-  new: number | null
+  old: Count | null
+  new: Count | null
 }
 
 /** Counts the messages of connected queues. The numbers of quorum queues are up to 10 seconds old. */
@@ -22,8 +22,8 @@ export async function countBoth(clusters: {old: Http; new: Http}, links: readonl
   for (const vhost of new Set(links.map((link) => link.vhost))) {
     const [before, after] = await Promise.all(
       [clusters.old, clusters.new].map(async (http) => {
-        const found = await queues.list(http, vhost, ['name', 'messages'])
-        return new Map(found.map(({name, messages = 0}) => [name, messages]))
+        const found = await queues.listCounted(http, vhost)
+        return new Map(found.map((queue) => [queue.name, countOf(queue)]))
       }),
     )
     for (const link of links)
@@ -74,8 +74,8 @@ export async function findFull(http: Http, vhost?: string): Promise<Queue | unde
   for (let isLast = false; ; isLast = true) {
     const found = await queues.listEverywhere(http)
     const all = found.filter(({type, ...queue}) => type !== 'stream' && (vhost === undefined || queue.vhost === vhost))
-    const full = all.find(({messages}) => (isLast ? messages !== 0 : Number(messages) > 0))
-    if (full || isLast || all.every(({type, messages}) => type === 'classic' && messages === 0)) return full
+    const full = all.find((queue) => countOf(queue) !== 0)
+    if (full || isLast || !all.some(queues.hasOldCounts)) return full
     await setTimeout(ageMs)
   }
 }

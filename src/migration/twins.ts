@@ -1,5 +1,6 @@
 import {listConsuming} from '../api/clients.js'
 import {countByQueue} from '../api/consumers.js'
+import {countOf, describeOutage} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {Routing} from '../api/routing.js'
 import type {Http} from '../http/client.js'
@@ -10,8 +11,10 @@ import {isOwn} from '../moving/temporary.js'
 /** A queue on one of both clusters. */
 interface Twin extends Keeper {
   type: string
-  /** Whether it has messages, or any consumer. */
+  /** Whether it may have messages, or has any consumer. */
   isUsed: boolean
+  /** Why its message count is unknown, if it is. */
+  outage: string | undefined
   /** Whether an application consumes from it. The cluster's own shovels do not count. */
   hasConsumer: boolean
   /** The queues that get its dead letters. */
@@ -21,7 +24,7 @@ interface Twin extends Keeper {
 /** Reads the queues of a virtual host by their names, without those that end with their clients. */
 async function readTwins(http: Http, vhost: string): Promise<Map<string, Twin>> {
   const [all, consuming, consumers] = await Promise.all([
-    queues.list(http, vhost, ['name', 'type', 'arguments', 'auto_delete', 'exclusive', 'messages']),
+    queues.listCounted(http, vhost, ['arguments', 'auto_delete', 'exclusive']),
     listConsuming(http, vhost),
     countByQueue(http, vhost),
   ])
@@ -31,11 +34,14 @@ async function readTwins(http: Http, vhost: string): Promise<Map<string, Twin>> 
   const hasLetters = keepers.some(({keeps}) => keeps.get('dead-letter-exchange') !== undefined)
   const routing = hasLetters ? await Routing.read(http, vhost) : undefined
   return new Map(
-    lasting.map(({name, type, messages = 0}, at) => {
+    lasting.map((queue, at) => {
+      const {name, type} = queue
       const keeper = keepers[at] as Keeper
       const letterBoxes = routing ? [...deadLetterQueues(keeper, routing)].filter((each) => names.has(each)) : []
-      const isUsed = messages > 0 || consumers.has(name)
-      return [name, {...keeper, type, isUsed, hasConsumer: consuming.has(name), letterBoxes}]
+      const messages = countOf(queue)
+      const isUsed = messages !== 0 || consumers.has(name)
+      const outage = messages === 'unknown' ? describeOutage(queue) : undefined
+      return [name, {...keeper, type, isUsed, outage, hasConsumer: consuming.has(name), letterBoxes}]
     }),
   )
 }

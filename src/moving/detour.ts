@@ -1,6 +1,6 @@
 import {setTimeout} from 'node:timers/promises'
-
 import {ifThere} from '../api/broker_errors.js'
+import {countOf} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import * as releases from '../api/releases.js'
 import type {JsonObject} from '../erlang/json.js'
@@ -96,9 +96,8 @@ export class Detour {
   async count(total: number): Promise<Map<string, number> | undefined> {
     for (const end = Date.now() + patienceMs; Date.now() < end; await setTimeout(250)) {
       const stats = await queues.list(this.http, this.source.vhost, ['name', 'messages', 'message_stats'])
-      const given = new Map(
-        stats.map(({name, messages = 0, message_stats: own}) => [name, Math.max(messages, own?.publish ?? 0)]),
-      )
+      // These are lower bounds, which are right once they add up to the total.
+      const given = new Map(stats.map((queue) => [queue.name, leastReceived(queue)]))
       const all = [...this.#counters].map(([name, counter]) => [name, given.get(counter) ?? 0] as const)
       if (all.reduce((sum, [, count]) => sum + count, 0) >= total) return new Map(all)
     }
@@ -113,6 +112,11 @@ export class Detour {
   async #removeCounter(name: string): Promise<void> {
     await ifThere(queues.remove(this.http, this.source.vhost, name, []))
   }
+}
+
+function leastReceived(counter: queues.Queue): number {
+  const length = countOf(counter)
+  return Math.max(length === 'unknown' ? 0 : length, counter.message_stats?.publish ?? 0)
 }
 
 const matching = (header: string, value: string): JsonObject => ({'x-match': 'all-with-x', [header]: value})

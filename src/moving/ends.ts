@@ -7,8 +7,8 @@ import {Routing} from '../api/routing.js'
 import * as session from '../api/session.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
-import {countBytes, countNow, type Place} from './counts.js'
-import {findKeepers, isLimited, isTooLarge, type Keeper, roomInAll, whyLost} from './room.js'
+import {countBytes, countIfKnown, type Place} from './counts.js'
+import {findKeepers, isLimited, type Keeper, mayBeTooLarge, roomInAll, whyLost} from './room.js'
 import {Route} from './route.js'
 
 const members = ['name', 'type', 'auto_delete', 'arguments', 'messages', 'consumers', 'message_stats']
@@ -23,9 +23,10 @@ export interface Source extends Place {
   isFragile: boolean
 }
 
-/** @throws ToolError (65) if the queue does not exist */
+/** @throws ToolError (65) if the queue does not exist; QueueUnavailable */
 async function find(http: Http, {vhost, name}: Place): Promise<Queue> {
   session.expectOneLine(name)
+  await queues.assertAvailable(http, vhost, [name])
   return queues.get(http, vhost, name, members).catch(async (error) => {
     throw error instanceof QueueNotFound ? await queues.missingHere(http, vhost, name) : error
   })
@@ -62,6 +63,8 @@ export interface Destination {
   route: Route
   /** Missing if the messages go to an exchange. */
   queue?: Place
+  /** The names of all queues that may get messages. */
+  receivers: readonly string[]
   /** How many messages it takes now. */
   room: () => Promise<number>
   /** Whether messages may come back, because a queue refuses them or no binding matches. */
@@ -87,6 +90,7 @@ export async function openQueue(
   return {
     name,
     queue: place,
+    receivers: [name],
     room: () => roomInAll(http, [keeper]),
     mayReturn: !keeper.keeps.dropsOldest,
     route: await Route.toQueue(http, vhost, name),
@@ -96,12 +100,12 @@ export async function openQueue(
 /** @throws ToolError (2) if a queue would lose messages that come to it, or the source those that it refuses */
 async function expectRoom(http: Http, keeper: Keeper, queue: Queue, source: Source, total: number): Promise<void> {
   if (!isLimited(keeper)) return
-  const {messages} = await countNow(http, keeper)
+  const messages = await countIfKnown(http, keeper)
   const coming = {messages: total, bytes: () => countBytes(http, source)}
-  const present = {messages, bytes: () => countBytes(http, keeper), isIdle: (queue.consumers ?? 0) === 0}
+  const present = {messages, bytes: () => countBytes(http, keeper), isIdle: !queue.consumers}
   const reason = await whyLost(http, keeper, coming, present)
   if (reason !== undefined) throw lossError(reason)
-  if (source.type === 'quorum' && !keeper.keeps.dropsOldest && (await isTooLarge(keeper.keeps, coming, present)))
+  if (source.type === 'quorum' && !keeper.keeps.dropsOldest && (await mayBeTooLarge(keeper.keeps, coming, present)))
     throw lossError(
       `'${queue.name}' has no room for all messages, and the quorum queue '${source.name}' drops those that were refused too often`,
     )
@@ -150,6 +154,7 @@ export async function openExchange(
     )
   const routing = await Routing.read(http, vhost)
   const behind = new Set([name, alternate ?? name].flatMap((each) => [...routing.queuesBehind(each)]))
+  await queues.assertAvailable(http, vhost, [...behind])
   const reached = (
     await queues.list(http, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
   ).filter((queue) => behind.has(queue.name))
@@ -158,7 +163,7 @@ export async function openExchange(
     await Promise.all(keepers.map((keeper, at) => expectRoom(http, keeper, reached[at] as Queue, source, total)))
   const route = new Route(http, vhost)
   const mayRefuse = keepers.some(({keeps}) => !keeps.dropsOldest)
-  const destination = {name, route, room: () => roomInAll(http, keepers), mayReturn: mayRefuse}
+  const destination = {name, route, receivers: [...behind], room: () => roomInAll(http, keepers), mayReturn: mayRefuse}
   const passesOn = own.every(({destination: to, destination_type: type}) => type === 'queue' || routing.passesAll(to))
   const isCaught = alternate !== undefined && routing.passesAll(alternate) && passesOn
   // The last subscriber may go in the middle, and its queue with it.

@@ -1,3 +1,6 @@
+import {QueueUnavailable} from '../api/queue_counts.js'
+import * as queues from '../api/queues.js'
+import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {withProgress} from '../output/streams.js'
 import {count, type Place} from './counts.js'
@@ -12,6 +15,8 @@ export interface Order {
   route: Route
   /** The queue that they go to, if it is only one. */
   queue?: Place | undefined
+  /** The names of all queues that may get messages, in the virtual host of the route. */
+  receivers: readonly string[]
   /** How many messages can be moved now without that a queue refuses any. */
   room: () => Promise<number>
   /** Whether messages may come back all the same: refused, or because no binding matches. */
@@ -38,7 +43,10 @@ const portionSize = 1000
 export async function move(http: Http, order: Order): Promise<Moved> {
   const {source, queue, total} = order
   const result: Moved = {moved: 0, refused: 0, isStarved: false, wasLost: false}
-  const start = {source: await count(http, source), destination: queue && (await count(http, queue))}
+  const start = {
+    source: await count(http, source),
+    destination: queue && order.mayReturn ? await count(http, queue) : undefined,
+  }
   const most = source.isFragile ? total : portionSize
   let gone = 0
   let room = 0
@@ -54,13 +62,16 @@ export async function move(http: Http, order: Order): Promise<Moved> {
       }
       const end = await movePortion(http, {...order, size, watch, before}).catch(async (error) => {
         // Without the queue, the error would only name the exchange before it.
-        if (queue) await count(http, queue)
+        if (queue && !(await queues.exists(http, queue.vhost, queue.name)))
+          throw queues.missing(queue.vhost, queue.name)
         throw error
       })
       Object.assign(result, end, {moved: result.moved + size})
       gone = result.moved
       room -= size
-      if (end.isStarved || end.wasLost) return
+      if (end.wasLost) return
+      await assertReceived(http, order, result.moved - size)
+      if (end.isStarved) return
     }
     const isFull = room === 0 && result.moved < total && !order.isOver()
     const back = order.mayReturn ? await countRefused(http, {source, destination: queue, size: result.moved}, start) : 0
@@ -68,4 +79,20 @@ export async function move(http: Http, order: Order): Promise<Moved> {
     result.refused = isFull ? total - result.moved : back
   })
   return result
+}
+
+/**
+ * A queue that goes down rejects messages. The shovel returns them to the source, but counts them as moved.
+ *
+ * @param moved how many messages had arrived before the last shovel
+ * @throws ToolError (3) if a receiver is unavailable
+ */
+async function assertReceived(http: Http, {source, route, receivers}: Order, moved: number): Promise<void> {
+  await queues.assertAvailable(http, route.vhost, receivers).catch((error) => {
+    if (!(error instanceof QueueUnavailable)) throw error
+    throw new ToolError(
+      `the move stopped after at least ${moved} messages, and the rest is still in '${source.name}': ${error.message}`,
+      'partial',
+    )
+  })
 }

@@ -5,7 +5,7 @@ import * as shovels from '../api/shovels.js'
 import {shellWord} from '../command_line/shell.js'
 import {HttpError, ToolError, UnknownOutcome} from '../errors.js'
 import type {Http} from '../http/client.js'
-import {type Count, count, isSame, type Place} from './counts.js'
+import {count, isSame, type Place, type QueueDepth} from './counts.js'
 import {type Route, StillMoving} from './route.js'
 import {temporaryName} from './temporary.js'
 
@@ -24,7 +24,7 @@ export interface Portion {
   /** How many messages, or all that are there when the shovel starts. */
   size: number | 'queue-length'
   /** The messages in the source. */
-  before: Count
+  before: QueueDepth
   /** Called time and again with the number of messages in the queue. */
   watch: (ready: number) => void
   /** Whether somebody wants to wait no longer for a broker that does not answer. */
@@ -39,9 +39,9 @@ const countMs = 500
  * How many messages a shovel may hold at once. When a shovel ends, a quorum queue forgets the acknowledgements that still wait
  * behind 32 others for its disk, so that these messages would be moved again (4.3.6).
  */
-const mostAhead = ({type}: Count): number => (type === 'quorum' ? 30 : 1000)
+const mostAhead = ({type}: QueueDepth): number => (type === 'quorum' ? 30 : 1000)
 /** How long a shovel may be idle before it is removed. Only of classic queues it is certain at once that they are empty. */
-const patienceFor = ({type, messages}: Count): number => (type === 'classic' && messages === 0 ? 1000 : 10_000)
+const patienceFor = ({type, messages}: QueueDepth): number => (type === 'classic' && messages === 0 ? 1000 : 10_000)
 /** How long a shovel may hold messages and do nothing. After a crash of the broker it may wait for ever. */
 const stuckMs = 15_000
 /** How long a broker may be away. */
@@ -130,8 +130,8 @@ async function look(
   http: Http,
   source: Place,
   shovel: Place,
-  {isAway, last}: {isAway: boolean; last?: Count},
-): Promise<Count | ToolError | undefined> {
+  {isAway, last}: {isAway: boolean; last?: QueueDepth},
+): Promise<QueueDepth | ToolError | undefined> {
   try {
     const now = last ?? (await count(http, source))
     return (await shovels.isDefined(http, shovel.vhost, shovel.name)) ? now : undefined
@@ -143,7 +143,7 @@ async function look(
 }
 
 /** @throws ToolError (69) if there are messages that the shovel does not take */
-async function removeIdle(http: Http, source: Place, shovel: Place, now: Count): Promise<void> {
+async function removeIdle(http: Http, source: Place, shovel: Place, now: QueueDepth): Promise<void> {
   const reason = await reasonOf(http, shovel)
   await removeShovel(http, shovel)
   if (now.messages_ready > 0)

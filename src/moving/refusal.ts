@@ -1,11 +1,11 @@
 import type {Http} from '../http/client.js'
-import {type Count, countNow, type Place} from './counts.js'
+import {countNow, type Place, type QueueDepth} from './counts.js'
 
 /** The numbers of both ends before a move. */
 export interface Before {
-  source: Count
+  source: QueueDepth
   /** Missing if the messages go to an exchange. */
-  destination?: Count | undefined
+  destination?: QueueDepth | undefined
 }
 
 /**
@@ -17,11 +17,11 @@ export async function countRefused(
   {source, destination, size}: {source: Place; destination?: Place | undefined; size: number},
   before: Before,
 ): Promise<number> {
-  const surplus = ({messages}: Count) => messages - (before.source.messages - size)
+  const surplus = ({messages}: QueueDepth) => messages - (before.source.messages - size)
   const kept = surplus(await countNow(http, source, (now) => surplus(now) <= 0))
   if (kept <= 0 || !destination || !before.destination) return Math.min(size, Math.max(0, kept))
   const {messages: had} = before.destination
-  const lack = ({messages}: Count) => had + size - messages
+  const lack = ({messages}: QueueDepth) => had + size - messages
   const missing = lack(await countNow(http, destination, (now) => lack(now) <= 0))
   return Math.max(0, Math.min(size, kept, missing))
 }

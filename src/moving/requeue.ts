@@ -1,3 +1,4 @@
+import * as queues from '../api/queues.js'
 import type {Http} from '../http/client.js'
 import {fromJson} from '../output/columns.js'
 import {counted} from '../output/words.js'
@@ -23,13 +24,15 @@ export async function requeue(http: Http, source: Source, wanted: Pick<Order, 't
     const result = {moved: wanted.total, refused: 0, isStarved: false, wasLost: false}
     return {result, given: new Map([[source.name, wanted.total]])}
   }
+  const receivers = origins.queues.map(({name}) => name)
+  await queues.assertAvailable(http, source.vhost, receivers)
   const before = {source: await count(http, source)}
   const detour = await Detour.open(http, source, origins)
   return through(detour, async () => {
     const keepsLetters = await findLetterBoxes(http, source.vhost)
     const losing = new Set(origins.queues.filter((queue) => !keepsLetters(queue)))
     const room = () => roomInAll(http, origins.queues, losing)
-    const result = await move(http, {...wanted, source, route: detour.route, room, mayReturn: false})
+    const result = await move(http, {...wanted, source, route: detour.route, receivers, room, mayReturn: false})
     const given = result.wasLost ? undefined : await detour.count(result.moved)
     const refusing = origins.queues.filter(({keeps}) => !keeps.dropsOldest)
     if (!given || refusing.length === 0) return {result, given}

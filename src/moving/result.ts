@@ -1,7 +1,8 @@
+import {describeMessages} from '../api/queue_counts.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {counted} from '../output/words.js'
-import {countNow, type Place} from './counts.js'
+import {countIfKnown, type Place} from './counts.js'
 import type {Destination} from './ends.js'
 import type {Moved} from './move.js'
 import type {Stop} from './stop.js'
@@ -26,10 +27,10 @@ export async function resultOf(http: Http, ended: Ended): Promise<string | undef
   const {name, queue} = destination ?? {}
   const target = name === undefined ? '' : ` to '${name}'`
   if (wasLost) {
-    const [here, there] = [await countNow(http, source), queue && (await countNow(http, queue))]
-    const other = there ? ` and ${counted(there.messages, 'message')} in '${name}'` : ''
+    const [here, there] = [await countIfKnown(http, source), queue && (await countIfKnown(http, queue))]
+    const other = there === undefined ? '' : ` and ${describeMessages(there)} in '${name}'`
     throw new ToolError(
-      `the broker was away during the move. There are ${counted(here.messages, 'message')} in '${source.name}'${other} now. Those that were on their way may be in both.`,
+      `the broker was away during the move. There are ${describeMessages(here)} in '${source.name}'${other} now. Those that were on their way may be in both.`,
       'partial',
     )
   }

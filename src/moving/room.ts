@@ -2,6 +2,7 @@ import {effectivePolicy} from '../api/effective_policy.js'
 import * as overview from '../api/overview.js'
 import * as policies from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
+import {type Count, sumOf} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {Retention, waitingLimits} from '../api/retention.js'
 import {Routing} from '../api/routing.js'
@@ -36,9 +37,9 @@ export async function findKeepers(
 
 /** Messages in a queue, or on their way to it. */
 export interface Load {
-  messages: number
+  messages: Count
   /** See countBytes. It is asked only if the bytes matter. */
-  bytes: () => Promise<number>
+  bytes: () => Promise<Count>
 }
 
 export const noLoad: Load = {messages: 0, bytes: async () => 0}
@@ -73,11 +74,14 @@ export function deadLetterQueues({keeps}: Keeper, routing: Routing): Set<string>
 
 /** Finds out whether dead letters of a queue come to one that keeps them, perhaps through others. */
 export async function findLetterBoxes(http: Http, vhost: string): Promise<(queue: Keeper) => boolean> {
-  const [routing, all] = await Promise.all([
+  const [routing, all, unavailable] = await Promise.all([
     Routing.read(http, vhost),
     queues.list(http, vhost, ['name', 'type', 'arguments']),
+    queues.listUnavailable(http, vhost),
   ])
   const keepers = new Map((await findKeepers(http, vhost, all)).map((queue) => [queue.name, queue]))
+  // Dead letters for a queue that is down are dropped.
+  for (const {name} of unavailable) keepers.delete(name)
   const keepsLetters = (queue: Keeper, passed: readonly string[] = []): boolean =>
     [...deadLetterQueues(queue, routing)].some((name) => {
       const next = keepers.get(name)
@@ -119,19 +123,27 @@ export async function whyLost(
 /** Says in a clause why a queue would drop its oldest messages, which may become dead letters; nothing if it keeps all. */
 export async function whyDropped({name, keeps}: Keeper, coming: Load, present: Load): Promise<string | undefined> {
   if (!keeps.dropsOldest) return undefined
-  const total = coming.messages + present.messages
-  const surplus = total - keeps.limit('max-length')
-  if (surplus > 0)
-    return `'${name}' keeps at most ${keeps.limit('max-length')} messages and would drop ${surplus} of ${total}`
-  return (await isTooLarge(keeps, coming, present))
-    ? `'${name}' keeps at most ${size(keeps.limit('max-length-bytes'))} of messages and would drop the rest`
-    : undefined
+  const [maxLength, total] = [keeps.limit('max-length'), sumOf([coming.messages, present.messages])]
+  if (mayExceed(total, maxLength)) {
+    const effect =
+      total === 'unknown' ? ', and the message count is unknown' : ` and would drop ${total - maxLength} of ${total}`
+    return `'${name}' keeps at most ${maxLength} messages${effect}`
+  }
+  const [maxBytes, bytes] = [keeps.limit('max-length-bytes'), await bytesIfLimited(keeps, coming, present)]
+  if (!mayExceed(bytes, maxBytes)) return undefined
+  const effect = bytes === 'unknown' ? ', and their size is unknown' : ' and would drop the rest'
+  return `'${name}' keeps at most ${size(maxBytes)} of messages${effect}`
 }
 
-/** Whether the messages of two queues together exceed the limit in bytes. */
-export async function isTooLarge(keeps: Retention, coming: Load, present: Load): Promise<boolean> {
-  const limit = keeps.limit('max-length-bytes')
-  if (!Number.isFinite(limit)) return false
-  const [more, there] = await Promise.all([coming.bytes(), present.bytes()])
-  return more + there > limit
+/** Whether the messages of two queues together may exceed the limit in bytes. */
+export const mayBeTooLarge = async (keeps: Retention, coming: Load, present: Load): Promise<boolean> =>
+  mayExceed(await bytesIfLimited(keeps, coming, present), keeps.limit('max-length-bytes'))
+
+const mayExceed = (count: Count, limit: number): boolean =>
+  count === 'unknown' ? Number.isFinite(limit) : count > limit
+
+/** Counting bytes takes seconds, so it is done only for a queue that limits them. An empty queue may have no statistics yet. */
+async function bytesIfLimited(keeps: Retention, ...loads: Load[]): Promise<Count> {
+  if (!Number.isFinite(keeps.limit('max-length-bytes'))) return 'unknown'
+  return sumOf(await Promise.all(loads.filter(({messages}) => messages !== 0).map(({bytes}) => bytes())))
 }

@@ -13,7 +13,7 @@ import {noteFailure} from './outcome.js'
 import type {Change} from './plan.js'
 import {inSafeOrder} from './policy_order.js'
 import {replaceObjects} from './replacements.js'
-import {lookAgain, lookAtQueues} from './second_look.js'
+import {assertVhostUnused, lookAgain, lookAtQueues} from './second_look.js'
 
 export interface Caller {
   name: string
@@ -218,10 +218,12 @@ async function attempt(change: Change, act: () => Promise<unknown>, isLast = tru
   }
 }
 
-function make(http: Http, change: Change, isAdministrator: boolean): Promise<unknown> {
+async function make(http: Http, change: Change, isAdministrator: boolean): Promise<unknown> {
   const {kind, action, item, live, needs} = change
+  const isLossAllowed = needs.includes('allow-data-loss')
+  if (kind === vhost && action === 'delete' && !isLossAllowed) await assertVhostUnused(http, String(item.name))
   if (action === 'create') return create(http, kind, item, isAdministrator)
-  if (action === 'delete') return kind.remove(http, item, needs.includes('allow-data-loss'))
+  if (action === 'delete') return kind.remove(http, item, isLossAllowed)
   return (kind.update as NonNullable<Kind['update']>)(http, item, live as JsonObject)
 }
 

@@ -1,6 +1,7 @@
 /** What would go with a queue or with a virtual host. */
 
 import * as consumers from '../api/consumers.js'
+import {type Count, countOf, describeOutage, isAvailable} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import type {JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
@@ -11,24 +12,30 @@ import {readLive} from './live.js'
 
 export interface Usage {
   type: string
-  messages: number
+  messages: Count
   consumers: number
+  /** Set if the queue is unavailable: see `describeOutage`. */
+  outage?: string
 }
 
-/** Whether something may be lost with a queue. One whose counts are old counts as holding messages. */
+/** Whether something may be lost with a queue. One whose count is old or unknown counts as holding messages. */
 export const isLoss = ({type, messages, consumers}: Usage) =>
-  queues.hasOldCounts({type}) || messages > 0 || consumers > 0
+  queues.hasOldCounts({type}) || messages !== 0 || consumers > 0
 
 /** How much each queue of a virtual host is used, by its name. */
 export async function usageOf(http: Http, name: string): Promise<Map<string, Usage>> {
   const [all, consuming] = await Promise.all([
-    queues.list(http, name, ['name', 'type', 'messages']),
+    queues.listCounted(http, name),
     consumers.list(http, name, ['queue.name']),
   ])
   const counts = groupBy(consuming, ({queue}) => queue.name)
-  return new Map(
-    all.map(({name, type, messages = 0}) => [name, {type, messages, consumers: counts.get(name)?.length ?? 0}]),
-  )
+  const usage = (queue: queues.Queue): Usage => ({
+    type: queue.type,
+    messages: countOf(queue),
+    consumers: counts.get(queue.name)?.length ?? 0,
+    ...(!isAvailable(queue) && {outage: describeOutage(queue)}),
+  })
+  return new Map(all.map((queue) => [queue.name, usage(queue)]))
 }
 
 /** All objects in a virtual host that people have made. */

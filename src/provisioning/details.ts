@@ -1,8 +1,9 @@
+import {describeMessages} from '../api/queue_counts.js'
 import {withoutSecrets} from '../command_line/masking.js'
 import {canonical, isObject, type Json} from '../erlang/json.js'
 import {cellForTerminal} from '../output/terminal.js'
 import {counted} from '../output/words.js'
-import type {Change} from './plan.js'
+import {type Change, keepsMessages} from './plan.js'
 import type {QueueLoss} from './queue_losses.js'
 import {type Difference, textOf} from './values.js'
 
@@ -48,31 +49,34 @@ const differenceText = ({path, from, to}: Difference) =>
 const valueText = (value: Json | undefined) => (value === undefined ? 'none' : textOf(value))
 
 /** What a queue loses, and by which settings. */
-export function lossText({messages, fields}: QueueLoss): string {
+export function lossText({messages, fields, outage}: QueueLoss): string {
   const isDeleted = fields.some(({path}) => path === 'expires')
   const losses = [
-    ...(messages === undefined ? [] : [`loses ${counted(messages, 'message')}`]),
+    ...(messages === undefined ? [] : [`loses ${describeMessages(messages)}`]),
     ...(isDeleted ? ['is deleted when nobody uses it'] : []),
   ]
-  return [losses.join(', ') || 'may lose messages', ...fields.map(differenceText)].join('; ')
+  return [losses.join(', ') || 'may lose messages', ...fields.map(differenceText), ...outageText(outage)].join('; ')
 }
+
+const outageText = (outage: string | undefined): string[] => (outage ? [cellForTerminal(outage)] : [])
 
 /** What a change does beside what it is for. */
 function effectsOf(change: Change): string[] {
-  const {action, kind, live, queues = 0, messages = 0, consumers = 0, bindings = [], keepOut = [], risks = []} = change
+  const {action, kind, live, queues = 0, messages, consumers, outage, bindings = [], keepOut = [], risks = []} = change
   const isVhost = kind.name === 'vhost'
   const isQueue = kind.name === 'queue'
-  const isKept = action === 'replace' && live?.type !== 'stream'
+  const isKept = keepsMessages(change)
   const isUncertain = isQueue && !isKept && live !== undefined && messages === 0 && live.type !== 'classic'
   const losses = [
-    ...(messages > 0 ? [`${isKept ? 'keeps' : 'loses'} ${counted(messages, 'message')}`] : []),
-    ...(consumers > 0 ? [`disconnects ${counted(consumers, 'consumer')}`] : []),
+    ...(messages ? [`${isKept ? 'keeps' : 'loses'} ${describeMessages(messages)}`] : []),
+    ...(consumers ? [`disconnects ${counted(consumers, 'consumer')}`] : []),
   ]
   return [
     ...(queues > 0
       ? [isVhost ? `deletes ${counted(queues, 'queue')}` : `in effect on ${counted(queues, 'queue')}`]
       : []),
     ...(losses.length > 0 ? [losses.join(', ')] : []),
+    ...outageText(outage),
     ...(isUncertain ? [`may hold messages, as a ${live?.type} queue`] : []),
     ...(bindings.length > 0
       ? [`${counted(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`]

@@ -1,7 +1,10 @@
 import * as clients from '../api/clients.js'
 import * as exchanges from '../api/exchanges.js'
 import {unpublishable} from '../api/message_losses.js'
+import * as overview from '../api/overview.js'
+import {sumOf} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
+import {isAtLeast} from '../api/releases.js'
 import * as session from '../api/session.js'
 import type {JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
@@ -10,7 +13,7 @@ import {groupBy} from '../output/words.js'
 import {contentsOf, isLoss, type Usage, usageOf} from './contents.js'
 import {keyOf} from './kind.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from './kinds/index.js'
-import type {Change, Plan} from './plan.js'
+import {type Change, keepsMessages, type Plan} from './plan.js'
 import {addPolicyEffects} from './policy_effects.js'
 
 /** Counts what the changes of a plan lose, and says which option they need for it. */
@@ -22,6 +25,7 @@ export async function addEffects(http: Http, {changes, losses}: Plan): Promise<v
     if (removed.length > 0 || isGone) {
       const usage = await usageOf(http, name)
       for (const change of removed) addLosses(change, usage.get(String(change.item.name)))
+      await addOutageObjections(http, removed)
       const replaced = removed.filter(({action}) => action === 'replace')
       if (replaced.length > 0) await addClients(http, name, replaced)
       for (const change of own)
@@ -38,15 +42,22 @@ export async function addEffects(http: Http, {changes, losses}: Plan): Promise<v
   }
 }
 
-function addLosses(change: Change, usage: Usage = {type: String(change.live?.type), messages: 0, consumers: 0}): void {
-  change.messages = usage.messages
-  change.consumers = usage.consumers
-  if (change.action === 'replace' ? !isMovable(change) && isLoss(usage) : isLoss(usage))
-    change.needs.push('allow-data-loss')
+/** @param usage missing if the queue has been deleted since the plan was made, and may be declared again */
+function addLosses(change: Change, usage: Usage | undefined): void {
+  const known = usage ?? {type: String(change.live?.type), messages: 'unknown', consumers: 0}
+  const {messages, consumers, outage} = known
+  Object.assign(change, {messages, consumers}, outage && {outage})
+  if (!keepsMessages(change) && isLoss(known)) change.needs.push('allow-data-loss')
 }
 
-/** A shovel cannot read the messages of a stream so that they are gone. */
-const isMovable = ({live}: Change) => live?.type !== 'stream'
+/** Before 3.13, the API treats a classic queue whose node is down as missing, and hides its bindings (seen on 3.10.8). */
+async function addOutageObjections(http: Http, changes: readonly Change[]): Promise<void> {
+  const down = changes.filter(({outage, live}) => outage && live?.type === 'classic')
+  if (down.length === 0) return
+  const {rabbitmq_version: release} = await overview.get(http)
+  if (isAtLeast(release, '3.13')) return
+  for (const change of down) change.objection ??= `RabbitMQ ${release} cannot delete a queue while its node is down`
+}
 
 /**
  * A client that is connected while its queue is replaced may lose messages: those that it holds, and those that it publishes
@@ -120,7 +131,9 @@ async function addContents(http: Http, change: Change, all: readonly Usage[]): P
   const contents = await contentsOf(http, String(change.item.name))
   change.contents = new Set(contents.map(([kind, item]) => keyOf(kind, item)))
   change.queues = all.length
-  change.messages = all.reduce((sum, {messages}) => sum + messages, 0)
+  change.messages = sumOf(all.map(({messages}) => messages))
+  const outage = all.find((each) => each.outage)?.outage
+  if (outage) change.outage = outage
   change.consumers = all.reduce((sum, {consumers}) => sum + consumers, 0)
   if (all.some(isLoss)) change.needs.push('allow-data-loss')
 }

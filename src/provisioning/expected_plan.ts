@@ -19,6 +19,7 @@ export async function expectSame(reviewed: string, {cluster, plan}: Comparison):
   const same = (one: JsonObject, other: JsonObject) => canonical(essence(one)) === canonical(essence(other))
   const known = new Set(((expected.losses ?? []) as JsonObject[]).map(queueOf))
   const actual = planObject(cluster, plan)
+  // `outage` is compared: a plan that kept the messages of a queue must not discard them.
   if (same(expected, actual) && (actual.losses as JsonObject[]).every((loss) => known.has(queueOf(loss)))) return
   throw new ToolError('nothing was changed: the plan differs from the one of --expect. Run diff to see it.', 'differs')
 }

@@ -7,5 +7,5 @@ export function noteFailure(change: Change, error: unknown): void {
   change.result = 'failed'
   // The broker's own reason says more than the request, which may have held other objects too.
   change.error = error instanceof HttpError && error.reason !== '' ? error.reason : error.message
-  change.hasBegun ||= UnknownOutcome.findBehind(error) !== undefined
+  change.hasBegun ||= error.exit === 'partial' || UnknownOutcome.findBehind(error) !== undefined
 }

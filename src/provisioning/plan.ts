@@ -1,3 +1,4 @@
+import type {Count} from '../api/queue_counts.js'
 import {byBytes} from '../erlang/byte_order.js'
 import {isObject, type JsonObject} from '../erlang/json.js'
 import {isInVhost, isUsual, type Kind, keyOf, nameOf} from './kind.js'
@@ -26,8 +27,10 @@ export interface Change {
   isSecret: Listed['isSecret']
   needs: Need[]
   /** What is lost with a queue, or with a virtual host. */
-  messages?: number
+  messages?: Count
   consumers?: number
+  /** Set if that queue, or one in that virtual host, is unavailable: see `describeOutage`. */
+  outage?: string
   /** The keys of all that is in a virtual host which is deleted. */
   contents?: ReadonlySet<string>
   /** The queues on which a policy is in effect. */
@@ -47,6 +50,10 @@ export interface Change {
   /** Whether something of it was done, or may have been, also if it failed. */
   hasBegun?: boolean
 }
+
+/** Whether a queue is replaced with its messages. A shovel cannot take them out of a stream, or out of an unavailable queue. */
+export const keepsMessages = ({action, live, outage}: Change): boolean =>
+  action === 'replace' && live?.type !== 'stream' && outage === undefined
 
 export interface Plan {
   changes: Change[]

@@ -21,7 +21,7 @@ export async function addPolicyEffects(http: Http, vhost: string, changes: reado
     overview.get(http),
     policy.list(http, [vhost]),
     operatorPolicy.list(http, [vhost]),
-    queues.list(http, vhost, ['name', 'type', 'arguments', 'messages']),
+    queues.listCounted(http, vhost, ['arguments']),
   ])
   const rules = (policies: JsonObject[], operatorPolicies: JsonObject[]) =>
     ({policies, operatorPolicies, release}) as unknown as PolicyRules
@@ -33,7 +33,7 @@ export async function addPolicyEffects(http: Http, vhost: string, changes: reado
   const losses = all.flatMap((each) => {
     const change = ofQueues.get(each.name)
     if (change?.action === 'delete') return []
-    const now = {queue: {...each, vhost}, policies: possiblePolicies({queue: each.name, type: each.type}, before)}
+    const now = {queue: each, policies: possiblePolicies({queue: each.name, type: each.type}, before)}
     const next = change ? asReplaced(now.queue, change.item) : now.queue
     const then = {queue: next, policies: possiblePolicies({queue: next.name, type: next.type}, after)}
     for (const name of new Set([now, then].flatMap(({policies: [first]}) => namesOf(first as EffectivePolicy))))

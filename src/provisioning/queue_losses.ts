@@ -1,6 +1,7 @@
 import type {EffectivePolicy} from '../api/effective_policy.js'
 import type {NamedPolicy} from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
+import {type Count, countOf, describeOutage, isAvailable} from '../api/queue_counts.js'
 import {type Limit, Retention} from '../api/retention.js'
 import {canonical} from '../erlang/json.js'
 import {type Difference, defined} from './values.js'
@@ -9,8 +10,10 @@ import {type Difference, defined} from './values.js'
 export interface QueueLoss {
   vhost: string
   name: string
-  /** How many messages it drops at once, if that can be counted. */
-  messages?: number
+  /** How many messages it drops at once, if that can be counted. Unknown if the queue is unavailable. */
+  messages?: Count
+  /** Set if the queue is unavailable: see `describeOutage`. */
+  outage?: string
   /** The settings that are stricter than before, such as `max-length`. */
   fields: Difference[]
 }
@@ -46,7 +49,8 @@ export function lossOf(before: Ruled, after: Ruled, {release, isNamed}: Context)
       return compare(before.queue, from, to, {isReplaced, isTtlNamed}) ?? []
     })
   })
-  return losses.sort((one, other) => (other.messages ?? 0) - (one.messages ?? 0))[0]
+  const rank = ({messages}: QueueLoss) => (typeof messages === 'number' ? messages : 0)
+  return losses.sort((one, other) => rank(other) - rank(one))[0]
 }
 
 const settingsOf = ({policies}: Ruled) => canonical(policies.map(({definition}) => definition))
@@ -62,17 +66,18 @@ function compare(
   to: Retention,
   {isReplaced, isTtlNamed}: Circumstances,
 ): QueueLoss | undefined {
-  const {vhost, name, type, messages = 0} = queue
+  const {vhost, name, type} = queue
+  const messages = countOf(queue)
   // RabbitMQ's count for other types can be seconds old.
-  const mayHold = type !== 'classic' || messages > 0
+  const mayHold = type !== 'classic' || messages !== 0
   const isStricter = (limit: Limit) => to.limit(limit) < from.limit(limit)
   // A classic queue hears of its new length before it hears that it is to refuse messages, and not to drop them.
   const drops = to.dropsOldest || (type === 'classic' && !isReplaced && from.dropsOldest)
   const isShorter = (limit: Limit) => drops && (from.dropsOldest ? isStricter(limit) : Number.isFinite(to.limit(limit)))
-  const surplus = isShorter('max-length') ? Math.max(0, messages - to.limit('max-length')) : 0
+  const surplus = isShorter('max-length') ? surplusOf(messages, to.limit('max-length')) : 0
   const hasDeadLetters = (retention: Retention) => retention.get('dead-letter-exchange') !== undefined
   const lost = {
-    'max-length': surplus > 0 || (isShorter('max-length') && type !== 'classic' && !isReplaced),
+    'max-length': surplus !== 0 || (isShorter('max-length') && type !== 'classic' && !isReplaced),
     'max-length-bytes': isShorter('max-length-bytes') && mayHold,
     'max-age': isStricter('max-age'),
     expires: isStricter('expires'),
@@ -87,5 +92,9 @@ function compare(
   const fields = [...names, ...(isOverflow ? ['overflow' as const] : [])].map(
     (path) => ({path, ...defined({from: from.get(path), to: to.get(path)})}) as Difference,
   )
-  return {vhost, name, ...(surplus > 0 && {messages: surplus}), fields}
+  if (!isAvailable(queue)) return {vhost, name, messages: 'unknown', outage: describeOutage(queue), fields}
+  return {vhost, name, ...(surplus !== 0 && {messages: surplus}), fields}
 }
+
+const surplusOf = (messages: Count, limit: number): Count =>
+  messages === 'unknown' ? messages : Math.max(0, messages - limit)

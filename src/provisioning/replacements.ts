@@ -52,7 +52,7 @@ async function replaceIn(http: Http, changes: readonly Change[], {goesOn, allows
 }
 
 /** A queue whose file names no type keeps the one that it has. */
-function replacementFor({kind, item, live = {}}: Change): Item {
+function replacementFor({kind, item, live = {}, outage}: Change): Item {
   const definition = (own: JsonObject) => {
     const {vhost: _, name: __, type, ...rest} = definitionOf(kind, {...own, type: own.type ?? live.type ?? null})
     // The type of a queue is an argument too.
@@ -64,5 +64,6 @@ function replacementFor({kind, item, live = {}}: Change): Item {
     name: String(item.name),
     from: definition(live),
     to: definition(item),
+    ...(outage !== undefined && {discardsIfUnavailable: true}),
   }
 }

@@ -178,7 +178,7 @@ const identityOf = ({identity}: Kind, item: JsonObject): JsonObject =>
 
 function changeObject(change: Change): JsonObject {
   const {action, kind, item, differences, needs} = change
-  const {messages, consumers, queues, bindings, objection, result, error} = change
+  const {messages, consumers, outage, queues, bindings, objection, result, error} = change
   const fields = differences.map((difference): JsonObject => {
     const shown = shownDifference(change, difference)
     return 'from' in shown || 'to' in shown ? {...shown} : {...shown, changed: true}
@@ -189,6 +189,6 @@ function changeObject(change: Change): JsonObject {
     ...identityOf(kind, item),
     fields,
     needs,
-    ...defined({messages, consumers, queues, bindings: bindings?.length, objection, result, error}),
+    ...defined({messages, consumers, outage, queues, bindings: bindings?.length, objection, result, error}),
   }
 }

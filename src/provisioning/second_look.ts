@@ -1,7 +1,8 @@
 import {canonical, type JsonObject} from '../erlang/json.js'
+import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {groupBy} from '../output/words.js'
-import {contentsOf, isLoss, usageOf} from './contents.js'
+import {contentsOf, isLoss, type Usage, usageOf} from './contents.js'
 import {keyOf} from './kind.js'
 import {queue, vhost} from './kinds/index.js'
 import {nameIn, quoted} from './naming.js'
@@ -43,21 +44,35 @@ async function lookIntoQueues(http: Http, removed: readonly Change[]): Promise<v
     const usage = await usageOf(http, name)
     for (const change of own) {
       const now = usage.get(String(change.item.name))
-      if (now && isLoss(now)) refuse(change, 'it is in use since the plan was made')
+      if (now && isLoss(now)) refuse(change, whyLoss(now, 'it is in use since the plan was made'))
     }
   }
 }
 
 async function lookIntoVhosts(http: Http, removed: readonly Change[]): Promise<void> {
   for (const change of removed.filter(({kind}) => kind === vhost)) {
-    const {item, needs, contents} = change
+    const {item, contents} = change
     const name = String(item.name)
     const added = (await contentsOf(http, name)).find(([kind, each]) => !contents?.has(keyOf(kind, each)))
     if (added) refuse(change, `it holds the ${nameIn({kind: added[0], item: added[1]})} since the plan was made`)
-    else if (!needs.includes('allow-data-loss') && [...(await usageOf(http, name)).values()].some(isLoss))
-      refuse(change, 'its queues are in use since the plan was made')
   }
 }
+
+/**
+ * Counts the messages of a virtual host right before it is deleted. The broker has no condition for that.
+ * @throws ToolError (2) if a queue may hold messages, or has consumers
+ */
+export async function assertVhostUnused(http: Http, name: string): Promise<void> {
+  const used = [...(await usageOf(http, name)).values()].find(isLoss)
+  if (used)
+    throw new ToolError(
+      `${whyLoss(used, 'its queues are in use since the plan was made')}. Run apply again.`,
+      'differs',
+    )
+}
+
+const whyLoss = ({outage}: Pick<Usage, 'outage'>, otherwise: string): string =>
+  outage ? `${outage}, so its message count is unknown` : otherwise
 
 /**
  * Looks at queues again right before their policies change, or before they are replaced. Messages that have come since the plan was
@@ -68,7 +83,7 @@ export async function lookAtQueues(http: Http, changes: readonly Change[]): Prom
     for (const loss of await addPolicyEffects(http, name, own))
       for (const change of own)
         if (change.kind !== queue || change.item.name === loss.name)
-          refuse(change, `the queue ${quoted(loss.name)} would lose messages by now`)
+          refuse(change, whyLoss(loss, `the queue ${quoted(loss.name)} would lose messages by now`))
 }
 
 function refuse(change: Change, reason: string): void {

@@ -15,10 +15,15 @@ const deliveries = 1_000_000
  * dead letters, and refuses messages when it is full, if the other queue does.
  *
  * @returns how to declare it
- * @throws ToolError (69) if an operator policy would let it lose messages
+ * @throws ToolError (69) if an operator policy would let it lose messages; QueueUnavailable
  */
 export async function prepareHolder(http: Http, holder: Place, queue: Queue): Promise<queues.Declaration> {
   const {vhost, name} = holder
+  // The messages of a stream are not moved.
+  const coming =
+    queue.type === 'stream'
+      ? noLoad
+      : {messages: (await count(http, queue)).messages, bytes: () => countBytes(http, queue)}
   await policies.set(http, 'policies', vhost, name, {
     pattern: `^${name}$`,
     'apply-to': 'queues',
@@ -32,8 +37,6 @@ export async function prepareHolder(http: Http, holder: Place, queue: Queue): Pr
   })
   const own: JsonObject = {'x-queue-type': 'quorum', 'x-delivery-limit': deliveries, ...Object.fromEntries(letters)}
   const [keeper] = (await findKeepers(http, vhost, [{name, type: 'quorum', arguments: own}])) as [Keeper]
-  const {messages} = await count(http, queue)
-  const coming = {messages, bytes: () => countBytes(http, queue)}
   // Even dead letters would not come back with the others.
   const reason =
     (await whyDropped(keeper, coming, noLoad)) ?? (await whyLost(http, keeper, coming, {...noLoad, isIdle: true}))

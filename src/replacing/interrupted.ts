@@ -1,6 +1,6 @@
 import {setTimeout} from 'node:timers/promises'
-
 import * as deletionMarks from '../api/deletion_marks.js'
+import {countOf, describeMessages} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import type {SeenQueue} from '../api/recent.js'
 import * as session from '../api/session.js'
@@ -9,7 +9,6 @@ import {ToolError} from '../errors.js'
 import {type Finding, findAll, inVhost, type Rule} from '../findings/finding.js'
 import type {Http} from '../http/client.js'
 import {isOwn, isTemporary} from '../moving/temporary.js'
-import {amount} from '../output/numbers.js'
 import {listed} from '../output/words.js'
 import {holderOf} from './item.js'
 import {listRuns, type Notes} from './job.js'
@@ -41,7 +40,7 @@ const leftBehind: Rule<readonly Rest[]> = {
   find: (all) =>
     all.map(({queue: {vhost, name}, holder}) => ({
       objects: [{kind: 'queue', vhost, name}],
-      message: `was full when it was replaced, so "${holder.name}" still holds ${amount(holder.messages ?? 0, 'message')} for it`,
+      message: `was full when it was replaced, so "${holder.name}" still holds ${describeMessages(countOf(holder))} for it`,
       command: ['move_messages', '-p', vhost, '--', holder.name, name],
     })),
 }

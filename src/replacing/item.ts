@@ -1,4 +1,5 @@
 import {createHash} from 'node:crypto'
+import type {Identity} from '../api/bindings.js'
 
 import type {JsonObject} from '../erlang/json.js'
 
@@ -21,6 +22,10 @@ export interface Item {
   to: Definition
   /** Whether the new queue may drop messages that the old one kept. */
   allowsLoss?: boolean
+  /** Whether the queue is deleted with its messages if it is still unavailable. The plan has said so, and the user has allowed it. */
+  discardsIfUnavailable?: boolean
+  /** The bindings of a queue that was discarded, until the new one has them. */
+  bindings?: Identity[]
   /** The last request that may have been cut off. rmqctl has put no messages into its queue since. */
   pending?: Pending
 }

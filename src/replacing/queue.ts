@@ -1,10 +1,11 @@
 import {setTimeout} from 'node:timers/promises'
-
+import * as bindings from '../api/bindings.js'
 import {AmqpError, ifThere, QueueNotFound} from '../api/broker_errors.js'
 import * as consumers from '../api/consumers.js'
 import * as messages from '../api/messages.js'
 import * as policies from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
+import {isAvailable} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {shellWord} from '../command_line/shell.js'
 import {canonical} from '../erlang/json.js'
@@ -15,7 +16,7 @@ import {movePortion} from '../moving/portion.js'
 import {findKeepers, type Keeper, noLoad, whyDropped} from '../moving/room.js'
 import {Route, through} from '../moving/route.js'
 import {replaceOrUndo, Surplus} from './attempt.js'
-import {passBindings} from './bindings.js'
+import {bindingsFor, passBindings} from './bindings.js'
 import {prepareHolder} from './holder.js'
 import {type Definition, holderOf, type Item} from './item.js'
 import {endMoves} from './pause.js'
@@ -63,7 +64,7 @@ export async function replaceQueue(http: Http, item: Item, more: Pick<Work, 'isO
     async replace() {
       await endPending(work)
       const queue = await find(http, item)
-      if (queue && !isLike(queue, item.to)) await takeAway(work, queue)
+      if (queue && !isLike(queue, item.to) && !(await discardIfUnavailable(work))) await takeAway(work, queue)
       if (!item.allowsLoss && !(await isReplaced())) await expectRoom(work)
       await bringBack(work, item.to)
     },
@@ -82,6 +83,19 @@ function isLike(queue: Queue, wanted: Definition): boolean {
   const {'x-queue-type': _, ...present} = queue.arguments
   const sameFlags = queue.durable === wanted.durable && queue.auto_delete === wanted.auto_delete
   return sameFlags && queue.type === type && canonical(present) === canonical(own)
+}
+
+/**
+ * Deletes a queue whose messages cannot be moved, if that is allowed. The journal keeps its bindings.
+ * @returns whether it was deleted
+ */
+async function discardIfUnavailable({http, item, note}: Work): Promise<boolean> {
+  const queue = item.discardsIfUnavailable ? await queues.findCounted(http, item.vhost, item.name) : undefined
+  if (!queue || isAvailable(queue)) return false
+  item.bindings = (await bindingsFor(http, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
+  await note()
+  await queues.remove(http, item.vhost, item.name, [])
+  return true
 }
 
 /** Moves everything to the holder, and deletes the queue once it is empty and nobody uses it. */
@@ -119,7 +133,9 @@ async function bringBack(work: Work, definition: Definition): Promise<void> {
   const {http, item, holder} = work
   const {vhost, name} = item
   if (!(await find(http, item))) await create(work, name, definition)
+  for (const binding of item.bindings ?? []) await bindings.create(http, binding)
   if (await find(http, holder)) {
+    await queues.assertAvailable(http, vhost, [name, holder.name])
     const route = await Route.toQueue(http, vhost, name, `${holder.name}-back`)
     await through(route, async () => {
       await pass(work, {name: holder.name, type: 'quorum'}, route)
@@ -157,10 +173,11 @@ async function pass(
   {name, type}: Pick<Queue, 'name' | 'type'>,
   route: Route,
 ): Promise<boolean> {
+  if (type === 'stream') return false
   const source = {vhost: item.vhost, name}
   const before = await count(http, source)
-  // Other types tell their numbers some seconds late.
-  if (type === 'stream' || (type === 'classic' && before.messages_ready === 0)) return false
+  // Quorum queues tell their numbers some seconds late.
+  if (type === 'classic' && before.messages_ready === 0) return false
   const end = await movePortion(http, {source, route, size: 'queue-length', before, watch: () => {}, isOver})
   return end.wasLost
 }
@@ -176,8 +193,7 @@ async function removeUnused(work: Work, type: string): Promise<boolean> {
   const {http, item} = work
   const {vhost, name} = item
   // The broker would delete messages that a client holds.
-  const {messages: left} = await countNow(http, item, ({messages: now}) => now > 0)
-  if (left > 0 && type !== 'stream') return false
+  if (type !== 'stream' && (await countNow(http, item, ({messages: now}) => now > 0)).messages > 0) return false
   try {
     if (
       type !== 'classic' &&

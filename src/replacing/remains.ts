@@ -1,9 +1,10 @@
 import {setTimeout} from 'node:timers/promises'
-
 import {ifThere} from '../api/broker_errors.js'
 import * as messages from '../api/messages.js'
 import {hasStatistics} from '../api/new_queues.js'
+import {QueueUnavailable} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
+import * as vhosts from '../api/vhosts.js'
 import {HttpError, TimedOut, ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import type {Place} from '../moving/counts.js'
@@ -19,10 +20,11 @@ const patience = 10
  * @throws ToolError (69) if the queue does not answer, and may have messages
  */
 export async function removeRemains(http: Http, vhost: string, {action, queue: name}: Pending): Promise<void> {
-  const find = () => ifThere(queues.get(http, vhost, name, ['type', 'open_files']))
+  const find = () => ifThere(queues.get(http, vhost, name, ['type', 'members', 'open_files']))
   // The numbers of messages tell nothing: they may be those of an earlier queue with this name.
   const hasReported = async () => (await find())?.open_files !== undefined
-  if ((await find())?.type !== 'quorum') return
+  const queue = await find()
+  if (queue?.type !== 'quorum') return
   const sign = await ask(http, {vhost, name})
   if (sign === 'works') return
   // Clients may have filled the queue since, and it can be silent because the broker is busy.
@@ -32,7 +34,16 @@ export async function removeRemains(http: Http, vhost: string, {action, queue: n
       `the queue '${name}' does not answer: if that lasts and it has no messages, delete it.`,
       'unavailable',
     )
+  await assertMembersRun(http, {vhost, name}, queue.members)
   await ifThere(queues.remove(http, vhost, name, []))
+}
+
+/** A queue that has lost quorum is silent too, and has no statistics either. It may hold messages. */
+async function assertMembersRun(http: Http, {vhost, name}: Place, members: readonly string[] = []): Promise<void> {
+  const states = (await vhosts.list(http, ['name', 'cluster_state'])).find((each) => each.name === vhost)?.cluster_state
+  const down = members.filter((member) => states?.[member] !== 'running')
+  if (down.length > 0)
+    throw new ToolError(`the queue '${name}' cannot be checked while ${down.join(', ')} is down.`, 'unavailable')
 }
 
 /** Tries to read a queue. If it has messages, that counts as a delivery of the first one. */
@@ -42,7 +53,7 @@ async function ask(http: Http, place: Place): Promise<'works' | 'dead' | 'silent
       await messages.get(brief, place, {count: 1, fate: 'keep', truncate: 1})
       return 'works'
     } catch (error) {
-      if (error instanceof TimedOut) return 'silent'
+      if (error instanceof TimedOut || error instanceof QueueUnavailable) return 'silent'
       if (/noproc/.test(String(error))) return 'dead'
       // The broker has internal errors while the process of a queue ends.
       if (HttpError.is(error, 500) || /: 541 /.test(String(error))) continue

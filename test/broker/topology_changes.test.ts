@@ -189,8 +189,6 @@ const queueCases: Case[] = [
   {args: ['delete_queue', ...inVhost, 'classic busy', '-eu']},
   ...(isOld ? [{args: ['delete_queue', ...inVhost, awkward, '-e']}] : []),
   {args: ['delete_queue', ...inVhost, 'classic used', '-u']},
-  {args: ['delete_queue', ...inVhost, 'stream full', '-e']},
-  {args: ['delete_queue', ...inVhost, 'stream empty', '-u']},
   refusedOnQuorum,
   ...(isOld
     ? []

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
-
 import {testBrokerCommand, testSelection} from '../helpers/base_commands.js'
 import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {omittedQueues} from '../helpers/mocked.js'
 import {run} from '../helpers/run.js'
 
 /** Only the list of queues has the current count. Its filter ignores case, so the answer may have other queues too. */
@@ -17,6 +17,14 @@ const find = (name = '^q$', vhost = 'orders') =>
   })
 const answerQueue = (queue: object = {messages_ready: 2}) =>
   find().reply(200, {items: [{name: 'q', type: 'classic', ...queue}]})
+/** Mocks the request right before a deletion with a condition. */
+const check = () =>
+  management().get('/api/queues/orders/q').query({
+    columns: 'messages_ready,type,state,node,members,online',
+    disable_stats: 'true',
+    enable_queue_totals: 'true',
+  })
+const running = {type: 'classic', state: 'running', messages_ready: 0}
 const remove = (vhost = 'orders', name = 'q') => management().delete(`/api/queues/${vhost}/${name}`)
 const refused = (reason: string, query = {}) => remove().query(query).reply(400, {error: 'bad_request', reason})
 const banner = "Deleting queue 'q' on vhost 'orders' ...\n"
@@ -88,6 +96,7 @@ describe('delete_queue', () => {
   ] as const) {
     it(`passes the conditions to the broker with ${options.join(' ')}`, async () => {
       answerQueue()
+      if (shown !== '...') check().reply(200, running)
       remove().query(query).reply(204)
       const {exitCode, stdout} = await run(...words, ...options)
       expect({exitCode, stdout}).toEqual({
@@ -108,6 +117,7 @@ describe('delete_queue', () => {
       it(`fails as ${release} does if ${condition} is not met, with any formatter`, async () => {
         for (const options of [[], ['--formatter', 'json']]) {
           answerQueue()
+          check().reply(200, running)
           refused(reason, {[condition]: 'true'})
           overview(release)
           const outcome = await run(...words, option, ...options)
@@ -121,9 +131,51 @@ describe('delete_queue', () => {
     const reason =
       "cannot delete queue 'q' in vhost 'orders'. queue.delete operations with if-empty flag set are not supported by quorum queues"
     answerQueue({type: 'quorum'})
+    check().reply(200, {...running, type: 'quorum'})
     refused(reason, {'if-empty': 'true'})
     const stderr = `Error:\n{:amqp_error, :not_implemented, ~c"${reason}", :none}\n`
     expect(await run(...words, '-e')).toMatchObject({exitCode: 69, stderr})
+  })
+
+  describe('with a condition', {retry: 0}, () => {
+    const down = {vhost: 'orders', name: 'q', type: 'classic', state: 'down', node: 'rabbit@three'}
+    const listed = (items: object[]) =>
+      management()
+        .get('/api/queues/orders')
+        .query((query) => query.enable_queue_totals === 'true')
+        .reply(200, {items})
+
+    it('sends no deletion for a queue that has messages', async () => {
+      answerQueue()
+      check().reply(200, {...running, messages_ready: 2})
+      overview('3.10.8')
+      expect(await run(...words, '-e')).toMatchObject({exitCode: 64, stderr: 'Error:\nQueue is not empty\n'})
+    })
+
+    it.each([
+      ['was stopped', 200, {type: 'rabbit_classic_queue', state: 'stopped'}],
+      ['was killed', 500, ''],
+      ['is down on 3.10.8', 404, notFound],
+    ])('sends no deletion if the node %s', async (_, status, body) => {
+      omittedQueues.push(down)
+      listed([])
+      check().reply(status, body)
+      listed([])
+      expect(await run(...words, '-e')).toEqual({
+        exitCode: 69,
+        stdout: "Deleting queue 'q' on vhost 'orders' if queue is empty ...\n",
+        stderr:
+          "Error: queue 'q' in vhost 'orders' is down on node rabbit@three, so its message count is unknown: try again when it is running.\n",
+      })
+    })
+
+    it('deletes an unavailable queue with --allow-data-loss', async () => {
+      listed([down])
+      check().reply(500)
+      listed([down])
+      remove().reply(204)
+      expect(await run(...words, '-e', '--allow-data-loss')).toMatchObject({exitCode: 0, stderr: ''})
+    })
   })
 
   it('says why it cannot reach a queue that is exclusive to another connection', async () => {

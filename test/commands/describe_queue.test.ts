@@ -12,7 +12,12 @@ const queue = {
 const channel = {name: 'c (1)', connection_name: 'c', user: 'billing'}
 const timestamp = 1_800_000_000_000
 const details = {
-  ...{leader: 'rabbit@one', members: ['rabbit@one', 'rabbit@two'], online: ['rabbit@one'], consumers: 1},
+  ...{
+    leader: 'rabbit@one',
+    members: ['rabbit@one', 'rabbit@two', 'rabbit@zero'],
+    online: ['rabbit@one', 'rabbit@zero'],
+    consumers: 1,
+  },
   consumer_details: [
     {
       consumer_tag: 'tag',
@@ -77,7 +82,7 @@ describe('describe_queue', () => {
       ...{exitCode: 0, stderr: ''},
       stdout: `Queue "invoices" in vhost "orders"
   type           quorum, durable
-  state          running on rabbit@one, with rabbit@two (offline)
+  state          running on rabbit@one, with rabbit@two (offline), rabbit@zero
   messages       1,250: 1,200 ready, 50 held by consumers
   growth         1.0 a second in the last minute
   per second     2.0 arrive, 1.0 are delivered, 1.0 are acknowledged

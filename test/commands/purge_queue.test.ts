@@ -11,7 +11,7 @@ const find = (vhost = 'orders') =>
     use_regex: 'true',
     page: '1',
     page_size: '500',
-    columns: 'name,type,messages_ready',
+    columns: 'vhost,name,messages,messages_ready,messages_unacknowledged,type,state,node,members,online',
     disable_stats: 'true',
     enable_queue_totals: 'true',
   })

@@ -7,12 +7,26 @@ const note = (request: {method?: string; path?: string; url?: string}) => {
   unmatched.push(`${request.method} ${request.path ?? request.url}`)
 }
 
+/** Queues that only a listing without totals has, as after a node was killed. A test may add some. */
+export const omittedQueues: object[] = []
+
+/** Whether a request is the one with which rmqctl looks for queues that are unavailable. */
+const isForUnavailable = ({columns, disable_stats, enable_queue_totals}: Record<string, unknown>) =>
+  disable_stats === 'true' && enable_queue_totals === undefined && /\bonline\b/.test(String(columns))
+
 // rmqctl sends these requests before a path with an encoded slash, to find out whether a gateway decodes it.
 beforeEach(() => {
+  omittedQueues.length = 0
   for (const host of ['localhost', 'mq', 'two', 'blue', 'green']) {
     const api = nock(`http://${host}:15672/api`).persist()
     api.get('/whoami%2F').optionally().reply(400)
     api.get('/whoami%252F').optionally().reply(404)
+    for (const isPaged of [false, true])
+      api
+        .get(/\/queues(\/[^/]*)?$/)
+        .query((query) => isForUnavailable(query) && 'page' in query === isPaged)
+        .optionally()
+        .reply(() => [200, isPaged ? {items: omittedQueues} : omittedQueues, {vary: 'origin'}])
   }
 })
 

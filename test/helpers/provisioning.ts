@@ -1,18 +1,6 @@
-import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
-import {tmpdir} from 'node:os'
-import {join} from 'node:path'
-import {onTestFinished} from 'vitest'
-
 import {management, overview, whoami} from './management.js'
 
-/** A definitions file with this text, which is there until the test ends. */
-export function definitionsFile(text: string): string {
-  const folder = mkdtempSync(join(tmpdir(), 'definitions-'))
-  onTestFinished(() => rmSync(folder, {recursive: true}))
-  const path = join(folder, 'wanted.yaml')
-  writeFileSync(path, text)
-  return path
-}
+export {definitionsFile} from './definitions_file.js'
 
 /** A broker with these queues, if they matter, which are asked for as often as a command compares. */
 export function brokerWith(queues: object[] | undefined, times = 1, tags = ['administrator'], vhosts?: object[]) {
@@ -45,7 +33,7 @@ export function comparedWith(queues: object[] | undefined, times = 1, vhosts: ob
 export function usageOf(queues: object[]) {
   management()
     .get('/api/queues/%2F')
-    .query(({columns}) => columns === 'name,type,messages')
+    .query(({columns}) => String(columns).startsWith('name,type,messages'))
     .reply(200, queues)
   management().get('/api/consumers/%2F').query({columns: 'queue.name'}).reply(200, [])
   management()

@@ -1,6 +1,6 @@
 import {existsSync} from 'node:fs'
 
-import {expect} from 'vitest'
+import {expect, vi} from 'vitest'
 import {sendTo} from '../broker/send.js'
 import type {Broker} from '../helpers/broker/index.js'
 
@@ -24,8 +24,9 @@ export async function takeDown(node: Broker, outage: Outage, observer: Broker): 
   if (outage === 'kill -9') {
     const pid = Number((await ctl(node, 'eval', 'list_to_integer(os:getpid()).')).trim())
     process.kill(pid, 'SIGKILL')
-    await expect.poll(() => existsSync(`/proc/${pid}`), eventually).toBe(false)
+    await vi.waitUntil(() => !existsSync(`/proc/${pid}`), eventually)
   } else await ctl(node, outage)
   const nodes = () => sendTo(observer, 'GET', '/nodes?columns=name,running&disable_stats=true')
-  await expect.poll(nodes, eventually).toContainEqual({name: node.node, running: false})
+  // Unlike expect.poll, this works in hooks too.
+  await vi.waitFor(async () => expect(await nodes()).toContainEqual({name: node.node, running: false}), eventually)
 }

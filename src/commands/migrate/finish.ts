@@ -1,3 +1,4 @@
+import {countOf, describeOutage} from '../../api/queue_counts.js'
 import {clusters, MigrationCommand} from '../../base_commands/migration.js'
 import {ToolError} from '../../errors.js'
 import {clientText} from '../../findings/text.js'
@@ -35,9 +36,12 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     await this.expectNobody()
     const left = await findFull(old.http, askedVhost)
     if (left) {
-      const {name, vhost, messages} = left
-      const what = messages === undefined ? 'does not tell its messages' : `still has ${counted(messages, 'message')}`
-      throw refusal(`'${name}' in vhost '${vhost}' ${what} on ${old.name}`)
+      const messages = countOf(left)
+      throw refusal(
+        messages === 'unknown'
+          ? `on ${old.name}, ${describeOutage(left)}, so it may still have messages`
+          : `'${left.name}' in vhost '${left.vhost}' still has ${counted(messages, 'message')} on ${old.name}`,
+      )
     }
     // Counting takes seconds, in which somebody may have connected.
     await this.expectNobody()

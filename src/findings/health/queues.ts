@@ -1,3 +1,4 @@
+import {isAvailable} from '../../api/queue_counts.js'
 import type {SeenQueue} from '../../api/recent.js'
 import {amount, rate} from '../../output/numbers.js'
 import type {Cluster} from '../cluster.js'
@@ -5,14 +6,12 @@ import {type Finding, onQueue, type Rule} from '../finding.js'
 
 const objects = ({vhost, name}: SeenQueue): Finding['objects'] => [{kind: 'queue', vhost, name}]
 
-const faulty = new Set(['down', 'stopped', 'crashed', 'terminated', 'minority', 'nodedown'])
-
 export const queueDown: Rule<Cluster> = {
   name: 'queue-down',
   level: 'down',
   find: ({queues}) =>
     queues
-      .filter(({state}) => faulty.has(state))
+      .filter(({state}) => !isAvailable({state}))
       .map((queue) => ({
         objects: objects(queue),
         message:
@@ -106,7 +105,7 @@ export const noConsumer: Rule<Cluster> = {
       .sort((one, other) => Number(other.messages) - Number(one.messages))
       .map((queue) => ({
         objects: objects(queue),
-        message: `has ${amount(queue.messages ?? 0, 'message')} and no consumer`,
+        message: `has ${amount(Number(queue.messages), 'message')} and no consumer`,
         command: describe(queue),
       })),
 }

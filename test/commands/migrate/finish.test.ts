@@ -35,7 +35,7 @@ describe('migrate finish', () => {
       'a queue whose node is down',
       [link('a', 'new')],
       {'/api/queues': [{vhost: '/', name: 'other', type: 'classic', state: 'down'}]},
-      "'other' in vhost '/' does not tell its messages on http://blue:15672",
+      "on http://blue:15672, queue 'other' in vhost '/' is down, so it may still have messages",
     ],
     [
       'messages, also in a queue that is not connected',

@@ -1,0 +1,287 @@
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {drain, fill} from '../broker/filled_queue.js'
+import {makeVhost, sendTo} from '../broker/send.js'
+import {ours, ownName} from '../broker/tools.js'
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import {definitionsFile} from '../helpers/definitions_file.js'
+import {Front} from '../helpers/front.js'
+import {ctl, eventually, outages, takeDown} from './nodes.js'
+
+const ids = Array.from({length: 100}, (_, id) => `${id}`)
+
+let cluster: Cluster
+let first: Broker
+let third: Broker
+
+beforeAll(async () => {
+  cluster = await startCluster({release: inject('release'), size: 3, hasDefaultIntervals: true})
+  ;[first, , third] = cluster.nodes as [Broker, Broker, Broker]
+})
+afterAll(() => cluster?.stop())
+
+const rmqctl = (...args: string[]) => ours(first, args, ownName)
+
+const file = (definitions: object) => definitionsFile(JSON.stringify(definitions))
+
+async function declare(node: Broker, vhost: string, name: string, count: number, args: object = {}): Promise<void> {
+  await sendTo(node, 'PUT', `/queues/${vhost}/${name}`, {durable: true, arguments: args})
+  await fill(node, vhost, name, count)
+}
+
+/** Makes a virtual host with `orders`, which has 100 messages on the third node and is bound to amq.fanout. */
+async function prepare(vhost: string): Promise<void> {
+  await makeVhost(first, vhost)
+  await declare(third, vhost, 'orders', ids.length)
+  await sendTo(first, 'POST', `/bindings/${vhost}/e/amq.fanout/q/orders`, {})
+}
+
+const listQueues = async (vhost: string): Promise<{name: string; type: string; state: string}[]> =>
+  sendTo(first, 'GET', `/queues/${vhost}?disable_stats=true&columns=name,type,state`)
+
+/** Takes the messages of a queue as soon as it runs. */
+async function idsIn(vhost: string, name: string): Promise<string[]> {
+  const listing = () => sendTo(first, 'GET', `/queues/${vhost}?disable_stats=true&enable_queue_totals=true`)
+  await expect.poll(listing, eventually).toContainEqual(expect.objectContaining({name, state: 'running'}))
+  return drain(first, vhost, name)
+}
+
+const pruneQueues = (vhost: string) => ['apply', '-p', vhost, '--prune', file({queues: []})]
+const replaceQueue = (vhost: string) => [
+  ...['apply', '-p', vhost, '--replace'],
+  file({queues: [{name: 'orders', arguments: {'x-max-length': 500}}]}),
+]
+const limitLength = (vhost: string) => [
+  ...['apply', '-p', vhost],
+  file({policies: [{name: 'short', pattern: '^orders$', definition: {'max-length': 10}}]}),
+]
+const pruneVhost = (vhost: string) => ['apply', '--prune-vhosts', '--only', `vhosts/^${vhost}$`, file({vhosts: []})]
+
+/** Each has a virtual host of its own, with `orders` on the third node. Those that need it have `spare` on the first. */
+const refusals: {title: string; args: (vhost: string) => string[]; exitCode: number; hasSpare?: boolean}[] = [
+  {title: 'convert_queues', args: (vhost) => ['convert_queues', '-p', vhost], exitCode: 2},
+  {title: 'apply --replace', args: replaceQueue, exitCode: 2},
+  {title: 'apply --prune', args: pruneQueues, exitCode: 2},
+  {title: 'apply of max-length', args: limitLength, exitCode: 2},
+  {title: 'apply --prune-vhosts', args: pruneVhost, exitCode: 2},
+  {title: 'delete_queue --if-empty', args: (vhost) => ['delete_queue', '-p', vhost, 'orders', '-e'], exitCode: 69},
+  {title: 'delete_queue --if-unused', args: (vhost) => ['delete_queue', '-p', vhost, 'orders', '-u'], exitCode: 69},
+  ...Object.entries({
+    'from it': ['orders', 'spare'],
+    'to it': ['spare', 'orders'],
+    'to its exchange': ['spare', 'amq.fanout', '--to-exchange'],
+  }).map(([title, ends]) => ({
+    title: `move_messages ${title}`,
+    args: (vhost: string) => ['move_messages', '-p', vhost, ...ends],
+    exitCode: 69,
+    hasSpare: true,
+  })),
+]
+
+// Refused commands leave these as they are, so all outages share them.
+const vhostOf = (index: number) => `refused-${index}`
+
+beforeAll(async () => {
+  for (const [index, {hasSpare}] of refusals.entries()) {
+    await prepare(vhostOf(index))
+    if (hasSpare) await declare(first, vhostOf(index), 'spare', ids.length)
+  }
+  await prepare('observed')
+  await prepare('dead-letters')
+  await declare(first, 'dead-letters', 'spare', ids.length)
+  await declare(first, 'dead-letters', 'short', 0, {'x-max-length': 10, 'x-dead-letter-exchange': 'amq.fanout'})
+  await makeVhost(first, 'replicated')
+  await declare(third, 'replicated', 'orders', ids.length, {'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1})
+})
+
+/** Reads the ids without removing the messages. */
+async function peek(vhost: string, name: string): Promise<string[]> {
+  const body = {count: 1000, ackmode: 'ack_requeue_true', encoding: 'auto'}
+  const messages: {payload: string}[] = await sendTo(first, 'POST', `/queues/${vhost}/${name}/get`, body)
+  return messages.map(({payload}) => payload)
+}
+
+describe.each(outages.map((outage, round) => ({outage, round})))('after $outage of a node', ({outage, round}) => {
+  const allowed = (name: string) => `${name}-${round}`
+
+  beforeAll(async () => {
+    for (const name of ['pruned', 'converted', 'deleted']) await prepare(allowed(name))
+    await takeDown(third, outage, first)
+  })
+
+  for (const [index, {title, args, exitCode}] of refusals.entries())
+    it(`${title} is refused, naming the queue and the node`, async () => {
+      const before = await listQueues(vhostOf(index))
+      const outcome = await rmqctl(...args(vhostOf(index)))
+      expect(outcome.stderr).toContain(`queue 'orders' in vhost '${vhostOf(index)}' is down on node ${third.node}`)
+      expect(outcome.exitCode).toBe(exitCode)
+      expect(await listQueues(vhostOf(index))).toEqual(before)
+    })
+
+  it('a quorum queue without a member online is guarded too', async () => {
+    for (const args of [limitLength, pruneQueues, pruneVhost]) {
+      const {exitCode, stderr} = await rmqctl(...args('replicated'))
+      expect(stderr).toContain(third.node)
+      expect(exitCode).toBe(2)
+    }
+  })
+
+  it('dead letters for the queue count as lost', async () => {
+    const {exitCode, stderr} = await rmqctl('move_messages', '-p', 'dead-letters', 'spare', 'short')
+    expect(stderr).toContain('would drop 90 of 100')
+    expect(exitCode).toBe(2)
+    expect(await peek('dead-letters', 'spare')).toEqual(ids)
+  })
+
+  it('the queue is listed, and its count is unknown', async () => {
+    expect((await rmqctl('-s', 'list_queues', '-p', 'observed', 'name', 'messages', 'state')).stdout).toBe(
+      'orders\t\tdown\n',
+    )
+    expect((await rmqctl('describe_queue', '-p', 'observed', 'orders')).stdout).toMatch(/^ +messages +unknown$/m)
+    const {stderr} = await rmqctl('delete_queue', '-p', 'observed', '--match', '^orders$')
+    expect(stderr).toContain('1 of them holds an unknown number of messages.')
+  })
+
+  it('a condition on its counts does not select the queue', async () => {
+    for (const condition of ['messages=0', 'consumers=0']) {
+      const {stdout} = await rmqctl('delete_queue', '-p', 'observed', '--where', condition, '--yes')
+      expect(stdout).toContain('No queues match.')
+    }
+  })
+
+  it('the plan says "unknown"', async () => {
+    for (const args of [replaceQueue, pruneQueues, limitLength, pruneVhost]) {
+      const plan = [...args('observed'), '--allow-data-loss', '--dry-run']
+      expect((await rmqctl(...plan)).stdout).toContain('loses an unknown number of messages')
+      const {changes, losses} = JSON.parse((await rmqctl(...plan, '--formatter', 'json')).stdout)
+      expect([...changes, ...losses]).toContainEqual(expect.objectContaining({messages: 'unknown'}))
+    }
+  })
+
+  const canDelete = !(outage === 'shutdown' && inject('release') === '4.2.5')
+
+  it.runIf(!canDelete)('nothing is changed where RabbitMQ itself cannot delete the queue', async () => {
+    const deletion = ['delete_queue', '-p', allowed('deleted'), 'orders']
+    expect(await first.rabbitmqctl(...deletion)).toMatchObject({exitCode: 69})
+    expect(await ours(first, deletion)).toMatchObject({exitCode: 69, stderr: expect.stringContaining('until its node')})
+
+    const vhost = allowed('converted')
+    expect(await rmqctl('convert_queues', '-p', vhost, '--allow-data-loss')).toMatchObject({exitCode: 2})
+    expect(await listQueues(vhost)).toMatchObject([{name: 'orders', type: 'classic'}])
+    expect(await sendTo(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
+    expect(await ours(first, ['delete_vhost', vhost])).toMatchObject({exitCode: 0})
+  })
+
+  it.runIf(canDelete)('--allow-data-loss overrides, and a replaced queue keeps its bindings', async () => {
+    expect(await rmqctl(...pruneQueues(allowed('pruned')), '--allow-data-loss')).toMatchObject({exitCode: 0})
+    expect(await listQueues(allowed('pruned'))).toEqual([])
+
+    const vhost = allowed('converted')
+    expect(await rmqctl('convert_queues', '-p', vhost, '--allow-data-loss')).toMatchObject({exitCode: 0})
+    expect(await listQueues(vhost)).toMatchObject([{name: 'orders', type: 'quorum'}])
+    expect(await sendTo(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
+  })
+
+  it.runIf(canDelete)('plain delete_queue and delete_vhost delete', async () => {
+    const vhost = allowed('deleted')
+    expect(await ours(first, ['delete_queue', '-p', vhost, 'orders'])).toMatchObject({exitCode: 0})
+    expect(await listQueues(vhost)).toEqual([])
+    expect(await ours(first, ['delete_vhost', vhost])).toMatchObject({exitCode: 0})
+  })
+
+  it('the main job works', async () => {
+    const name = allowed('shop')
+    for (const args of [
+      ['add_vhost', name],
+      ['add_user', name, 's3cret'],
+      ['set_permissions', '-p', name, name, '.*', '.*', '.*'],
+      ['set_policy', '-p', name, 'ttl', '.*', '{"message-ttl":60000}'],
+      ['list_queues', '-p', name],
+      ['cluster_status'],
+    ])
+      expect({args, ...(await ours(first, args))}).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await sendTo(first, 'GET', `/vhosts/${name}/permissions`)).toMatchObject([{user: name, read: '.*'}])
+    expect(await sendTo(first, 'GET', `/policies/${name}`)).toMatchObject([{name: 'ttl'}])
+  })
+
+  it('every message is there when the node returns', async () => {
+    if (outage === 'stop_app') await ctl(third, 'start_app')
+    await cluster.revive(...(outage === 'stop_app' ? [] : [third]))
+    const totals = () => sendTo(first, 'GET', '/queues?disable_stats=true&enable_queue_totals=true')
+    for (const [index, {title, hasSpare}] of refusals.entries()) {
+      const vhost = vhostOf(index)
+      await expect
+        .poll(totals, eventually)
+        .toContainEqual(expect.objectContaining({vhost, name: 'orders', state: 'running'}))
+      expect(await peek(vhost, 'orders'), title).toEqual(ids)
+      if (hasSpare) expect(await peek(vhost, 'spare'), title).toEqual(ids)
+    }
+  })
+})
+
+it('the quorum queue has every message after all outages', async () => {
+  expect(await idsIn('replicated', 'orders')).toEqual(ids)
+})
+
+describe('a node that stops while a command runs', () => {
+  /** Runs rmqctl through a reverse proxy that stops the third node before it forwards the first matching request. */
+  async function runStopping(trigger: RegExp, args: string[], before: () => Promise<unknown> = async () => {}) {
+    const front = new Front(first.url)
+    let stopped: Promise<void> | undefined
+    const url = await front.http(async (request, response) => {
+      if (trigger.test(`${request.method} ${request.url}`))
+        stopped ??= before().then(() => takeDown(third, 'stop_app', first))
+      await stopped
+      const {status, headers, body} = await front.pass(request)
+      response.writeHead(status, headers).end(body)
+    })
+    try {
+      return await ours({...first, url}, args, ownName)
+    } finally {
+      await front.close()
+      await ctl(third, 'start_app')
+      await cluster.revive()
+    }
+  }
+
+  it('keeps a queue that was empty in the plan of apply --prune', async () => {
+    await makeVhost(first, 'late')
+    await declare(third, 'late', 'orders', 0)
+    // The permissions are checked between the plan and the first change.
+    const {exitCode, stdout} = await runStopping(/^GET .*\/users\/guest\/permissions/, pruneQueues('late'), () =>
+      fill(first, 'late', 'orders', ids.length),
+    )
+    expect(await idsIn('late', 'orders')).toEqual(ids)
+    expect(stdout).toContain(`is down on node ${third.node}`)
+    expect(exitCode).toBe(2)
+  })
+
+  it('ends move_messages with 3 if it has the destination', async () => {
+    await makeVhost(first, 'moving')
+    await declare(third, 'moving', 'orders', 0)
+    await declare(first, 'moving', 'spare', ids.length)
+    const {exitCode, stderr} = await runStopping(/^POST \/api\/definitions/, [
+      'move_messages',
+      '-p',
+      'moving',
+      'spare',
+      'orders',
+    ])
+    expect([...(await idsIn('moving', 'spare')), ...(await idsIn('moving', 'orders'))].sort()).toEqual(ids.toSorted())
+    expect(stderr).toContain(`is down on node ${third.node}`)
+    expect(exitCode).toBe(3)
+  })
+})
+
+it('delete_queue refuses a condition for a stream, where the broker ignores it', async () => {
+  await makeVhost(first, 'streams')
+  await declare(first, 'streams', 'log', ids.length, {'x-queue-type': 'stream'})
+  for (const condition of ['--if-empty', '--if-unused'])
+    expect(await ours(first, ['delete_queue', '-p', 'streams', 'log', condition])).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('is not supported by streams'),
+    })
+  expect(await listQueues('streams')).toHaveLength(1)
+  expect(await rmqctl('delete_queue', '-p', 'streams', 'log', '-e', '--allow-data-loss')).toMatchObject({exitCode: 0})
+  expect(await listQueues('streams')).toEqual([])
+})
