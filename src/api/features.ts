@@ -1,6 +1,7 @@
 import {HttpError, ToolError} from '../errors.js'
 import {type Http, path} from '../http/client.js'
 import {FeatureFlagUnsupported} from './broker_errors.js'
+import * as nodeVersions from './node_versions.js'
 import {missingFeature} from './releases.js'
 
 export interface FeatureFlag {
@@ -24,11 +25,16 @@ export interface DeprecatedFeature {
 
 export const listFlags = (http: Http) => http.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'})
 
+/** 3.13 has a flag of this name too, so 4.2.5 enables it in a mixed cluster. Some nodes then refuse every login. */
+const khepri = 'khepri_db'
+
 /**
- * Enables a feature flag. The API would enable an experimental one without asking; rabbitmqctl does not.
+ * Enables a feature flag, which cannot be undone: `PUT /api/feature-flags/{name}/enable`. The API would enable an
+ * experimental one without asking; rabbitmqctl does not.
  *
  * @param hasOptedIn whether to enable an experimental flag
- * @throws FeatureFlagUnsupported; ToolError (64) for an experimental flag, (69) with the text of the broker
+ * @throws FeatureFlagUnsupported; ToolError (64) for an experimental flag, (69) with the text of the broker, or for
+ * `khepri_db` unless all nodes are known to run the same version
  */
 export async function enableFlag(http: Http, name: string, hasOptedIn: boolean): Promise<void> {
   const flag = (await listFlags(http)).find((each) => each.name === name)
@@ -41,15 +47,37 @@ export async function enableFlag(http: Http, name: string, hasOptedIn: boolean):
       {layout: 'block'},
     )
   }
+  if (name === khepri && flag.state !== 'enabled') await assertSameVersion(http, `feature flag ${name}`)
   await enable(http, name)
 }
 
-/** Enables all stable flags that are disabled. @throws as `enableFlag` does */
-export async function enableAllFlags(http: Http): Promise<void> {
-  const flags = await listFlags(http)
-  for (const {name, state, stability} of flags) {
-    if (state === 'disabled' && stability === 'stable') await enable(http, name)
-  }
+/**
+ * Enables all stable flags. The API takes one flag per request, so every precondition is checked before the first.
+ *
+ * @returns the names of the flags that were not enabled before
+ * @throws FeatureFlagUnsupported if a node lacks one of them; ToolError (69) unless all nodes are known to run the same
+ * version, or with the text of the broker
+ */
+export async function enableAllFlags(http: Http): Promise<string[]> {
+  const pending = (await listFlags(http)).filter(({state, stability}) => stability === 'stable' && state !== 'enabled')
+  if (pending.length === 0) return []
+  const unavailable = pending.find(({state}) => state === 'unavailable')
+  if (unavailable) throw new FeatureFlagUnsupported(unavailable.name)
+  // The state is not enough: while the old nodes are down, 4.2.5 reports the flags that they lack as disabled.
+  await assertSameVersion(http, 'all feature flags')
+  // If the broker refuses another flag, the metadata has not been migrated yet.
+  const names = pending.map(({name}) => name).sort((one, other) => Number(one === khepri) - Number(other === khepri))
+  for (const name of names) await enable(http, name)
+  return names
+}
+
+async function assertSameVersion(http: Http, subject: string): Promise<void> {
+  const mismatch = nodeVersions.findMismatch(await nodeVersions.listWhenReported(http))
+  if (mismatch === undefined) return
+  throw new ToolError(
+    `cannot enable ${subject} while ${mismatch}: all nodes must be running and report the same version.`,
+    'unavailable',
+  )
 }
 
 async function enable(http: Http, name: string): Promise<void> {

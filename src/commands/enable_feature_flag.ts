@@ -2,11 +2,14 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {FeatureFlagUnsupported} from '../api/broker_errors.js'
 import * as features from '../api/features.js'
+import * as nodeVersions from '../api/node_versions.js'
 import {ActionCommand} from '../base_commands/action.js'
 import {ToolError, UsageError} from '../errors.js'
 
 export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatureFlag> {
   static override summary = 'Enable a feature flag, or all stable ones'
+  static override description =
+    'Enable a feature flag, or all stable ones. This cannot be undone. Both all and khepri_db are refused unless every node is running and reports the same version'
   static override usage = 'enable_feature_flag [--opt-in] <all | feature_flag>'
   static override examples = ['<%= config.bin %> <%= command.id %> all']
   static override section = 'Feature flags'
@@ -36,13 +39,30 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
     const hasOptedIn = this.flags['opt-in'] || this.flags.experimental
     if (name === 'all' && hasOptedIn) throw optInToAll()
     try {
-      await (name === 'all' ? features.enableAllFlags(this.http) : features.enableFlag(this.http, name, hasOptedIn))
+      await (name === 'all' ? this.enableAll() : features.enableFlag(this.http, name, hasOptedIn))
     } catch (error) {
       if (!(error instanceof FeatureFlagUnsupported)) throw error
       const text = `This feature flag is not supported by node ${await this.node()}`
       throw new ToolError(text, 'usage', {layout: 'block'})
     }
   }
+
+  /** An old node does not know the flags of a new one, so it has none to enable. rabbitmqctl succeeds there too. */
+  private async enableAll() {
+    const enabled = await features.enableAllFlags(this.http)
+    if (enabled.length > 0) return
+    const members = await nodeVersions.list(this.http).catch(ignoreToolError)
+    const mismatch = members && nodeVersions.findMismatch(members)
+    if (mismatch)
+      this.warn(
+        `no flag was enabled, and ${mismatch}: if an upgrade is in progress, run this again after the last node.`,
+      )
+  }
+}
+
+/** A request that only serves a warning must not fail the command. */
+function ignoreToolError(error: unknown): undefined {
+  if (!(error instanceof ToolError)) throw error
 }
 
 const optInToAll = () =>

@@ -1,8 +1,8 @@
-import {describe, expect, it} from 'vitest'
+import {describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
 import {management, overview} from '../helpers/management.js'
-import {run} from '../helpers/run.js'
+import {run, runAs} from '../helpers/run.js'
 
 const get = () => management().get('/api/feature-flags')
 const put = (name: string) => management().put(`/api/feature-flags/${name}/enable`, {name})
@@ -15,6 +15,19 @@ const flags = [
   flag('three', 'disabled'),
   flag('later', 'unavailable'),
 ]
+const supported = flags.filter(({state}) => state !== 'unavailable')
+const getNodes = () =>
+  management().get('/api/nodes').query({columns: 'name,running,applications.name,applications.version'})
+const node = (name: string, version?: string) => ({
+  name: `rabbit@${name}`,
+  running: true,
+  applications: version && [
+    {name: 'mnesia', version: '4.23'},
+    {name: 'rabbit', version},
+  ],
+})
+const upgraded = [node('one', '4.2.5'), node('two', '4.2.5')]
+const mixed = [node('one', '4.2.5'), node('two', '3.13.7')]
 const unsupported = 'Error:\nThis feature flag is not supported by node rabbit@one\n'
 
 describe('enable_feature_flag', () => {
@@ -29,15 +42,17 @@ describe('enable_feature_flag', () => {
   })
 
   it('enables with `all` every stable flag that is not enabled', async () => {
-    get().reply(200, flags)
+    get().reply(200, supported)
+    getNodes().reply(200, upgraded)
     put('one').reply(204)
     put('three').reply(204)
     const stdout = 'Enabling all feature flags ...\n'
     expect(await run('enable_feature_flag', 'all')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  it('stops with `all` at the first flag that cannot be enabled', async () => {
-    get().reply(200, flags)
+  it('stops with `all` at the first flag that cannot be enabled, before khepri_db', async () => {
+    get().reply(200, [flag('khepri_db', 'disabled'), ...supported])
+    getNodes().reply(200, upgraded)
     put('one').reply(400, {error: 'bad_request', reason: 'Feature flag `one`: some nodes do not support it'})
     const {exitCode, stderr} = await run('enable_feature_flag', 'all')
     expect({exitCode, stderr}).toEqual({
@@ -86,5 +101,89 @@ describe('enable_feature_flag', () => {
     const {exitCode, stderr} = await run('enable_feature_flag', '')
     expect(exitCode).toBe(65)
     expect(stderr).toContain('Bad argument: feature flag (or group) name cannot be an empty string')
+  })
+})
+
+describe('enable_feature_flag during an upgrade', {retry: 0}, () => {
+  const khepri = flag('khepri_db', 'disabled')
+
+  it('enables nothing with `all` if a node lacks one of the flags', async () => {
+    get().reply(200, [khepri, ...flags])
+    overview()
+    expect(await run('-q', 'enable_feature_flag', 'all')).toEqual({exitCode: 64, stdout: '', stderr: unsupported})
+  })
+
+  describe.each([
+    ['all', 'all feature flags'],
+    ['khepri_db', 'feature flag khepri_db'],
+  ])('%s', (name, subject) => {
+    const enable = () => {
+      get().reply(200, [khepri])
+      return run('-q', 'enable_feature_flag', name)
+    }
+    const refusal = (reason: string) => ({
+      exitCode: 69,
+      stdout: '',
+      stderr: `Error: cannot enable ${subject} while ${reason}: all nodes must be running and report the same version.\n`,
+    })
+
+    it.each([
+      ['versions are mixed (4.2.5 on rabbit@one, 3.13.7 on rabbit@two)', mixed],
+      ['versions are mixed (4.2.5 on rabbit@one, 4.2.4 on rabbit@two)', [node('one', '4.2.5'), node('two', '4.2.4')]],
+      ['node rabbit@two is down', [node('one', '4.2.5'), {...node('two', '4.2.5'), running: false}]],
+      ['the management API lists no nodes', []],
+    ])('is refused while %s', async (reason, members) => {
+      getNodes().reply(200, members)
+      expect(await enable()).toEqual(refusal(reason))
+    })
+
+    it('is refused if the nodes never report their versions', async () => {
+      vi.useFakeTimers({toFake: ['Date']})
+      onTestFinished(() => void vi.useRealTimers())
+      getNodes().reply(200, () => {
+        vi.setSystemTime(Date.now() + 31_000)
+        return [node('one'), node('two')]
+      })
+      expect(await enable()).toEqual(refusal('node rabbit@one reports no version in its statistics'))
+    })
+
+    it('is refused if the user may not see the nodes', async () => {
+      getNodes().reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
+      expect(await enable()).toMatchObject({exitCode: 77})
+    })
+
+    it('waits for the version of a node that has just started', async () => {
+      getNodes().reply(200, [node('one', '4.2.5'), node('two')])
+      getNodes().reply(200, upgraded)
+      put('khepri_db').reply(204)
+      expect(await enable()).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    })
+
+    it('needs no version on a single node', async () => {
+      getNodes().reply(200, [node('one')])
+      put('khepri_db').reply(204)
+      expect(await enable()).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    })
+  })
+
+  it('refuses `all` through an old node that has flags to enable', async () => {
+    get().reply(200, [flag('one', 'disabled'), flag('khepri_db', 'disabled', 'experimental')])
+    getNodes().reply(200, mixed)
+    expect(await run('enable_feature_flag', 'all')).toMatchObject({exitCode: 69})
+  })
+
+  it('succeeds with a warning through an old node that has nothing to enable', async () => {
+    get().reply(200, [flag('two', 'enabled')])
+    getNodes().reply(200, mixed)
+    expect(await runAs('rmqctl', {}, 'enable_feature_flag', 'all')).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringMatching(/^Warning: no flag was enabled, and versions are mixed /),
+    })
+  })
+
+  it('succeeds if there is nothing to enable and the nodes cannot be listed', async () => {
+    get().reply(200, [flag('two', 'enabled')])
+    getNodes().reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
+    expect(await run('enable_feature_flag', 'all')).toMatchObject({exitCode: 0, stderr: ''})
   })
 })

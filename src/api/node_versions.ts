@@ -1,0 +1,63 @@
+import {setTimeout} from 'node:timers/promises'
+
+import type {Http} from '../http/client.js'
+import * as nodes from './nodes.js'
+
+export interface NodeVersion {
+  name: string
+  running: boolean
+  /** Such as `4.2.5`. Undefined if the node is down or has no statistics. */
+  version: string | undefined
+}
+
+/** A node reports its version with its statistics, 5 to 10 seconds after it has booted (seen on 4.2.5). */
+const statisticsTimeoutMs = 30_000
+const pollMs = 500
+
+/**
+ * Lists the RabbitMQ version of each cluster member: the application `rabbit` in `GET /api/nodes`. The field
+ * `rabbitmq_version` is absent for nodes of 3.13.7, and `/api/overview` describes only the node that responds.
+ *
+ * @throws HttpError (77) unless the user has the monitoring tag
+ */
+export async function list(http: Http): Promise<NodeVersion[]> {
+  const members = await nodes.list(http, ['name', 'running', 'applications.name', 'applications.version'])
+  return members.map(({name, running, applications}) => ({
+    name,
+    running,
+    version: running ? applications?.find((application) => application.name === 'rabbit')?.version : undefined,
+  }))
+}
+
+/**
+ * Like `list`, but polls for up to 30 seconds while all nodes of a cluster run and one has not reported its version.
+ * After that, the version stays undefined.
+ */
+export async function listWhenReported(http: Http): Promise<NodeVersion[]> {
+  const deadline = Date.now() + statisticsTimeoutMs
+  let members = await list(http)
+  while (isAwaitingStatistics(members) && Date.now() < deadline) {
+    await setTimeout(pollMs)
+    members = await list(http)
+  }
+  return members
+}
+
+const isAwaitingStatistics = (members: readonly NodeVersion[]) =>
+  members.length > 1 && members.every(({running}) => running) && members.some(({version}) => version === undefined)
+
+/**
+ * Finds out why the nodes are not known to run the same version.
+ *
+ * @returns a clause such as `node rabbit@mq3 is down`, or undefined for one version or a single running node
+ */
+export function findMismatch(members: readonly NodeVersion[]): string | undefined {
+  if (members.length === 0) return 'the management API lists no nodes'
+  const down = members.find(({running}) => !running)
+  if (down) return `node ${down.name} is down`
+  if (members.length === 1) return undefined
+  const unknown = members.find(({version}) => version === undefined)
+  if (unknown) return `node ${unknown.name} reports no version in its statistics`
+  if (new Set(members.map(({version}) => version)).size === 1) return undefined
+  return `versions are mixed (${members.map(({name, version}) => `${version} on ${name}`).join(', ')})`
+}
