@@ -39,10 +39,16 @@ export async function listMirroring(http: Http, kind: Kind): Promise<NamedPolicy
 /** Removes mirroring from every policy, one by one. A policy without other settings is deleted. */
 export async function removeMirroring(http: Http, kind: Kind): Promise<void> {
   for (const {vhost, name, definition, ...policy} of await listMirroring(http, kind)) {
-    const kept = Object.entries(definition).filter(([setting]) => !mirrorSettings.has(setting))
-    if (kept.length === 0) await clear(http, kind, vhost, name)
-    else await set(http, kind, vhost, name, {...policy, definition: Object.fromEntries(kept)})
+    const kept = withoutMirroring(definition)
+    if (kept === undefined) await clear(http, kind, vhost, name)
+    else await set(http, kind, vhost, name, {...policy, definition: kept})
   }
+}
+
+/** Returns the definition of a policy without its `ha-*` keys, or undefined if it has no others. */
+export function withoutMirroring(definition: JsonObject): JsonObject | undefined {
+  const kept = Object.entries(definition).filter(([setting]) => !mirrorSettings.has(setting))
+  return kept.length === 0 ? undefined : Object.fromEntries(kept)
 }
 
 const mirrorSettings = new Set([

@@ -70,7 +70,7 @@ export function subjectText(objects: readonly Subject[]): string {
   const names = objects.map(({name}) => (kind === 'node' ? name : JSON.stringify(name)))
   const listed =
     names.length > few ? `${names.slice(0, few).join(', ')} and ${names.length - few} more` : names.join(', ')
-  const plural = names.length > 1 ? (kind === 'policy' ? 'policies' : `${kind}s`) : kind
+  const plural = names.length > 1 ? `${kind.replace(/y$/, 'ie')}s` : kind
   return `${plural} ${listed}${vhost === undefined || vhost === '/' ? '' : ` in vhost ${JSON.stringify(vhost)}`}`
 }
 

@@ -91,6 +91,7 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
 
     it('finds what stops a node or breaks one of them, and which', async () => {
       const ofMirrors = [
+        ['mirroring-policies', ['ha'], []],
         ['mirrored-queues', ['emails', 'invoices'], ['mailer']],
         ['global-prefetch-on-mirrored-queues', ['emails'], ['mailer']],
       ]
@@ -105,7 +106,7 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
         ],
       })
       expect(found.rules).toContain('global-prefetch')
-      if (isOld) expect(found.rules).toEqual(expect.arrayContaining(['mirroring-policies', 'ending-policies']))
+      if (isOld) expect(found.rules).toContain('ending-policies')
       const next = await check()
       expect(next.serious.map(([rule]) => rule)).toEqual(isOld ? [] : ['small-frames'])
     })
@@ -118,7 +119,12 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
         exitCode: 69,
         serious: [
           ['transient-queues', ['tmp'], []],
-          ...(isOld ? [['mirrored-queues', ['emails', 'invoices'], []]] : []),
+          ...(isOld
+            ? [
+                ['mirroring-policies', ['ha'], []],
+                ['mirrored-queues', ['emails', 'invoices'], []],
+              ]
+            : []),
           ['refused-arguments', ['old'], []],
         ],
       })

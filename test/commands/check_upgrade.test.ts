@@ -36,7 +36,7 @@ describe('check_upgrade', () => {
   it('checks an export without a broker', async () => {
     const file = write('export.json', JSON.stringify(exported))
     const {exitCode, stdout, stderr} = await run('check_upgrade', '4.3', '--file', file)
-    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: '2 things must be repaired before the upgrade.\n'})
+    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: '3 things must be repaired before the upgrade.\n'})
     const [heading, blank, ...lines] = stdout.split('\n')
     expect([heading, blank]).toEqual([`${file} · RabbitMQ 3.10.8 → 4.3 · by way of 3.11, 3.12, 3.13 and 4.2`, ''])
     expect(lines[0]).toMatch(/^stops {4}queue "tmp" is neither durable nor exclusive, /)
@@ -93,5 +93,20 @@ describe('check_upgrade', () => {
       exitCode: 65,
       stderr: `Error: ${join(folder, 'nope.json')}: there is no such file.\n`,
     })
+  })
+})
+
+describe('check_upgrade of a file with ha-mode', {retry: 0}, () => {
+  const value = {pattern: '^unused$', 'apply-to': 'queues', definition: {'ha-mode': 'all'}, priority: 0}
+
+  it.each([
+    ['policy', {policies: [{vhost: '/', name: 'ha', ...value}]}],
+    ['operator policy', {policies: [], parameters: [{vhost: '/', name: 'ha', component: 'operator_policy', value}]}],
+  ])('fails for a %s that matches no queue', async (kind, definitions) => {
+    const file = write('export.json', JSON.stringify({...exported, rabbitmq_version: '3.13.7', ...definitions}))
+    const {exitCode, stdout} = await run('check_upgrade', '4.2', '--file', file)
+    expect(exitCode).toBe(69)
+    expect(stdout).toContain(`stops    ${kind} "ha" has ha-mode`)
+    expect(stdout).toContain('rmqctl remove_classic_queue_mirroring_from_policies\n')
   })
 })

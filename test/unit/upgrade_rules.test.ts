@@ -238,16 +238,66 @@ const found: Record<string, Case[]> = {
   'mirroring-policies': [
     {
       from: '3.13.7',
-      to: '4.0',
-      now: {nodes: nodes('disc'), queues: [queue('q')], policies: mirroring},
-      says: /^policy "p" mirrors queues/,
+      to: '4.2',
+      now: {nodes: threeNodes, policies: mirroring},
+      says: /^policy "p" has ha-mode, so a node of 4\.0 or later does not start in this cluster: remove the ha-\* keys$/,
       command: 'remove_classic_queue_mirroring_from_policies',
     },
     {
       from: '3.13.7',
       to: '4.0',
       now: {nodes: threeNodes, queues: [queue('q')], policies: mirroring},
-      says: /^policy "p" mirrors/,
+      says: /^policy "p" has ha-mode, .*: convert the mirrored queues first, then remove/,
+      command: 'remove_classic_queue_mirroring_from_policies',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {nodes: threeNodes, operatorPolicies: [...mirroring, {...policy({'ha-mode': 'all'}), name: 'r'}]},
+      says: /^operator policies "p", "r" have ha-mode/,
+      command: 'remove_classic_queue_mirroring_from_policies',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      more: {deprecated: ['classic_queue_mirroring']},
+      says: /^a policy that this user may not see has ha-mode/,
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {queues: [queue('q')], policies: [...mirroring, {...policy({'max-length': 5}), name: 'r', priority: -1}]},
+      says: /queue "q" would get a new max-length and may lose messages, so adjust the policies before you run remove_/,
+      command: 'list_policies -p /',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {queues: [queue('q', {type: 'quorum'})], policies: [policy({'ha-mode': 'all', 'message-ttl': 5})]},
+      says: /queue "q" would get a new message-ttl/,
+      command: 'list_policies -p /',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {
+        queues: [queue('converted', {type: 'quorum'})],
+        policies: [
+          policy({'ha-mode': 'all', 'message-ttl': 5}),
+          {...policy({'message-ttl': 5}), name: 'p-quorum', 'apply-to': 'quorum_queues'},
+        ],
+      },
+      says: /: remove the ha-\* keys$/,
+      command: 'remove_classic_queue_mirroring_from_policies',
+    },
+  ],
+  'ignored-mirroring-policies': [
+    {
+      from: '3.13.7',
+      to: '4.0',
+      now: {nodes: nodes('disc'), queues: [queue('q')], policies: mirroring},
+      says: /^policy "p" has ha-mode, so 4\.0 ignores it/,
+      command: 'remove_classic_queue_mirroring_from_policies',
     },
   ],
   'ending-policies': [

@@ -1,6 +1,7 @@
 import {type Finding, findAll} from '../finding.js'
 import {globalPrefetch, globalPrefetchOnMirrors, oldAddresses, smallFrames} from './clients.js'
 import {passes, type Upgrade, type UpgradeRule} from './facts.js'
+import {ignoredMirroringPolicies, mirroringPolicies} from './mirroring.js'
 import {
   delayedMessages,
   earlyKhepri,
@@ -13,7 +14,7 @@ import {
   otherPlugins,
   ramNodes,
 } from './nodes.js'
-import {endingPolicies, locatorPolicies, mirroringPolicies} from './policies.js'
+import {endingPolicies, locatorPolicies} from './policies.js'
 import {
   celeryQueues,
   deliveryLimit,
@@ -33,13 +34,14 @@ export const upgradeRules: readonly UpgradeRule[] = [
   erlangNow,
   transientQueues,
   celeryQueues,
+  mirroringPolicies,
   mirroredQueues,
   globalPrefetchOnMirrors,
   unsynchronisedMirrors,
   smallFrames,
   delayedMessages,
   refusedArguments,
-  mirroringPolicies,
+  ignoredMirroringPolicies,
   endingPolicies,
   deliveryLimit,
   globalPrefetch,

@@ -14,24 +14,6 @@ const describePolicies = (
     ...describe(own),
   }))
 
-const isMirroring = (setting: string) => setting.startsWith('ha-')
-
-export const mirroringPolicies: UpgradeRule = {
-  name: 'mirroring-policies',
-  level: 'changes',
-  since: '4.0',
-  source: 'release notes of 4.0.1, seen on 4.0.5',
-  find: ({cluster}) =>
-    describePolicies(
-      cluster.now.policies.filter(({definition}) => Object.keys(definition).some(isMirroring)),
-      (policies) => ({
-        message: `${agree(policies, 'mirrors', 'mirror')} queues: 4.0 ignores that, and imports no definitions that have ha-mode`,
-        // This ends the mirroring at once, so the queues come first.
-        ...(listMirrored(cluster).length === 0 && {command: ['remove_classic_queue_mirroring_from_policies']}),
-      }),
-    ),
-}
-
 export const locatorPolicies: UpgradeRule = {
   name: 'locator-policies',
   level: 'changes',
