@@ -1,6 +1,5 @@
 import {createHash} from 'node:crypto'
 import {setTimeout} from 'node:timers/promises'
-
 import {ifThere} from '../api/broker_errors.js'
 import * as bulk from '../api/bulk.js'
 import * as deletionMarks from '../api/deletion_marks.js'
@@ -10,6 +9,7 @@ import * as shovels from '../api/shovels.js'
 import {keyOf} from '../api/snapshot.js'
 import {canonical, isObject, type JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
+import {awaitAll} from '../http/parallel.js'
 import type {Place} from '../moving/counts.js'
 import {removeShovel} from '../moving/portion.js'
 import {migrationPrefix} from '../moving/temporary.js'
@@ -68,7 +68,7 @@ export async function makeLinks(
     ...{vhost, source: nameFor(name), destination: name, destination_type: 'queue'},
     ...{routing_key: '', arguments: {}},
   }))
-  await Promise.all(
+  await awaitAll(
     [clusters.old, clusters.new].map(async (http) => {
       await keepReturned(http, new Set(queues.map(({vhost}) => vhost)))
       await bulk.createTogether(http, {exchanges, bindings})

@@ -5,6 +5,7 @@ import * as queues from '../api/queues.js'
 import * as releases from '../api/releases.js'
 import type {JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
+import {awaitAll} from '../http/parallel.js'
 import type {Place} from './counts.js'
 import type {Origins} from './origins.js'
 import {Route} from './route.js'
@@ -54,14 +55,14 @@ export class Detour {
 
   async #build({queues: all, byFirst}: Origins, knowsLast: boolean): Promise<void> {
     const {route, source} = this
-    await Promise.all([...this.#counters.values()].map((name) => this.#addCounter(name)))
+    await awaitAll([...this.#counters.values()].map((name) => this.#addCounter(name)))
     const rest = await route.add('fanout', {part: 'rest'})
     await this.#lead(rest, source.name)
     const first = await route.add('headers', {rest, ...(knowsLast && {part: 'first'})})
-    await Promise.all([...byFirst].map(([name, to]) => this.#lead(first, to, matching('x-first-death-queue', name))))
+    await awaitAll([...byFirst].map(([name, to]) => this.#lead(first, to, matching('x-first-death-queue', name))))
     if (!knowsLast) return
     const last = await route.add('headers', {rest, part: 'last'})
-    await Promise.all(all.map(({name}) => this.#lead(last, name, matching('x-last-death-queue', name))))
+    await awaitAll(all.map(({name}) => this.#lead(last, name, matching('x-last-death-queue', name))))
     const entry = await route.add('headers', {rest: first})
     for (const reason of reasons)
       await route.bind(entry, {name: last, type: 'exchange'}, '', matching('x-last-death-reason', reason))
@@ -106,7 +107,7 @@ export class Detour {
 
   async close(): Promise<void> {
     await this.route.close()
-    await Promise.all([...this.#counters.values()].map((name) => this.#removeCounter(name)))
+    await awaitAll([...this.#counters.values()].map((name) => this.#removeCounter(name)))
   }
 
   async #removeCounter(name: string): Promise<void> {

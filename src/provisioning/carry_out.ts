@@ -172,7 +172,7 @@ async function makeAll(http: Http, changes: readonly Change[], caller: Caller): 
   const left = changes.filter((change) => change.result === undefined && !isReplaced(change))
   let isCutOff = false
   const makeOne = async (change: Change) => {
-    isCutOff ||= !(await attempt(change, () => make(http, change, isAdministrator)))
+    if (!(await attempt(change, () => make(http, change, isAdministrator)))) isCutOff = true
   }
   await inParallel(left, makeOne, () => !isCutOff && goesOn())
 }

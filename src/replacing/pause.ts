@@ -7,6 +7,7 @@ import * as session from '../api/session.js'
 import {isObject, type Json, type JsonObject} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
+import {awaitAll} from '../http/parallel.js'
 import {count, type Place} from '../moving/counts.js'
 import {follow, removeShovel} from '../moving/portion.js'
 import {isTemporary} from '../moving/temporary.js'
@@ -85,7 +86,7 @@ async function readLimits(http: Http, {keptOut}: Notes): Promise<(user: string) 
 /** Waits for moves of messages that an earlier step or command has left to the broker. */
 export async function endMoves(http: Http, items: readonly Item[]): Promise<void> {
   const moves = (await shovelsOn(http, items)).filter((shovel) => !isOfOthers(shovel))
-  await Promise.all(moves.map((shovel) => endMove(http, shovel)))
+  await awaitAll(moves.map((shovel) => endMove(http, shovel)))
 }
 
 async function endMove(http: Http, {vhost, name, value}: parameters.Parameter): Promise<void> {

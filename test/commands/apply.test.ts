@@ -1,3 +1,5 @@
+import {setTimeout} from 'node:timers/promises'
+
 import {describe, expect, it} from 'vitest'
 
 import {management, notFound} from '../helpers/management.js'
@@ -109,5 +111,27 @@ describe('apply', () => {
       exitCode: 0,
       stdout: expect.stringContaining('1 to create'),
     })
+  })
+})
+
+describe('apply on a broker that becomes unavailable', {retry: 0}, () => {
+  it('starts no more changes, even if those in flight succeed', async () => {
+    const users = Array.from({length: 40}, (_, index) => ({name: `u${index}`, password: 's3cret', tags: []}))
+    brokerWith(undefined)
+    const api = management().persist()
+    for (const path of [/^\/api\/users(\?|$)/, /^\/api\/user-limits/]) api.get(path).optionally().reply(200, [])
+    api
+      .get(/^\/api\/vhosts/)
+      .optionally()
+      .reply(200, [{name: '/'}])
+    let sent = 0
+    api.put(/^\/api\/users\//).reply(async () => {
+      if (++sent === 1) return [500, {error: 'Internal Server Error', reason: 'down'}]
+      await setTimeout(300)
+      return [201]
+    })
+    const {stdout} = await run('apply', definitionsFile(JSON.stringify({users})))
+    expect(sent).toBe(8)
+    expect(stdout).toContain('32 not started')
   })
 })

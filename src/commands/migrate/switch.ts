@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
 import {clusters, MigrationCommand} from '../../base_commands/migration.js'
 import {planFlags} from '../../base_commands/plan.js'
 import {ToolError, UsageError} from '../../errors.js'
+import {awaitAll} from '../../http/parallel.js'
 import {expectPartner} from '../../migration/clusters.js'
 import {findStarted, findStuck, type Link, listLinks, turn} from '../../migration/links.js'
 import {keepReturned} from '../../migration/returns.js'
@@ -60,7 +60,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     const open = chosen.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
     const turned = open.filter((link) => link.home !== home)
     const {http: old} = this.old
-    if (open.length > 0) await Promise.all([old, http].map((cluster) => keepReturned(cluster, [flags.vhost])))
+    if (open.length > 0) await awaitAll([old, http].map((cluster) => keepReturned(cluster, [flags.vhost])))
     if (turned.length > 0 && !flags['allow-data-loss']) await this.expectNoLoss(turned)
     if (open.length > 0) await turn(http, open, home, flags.gently)
     const [stuck] = await findStuck(http, chosen)
