@@ -17,7 +17,7 @@ export class Keepsakes {
   #messages: Received[] = []
 
   add(messages: readonly Received[]): void {
-    this.#messages.push(...messages)
+    for (const message of messages) this.#messages.push(message)
   }
 
   /** Forgets those that have arrived. */

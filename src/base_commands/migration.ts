@@ -83,7 +83,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
     const wanted = await toWanted(this.old.name, definitions, {defaultVhost: '/'})
     const leaves = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
     const comparison = await Comparison.of(this.http, {...wanted, notes}, {leaves})
-    notes.push(...comparison.left.map(stayingNote))
+    for (const change of comparison.left) notes.push(stayingNote(change))
     return comparison
   }
 }

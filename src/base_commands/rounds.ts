@@ -54,7 +54,7 @@ export async function removeInRounds<R>(first: Look<R>, steps: Steps<R>): Promis
     try {
       now = await steps.look()
     } catch (error) {
-      fates.push(...left.splice(0).map((name) => ({name, ...failure(error)})))
+      for (const name of left.splice(0)) fates.push({name, ...failure(error)})
     }
     tookMs = Date.now() - began
   }

@@ -1,5 +1,6 @@
 import {toolNamed} from '../command_line/tools.js'
 import {exitCodes} from '../errors.js'
+import {maxOf} from '../output/numbers.js'
 import {measureWidth} from '../output/width.js'
 import {findCandidates} from './candidates.js'
 import type {Candidate, Offer} from './offer.js'
@@ -59,7 +60,7 @@ async function answerBash([replaced = '']: readonly string[], program: string, e
 
 /** Writes the summaries beside the values, as far as there is room for them. */
 function describe(answers: readonly Candidate[], columns: number): string[] {
-  const width = Math.max(...answers.map(({value}) => measureWidth(value)))
+  const width = maxOf(answers.map(({value}) => measureWidth(value)))
   return answers.map(({value, summary}) => {
     const room = columns - width - 5
     if (!summary || room < 10) return value

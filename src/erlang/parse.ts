@@ -93,7 +93,7 @@ export function textOf(term: Term | undefined): string | undefined {
   if (typeof term === 'string') return term
   const isText =
     Array.isArray(term) && term.length > 0 && term.every((item) => isInteger(item) && isPrintable(Number(item)))
-  return isText ? String.fromCodePoint(...(term as number[])) : undefined
+  return isText ? (term as number[]).map((code) => String.fromCodePoint(code)).join('') : undefined
 }
 
 /** Converts lists of characters to binaries, so that JSON shows them as text. */

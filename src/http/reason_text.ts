@@ -31,7 +31,7 @@ const isCharacters = (list: unknown[]): list is number[] =>
   )
 
 function decodeCharacters(codes: readonly number[]): string {
-  if (codes.some((code) => code > 255)) return String.fromCodePoint(...codes)
+  if (codes.some((code) => code > 255)) return codes.map((code) => String.fromCodePoint(code)).join('')
   const bytes = Buffer.from(codes)
   const text = bytes.toString('utf8')
   return text.includes('\ufffd') ? bytes.toString('latin1') : text

@@ -54,7 +54,7 @@ export async function translate(old: Http, target: Target, chosen?: string): Pro
     return changed ? [{kind, item: changed}] : []
   })
   const {release} = target
-  notes.push(...behaviourNotes(items, release))
+  for (const note of behaviourNotes(items, release)) notes.push(note)
   return {definitions: asExport(release, [...items, ...partners(items, converted, release)]), notes}
 }
 

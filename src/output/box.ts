@@ -15,7 +15,7 @@ export function boxed(lines: Lines): string {
   const draw = ({rows, isTall}: Piece, index: number) => {
     const chars = {...(index > 0 && noTop), ...(index < pieces.length - 1 && openBottom), ...(isTall && noMiddle)}
     const table = new Table({chars, colWidths, style: plain})
-    table.push(...rows.map((row) => [...row]))
+    for (const row of rows) table.push([...row])
     return `${table}\n`
   }
   return pieces.map(draw).join('')

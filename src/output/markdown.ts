@@ -1,5 +1,6 @@
 import {getPairs, isList, type Row, type Term} from '../erlang/term.js'
 import {cell} from './cell.js'
+import {maxOf} from './numbers.js'
 import {cellForTerminal} from './terminal.js'
 
 /** Prints a map or a list of pairs as a table of one row, text of several lines as it is, and other terms as a paragraph. */
@@ -27,7 +28,7 @@ export const asText = (text: string) => cellForTerminal(text.replace(/[\\`*_~[\]
 
 /** A block that is shown as it is. Its fence is longer than any in the text, which therefore cannot end it. */
 export function block(language: string, lines: readonly string[]): string {
-  const longest = Math.max(2, ...lines.flatMap((line) => (line.match(/`+/g) ?? []).map(({length}) => length)))
+  const longest = Math.max(2, maxOf(lines.flatMap((line) => (line.match(/`+/g) ?? []).map(({length}) => length))))
   const fence = '`'.repeat(longest + 1)
   return `${[`${fence}${language}`, ...lines, fence].join('\n')}\n`
 }

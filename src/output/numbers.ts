@@ -61,3 +61,7 @@ export function roughly(ms: number): string {
   const [, length] = durations.find(([, length]) => ms >= 2 * length) ?? ['second', 1000]
   return duration(Math.max(1, Math.floor(ms / length)) * length)
 }
+
+/** The largest of any number of values, or -Infinity for none. A spread into `Math.max` overflows the stack at about 120,000. */
+export const maxOf = (values: readonly number[]): number =>
+  values.reduce((max, value) => Math.max(max, value), Number.NEGATIVE_INFINITY)

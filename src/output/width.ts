@@ -7,7 +7,7 @@ export function measureColumns(lines: Lines): number[] {
   const widths: number[] = []
   for (const line of lines) {
     line.forEach((text, index) => {
-      widths[index] = Math.max(widths[index] ?? 0, ...text.split('\n').map(measureWidth))
+      for (const part of text.split('\n')) widths[index] = Math.max(widths[index] ?? 0, measureWidth(part))
     })
   }
   return widths

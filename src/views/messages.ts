@@ -5,6 +5,7 @@ import type {JsonObject} from '../erlang/json.js'
 import type {Row} from '../erlang/term.js'
 import type {Http} from '../http/client.js'
 import {fromJson} from '../output/columns.js'
+import {maxOf} from '../output/numbers.js'
 
 /** A message as a table has it, with the members that the API gives. */
 export const rowOf = ({
@@ -62,5 +63,5 @@ export async function looksLeft(http: Http, queue: Queue, messages: readonly Rec
   const counts = messages.map(({properties}) =>
     Number((properties as {headers?: JsonObject}).headers?.['x-delivery-count'] ?? 0),
   )
-  return limit - Math.max(...counts) - 1
+  return limit - maxOf(counts) - 1
 }
