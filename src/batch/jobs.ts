@@ -10,7 +10,7 @@ import {runCaptured} from '../command_line/report_error.js'
 import {ToolError} from '../errors.js'
 import {printHelp} from '../help/index.js'
 import type {Http} from '../http/client.js'
-import {Capture} from '../output/capture.js'
+import {Capture, captured} from '../output/capture.js'
 import type {Settings} from '../settings/resolve.js'
 import {type Claims, claimsOf, claimsOfAll} from './claims.js'
 import type {Line} from './lines.js'
@@ -81,7 +81,8 @@ export async function prepareJob({number, words}: Line, batch: Batch): Promise<J
     if (created instanceof BrokerCommand) created.adopt(batch.settings, batch.http)
     return created
   }
-  await create().checkWords()
+  // The check sees the same kind of streams as the run.
+  await captured(new Capture(), () => create().checkWords())
   // The command is created again when its turn comes: while thousands wait, their words take the least memory.
   const isChange = Class.prototype instanceof ActionCommand && Class.verifyWith !== undefined
   return new Job(number, claims, isChange, invocation, () => create().start())

@@ -1,5 +1,5 @@
 import {shellWords} from '../command_line/shell.js'
-import {atom, type Row} from '../erlang/term.js'
+import {atom, binaryTerm, type Row} from '../erlang/term.js'
 import {exitCodes, findExit, ToolError} from '../errors.js'
 import type {Job} from './jobs.js'
 
@@ -8,7 +8,7 @@ export const toRow = ({line, shown, exitCode, capture}: Job): Row => [
   ['line', line],
   ['command', shellWords(shown)],
   ['exit_code', exitCode ?? atom('nil')],
-  ['stdout', capture.out],
+  ['stdout', binaryTerm(capture.bytes)],
   ['stderr', capture.err],
 ]
 
@@ -16,11 +16,11 @@ export const toRow = ({line, shown, exitCode, capture}: Job): Row => [
 export class Printer {
   #next = 0
   #isDue = false
-  #out = ''
+  #out: Buffer[] = []
 
   constructor(
     readonly jobs: readonly Job[],
-    readonly write: {out: (text: string) => void; err: (text: string) => void},
+    readonly write: {out: (bytes: Buffer) => void; err: (text: string) => void},
     /** Whether to leave out that changes have succeeded. */
     readonly isBrief = false,
   ) {}
@@ -37,7 +37,7 @@ export class Printer {
     this.#isDue = false
     for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) {
       const {line, capture, exitCode, isChange} = job
-      if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out += capture.out
+      if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out.push(capture.bytes)
       if (capture.err) this.#complain(capture.err)
       if (exitCode !== exitCodes.success)
         this.#complain(`Line ${line} failed with code ${exitCode}: ${shellWords(job.shown)}\n`)
@@ -52,8 +52,8 @@ export class Printer {
   }
 
   #writeOut(): void {
-    if (this.#out) this.write.out(this.#out)
-    this.#out = ''
+    this.write.out(Buffer.concat(this.#out))
+    this.#out = []
   }
 }
 

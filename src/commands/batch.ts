@@ -8,7 +8,7 @@ import {runAll} from '../batch/schedule.js'
 import {exitCodes} from '../errors.js'
 
 import {Interrupt} from '../output/interruption.js'
-import {complain, isForPeople, printLine, remark, stderr, stdout, write} from '../output/streams.js'
+import {complain, isForPeople, printLine, remark, stderr, stdout, write, writeBytes} from '../output/streams.js'
 
 export default class Batch extends BrokerCommand<typeof Batch> {
   static override isOwn = true
@@ -61,7 +61,7 @@ export default class Batch extends BrokerCommand<typeof Batch> {
     const {jobs, flags} = this
     const isText = flags.formatter === undefined
     const isBrief = isText && isForPeople(stdout())
-    const writers = {out: (text: string) => write(stdout(), text), err: (text: string) => write(stderr(), text)}
+    const writers = {out: writeBytes, err: (text: string) => write(stderr(), text)}
     const printer = new Printer(jobs, writers, isBrief)
     const interrupt = new Interrupt(() => remark('Waiting for the running commands. Interrupt again to stop at once.'))
     let hasFailed = false

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
 import {QueueNotFound} from '../api/broker_errors.js'
 import * as messages from '../api/messages.js'
 import * as queues from '../api/queues.js'
@@ -9,6 +8,7 @@ import {BrokerCommand} from '../base_commands/broker.js'
 import {timeout, vhost} from '../command_line/flags.js'
 import {ToolError, UsageError} from '../errors.js'
 import {fromJson} from '../output/columns.js'
+import {assertUnbuffered} from '../output/delivery.js'
 import {print, remark, stdout, writeBytes} from '../output/streams.js'
 import {looksLeft, messageText, payloadBytes, rowOf} from '../views/messages.js'
 
@@ -50,6 +50,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     if (remove && reject) throw new UsageError('--remove and --reject exclude each other')
     if ((remove || reject) && truncate !== undefined)
       throw new UsageError('--truncate would lose the rest of messages that are removed')
+    if ((remove || reject) && !this.rehearsal) assertUnbuffered()
   }
 
   protected override progress() {
@@ -95,7 +96,6 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
 
   /** Removes messages, each of them after it was printed. */
   private async take(fate: 'remove' | 'reject'): Promise<void> {
-    if (this.sharedHttp) throw new UsageError('a batch cannot remove messages, because it prints them too late')
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = raw || this.isText ? 'text' : this.formatterName
     await withdraw(this.http, {

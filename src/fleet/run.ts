@@ -1,3 +1,4 @@
+import {isUtf8} from 'node:buffer'
 import {Readable} from 'node:stream'
 import {buffer} from 'node:stream/consumers'
 
@@ -6,12 +7,12 @@ import {selectsObjects} from '../command_line/flags.js'
 import {type Invocation, lastValue} from '../command_line/invocation.js'
 import {type CommandClass, createCommand} from '../command_line/load.js'
 import {runCaptured} from '../command_line/report_error.js'
-import type {Json} from '../erlang/json.js'
+import {type Json, parse, stringify} from '../erlang/json.js'
 import {exitCodes, findExit, ToolError, UsageError} from '../errors.js'
 import {inParallel} from '../http/parallel.js'
 import {Capture} from '../output/capture.js'
 import {whenInterrupted} from '../output/interruption.js'
-import {complain, print, printLine, stdout, withProgress} from '../output/streams.js'
+import {complain, printLine, stdout, withProgress, writeBytes} from '../output/streams.js'
 import {withoutCluster} from '../settings/clusters.js'
 import {askedProfiles} from './asked.js'
 import {matchProfiles} from './profiles.js'
@@ -122,22 +123,28 @@ async function runAll(members: readonly Member[]): Promise<void> {
 async function printAll(members: readonly Member[], format?: string): Promise<void> {
   const first = members.find(({exitCode}) => exitCode === exitCodes.success)
   if (first?.command instanceof ListCommand) await first.command.printTogether(members.flatMap(({items}) => items))
-  else if (format === 'json') printLine(JSON.stringify(members.map(toObject)))
+  else if (format === 'json') printLine(await stringify(await Promise.all(members.map(toObject))))
   else if (!(members[0]?.command instanceof ListCommand))
-    for (const {profile, capture} of members) if (capture.out !== '') print(`${profile}:\n${capture.out}`)
+    for (const {profile, capture} of members) {
+      const {bytes} = capture
+      if (bytes.length > 0) writeBytes(Buffer.concat([Buffer.from(`${profile}:\n`), bytes]))
+    }
   for (const {profile, capture} of members)
     for (const line of capture.err.replaceAll(/^Error:(\n| )/gm, '').split('\n'))
       if (line !== '') complain(`${profile}: ${line}`)
 }
 
-function toObject({profile, exitCode = 0, capture}: Member) {
-  const text = capture.out.trim()
-  return {profile, exit: exitCode, result: text === '' ? null : parseIfJson(text)}
+async function toObject({profile, exitCode = 0, capture}: Member) {
+  return {profile, exit: exitCode, result: await toResult(capture.bytes)}
 }
 
-function parseIfJson(text: string): Json {
+/** The output of a command as JSON. Bytes that are not UTF-8 become a list of numbers, as in the JSON formatter. */
+async function toResult(output: Buffer): Promise<Json> {
+  if (!isUtf8(output)) return [...output]
+  const text = output.toString().trim()
+  if (text === '') return null
   try {
-    return JSON.parse(text) as Json
+    return (await parse(text)) as Json
   } catch {
     return text
   }

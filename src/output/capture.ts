@@ -5,14 +5,25 @@ import {type Output, redirect, type Streams} from './streams.js'
 
 /** Collects the output of a command instead of printing it. Standard input is empty. */
 export class Capture implements Streams {
-  out = ''
+  readonly #chunks: Uint8Array[] = []
   err = ''
   readonly stdout: Output
-  readonly stderr: Output = {isTTY: false, isPlain: true, write: (text) => (this.err += text)}
+  readonly stderr: Output = {isTTY: false, isPlain: true, isBuffered: true, write: (text) => (this.err += text)}
 
   /** @param target the stream that the output is printed on later: it is laid out for that, but without colours */
   constructor({isTTY, columns}: Pick<Output, 'isTTY' | 'columns'> = {isTTY: false}) {
-    this.stdout = {isTTY, isPlain: true, columns, write: (text) => (this.out += text)}
+    const write = (chunk: string | Uint8Array) => this.#chunks.push(Buffer.from(chunk))
+    this.stdout = {isTTY, isPlain: true, isBuffered: true, columns, write}
+  }
+
+  /** What was written to stdout, byte for byte. */
+  get bytes(): Buffer {
+    return Buffer.concat(this.#chunks)
+  }
+
+  /** The same as text, for commands that print no payloads. */
+  get out(): string {
+    return this.bytes.toString()
   }
 
   get stdin(): Readable {

@@ -9,6 +9,8 @@ export interface Output {
   readonly isTTY: boolean
   /** Whether to print without colours, even with FORCE_COLOR. */
   readonly isPlain?: boolean
+  /** Whether what is written stays in memory, so that it is lost if the process ends. */
+  readonly isBuffered?: boolean
   /** The width of a terminal. Some terminals do not know it. */
   readonly columns?: number | undefined
   write(text: string | Uint8Array): unknown

@@ -451,7 +451,7 @@ it('get_messages removes nothing in a batch, or with --truncate', async () => {
   await declare('whole')
   await fill(broker, vhost, 'whole', 1)
   writeFileSync(file, 'get_messages --remove whole\n')
-  expect((await rmqctl('batch', file)).stderr).toContain('a batch cannot remove messages')
+  expect((await rmqctl('batch', file)).stderr).toContain('messages cannot be removed in a batch')
   expect((await rmqctl('get_messages', '--remove', '--truncate', '1', 'whole')).exitCode).toBe(64)
   expect(await drain(broker, vhost, 'whole')).toEqual(['0'])
 })

@@ -58,8 +58,12 @@ it.each(Object.entries(pages))('%s names commands that exist', (_, text) => {
 it('docs/rabbitmqadmin.md has command lines of rmqctl that are complete', async () => {
   const rows = (pages['docs/rabbitmqadmin.md'] ?? '').matchAll(/^\| .* \| (.*) \|$/gm)
   const codes = [...rows].flatMap(([, cell = '']) => [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code))
-  const lines = codes.filter((code) => commands.some((id) => code.startsWith(`${id} `)) && !/…| [<>] | F$/.test(code))
-  expect(lines.length).toBeGreaterThan(50)
+  const all = codes.filter((code) => commands.some((id) => code.startsWith(`${id} `)) && !/…| [<>] | F$/.test(code))
+  // A batch refuses these.
+  const removals = all.filter((code) => /^get_messages .*--(remove|reject)/.test(code))
+  for (const line of removals) expect(await run('--dry-run', ...line.split(' '))).toMatchObject({exitCode: 0})
+  const lines = all.filter((code) => !removals.includes(code))
+  expect(all.length).toBeGreaterThan(50)
   const file = join(mkdtempSync(join(tmpdir(), 'lines-')), 'lines.txt')
   writeFileSync(file, lines.join('\n'))
   expect(await run('--dry-run', 'batch', file)).toMatchObject({

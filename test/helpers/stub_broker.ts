@@ -1,0 +1,53 @@
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {text} from 'node:stream/consumers'
+
+import {onTestFinished} from 'vitest'
+
+import {Servers} from './servers.js'
+
+/** Writes a file that exists until the test ends. @returns its path */
+export function temporaryFile(name: string, content: string | Buffer): string {
+  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-test-'))
+  onTestFinished(() => rmSync(folder, {recursive: true}))
+  writeFileSync(join(folder, name), content, {mode: 0o600})
+  return join(folder, name)
+}
+
+const defaults = {
+  'GET /overview': {node: 'rabbit@one', rabbitmq_version: '4.2.5', cluster_name: 'mq'},
+  'GET /whoami': {name: 'guest', tags: ['administrator']},
+  'GET /global-parameters': [],
+  'GET /vhosts': [{name: '/'}],
+}
+
+/**
+ * Starts an HTTP server that records requests until the test ends. Its `env` has a config file in which the profiles
+ * `default`, `eu` and `us` all name it.
+ *
+ * @param responses bodies by method and path, such as `GET /users`; a string is sent as it is. Other GETs get 404, other methods 204.
+ */
+export async function stubBroker(responses: Record<string, unknown> = {}) {
+  const bodies: Record<string, unknown> = {...defaults, ...responses}
+  const requests: {route: string; body: string; authorization: string | undefined}[] = []
+  const servers = new Servers()
+  onTestFinished(() => servers.close())
+  const port = await servers.http(async (request, response) => {
+    const route = `${request.method} ${request.url?.replace(/^\/api|\?.*/g, '')}`
+    requests.push({route, body: await text(request), authorization: request.headers.authorization})
+    const body = bodies[route]
+    const headers = {vary: 'origin', 'content-type': 'application/json'}
+    if (body !== undefined) response.writeHead(200, headers).end(typeof body === 'string' ? body : JSON.stringify(body))
+    else if (request.method !== 'GET') response.writeHead(204, headers).end()
+    else response.writeHead(404, headers).end('{"error":"Object Not Found","reason":"Not Found"}')
+  })
+  const url = `http://127.0.0.1:${port}`
+  const profiles = ['default', 'eu', 'us'].map((name) => `[${name}]\nurl = "${url}"\n`)
+  return {
+    url,
+    requests,
+    env: {RMQCTL_CONFIG: temporaryFile('config.toml', profiles.join(''))},
+    writes: () => requests.filter(({route}) => !route.startsWith('GET ')),
+  }
+}

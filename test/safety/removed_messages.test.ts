@@ -1,0 +1,56 @@
+import {closeSync, existsSync, openSync, readFileSync} from 'node:fs'
+import {dirname} from 'node:path'
+
+import {afterAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
+
+import {drain, fill} from '../broker/filled_queue.js'
+import {makeVhost, sendTo} from '../broker/send.js'
+import {connect} from '../helpers/broker/index.js'
+import {runProcess} from '../helpers/process.js'
+import {temporaryFile} from '../helpers/stub_broker.js'
+
+const broker = connect(inject('broker'))
+const vhost = 'removed-messages'
+const ids = Array.from({length: 200}, (_, id) => `${id}`)
+
+beforeEach(async () => {
+  await makeVhost(broker, vhost)
+  await sendTo(broker, 'PUT', `/queues/${vhost}/q`, {durable: true})
+  await fill(broker, vhost, 'q', ids.length)
+})
+afterAll(() => sendTo(broker, 'DELETE', `/vhosts/${vhost}`))
+
+/** Runs rmqctl with its stdout redirected to a file. The profiles `default`, `eu` and `us` all name the broker. */
+function runInto(file: string, args: string[], stdin = '') {
+  const profiles = ['default', 'eu', 'us'].map((name) => `[${name}]\nurl = "${broker.url}"\nvhost = "${vhost}"\n`)
+  const config = temporaryFile('config.toml', profiles.join(''))
+  const stdout = openSync(file, 'w')
+  onTestFinished(() => closeSync(stdout))
+  return runProcess(args, {env: {RMQCTL_CONFIG: config, TMPDIR: dirname(config)}, stdin, stdout})
+}
+
+const idsIn = (file: string) =>
+  readFileSync(file, 'utf8')
+    .trim()
+    .split(/\n+/)
+    .map((line) => JSON.parse(line).payload)
+
+const remove = ['get_messages', 'q', '--remove', '--count', '100', '--formatter', 'json_stream']
+
+describe.runIf(existsSync('/dev/full'))('no message is lost to a full disk', () => {
+  it('with several profiles', async () => {
+    const {exitCode} = await runInto('/dev/full', ['--profile', 'eu', '--profile', 'us', '--yes', ...remove])
+    expect({exitCode, left: await drain(broker, vhost, 'q')}).toEqual({exitCode: 64, left: ids})
+  })
+
+  it('in a batch', async () => {
+    const {exitCode} = await runInto('/dev/full', ['batch', '-'], remove.join(' '))
+    expect({exitCode, left: await drain(broker, vhost, 'q')}).toEqual({exitCode: 64, left: ids})
+  })
+})
+
+it('with one profile, each message is in the file or in the queue', async () => {
+  const file = temporaryFile('backup.jsonl', '')
+  expect(await runInto(file, ['--profile', 'eu', ...remove])).toMatchObject({exitCode: 0})
+  expect([idsIn(file), await drain(broker, vhost, 'q')]).toEqual([ids.slice(0, 100), ids.slice(100)])
+})
