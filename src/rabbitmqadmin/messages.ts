@@ -1,8 +1,12 @@
 import {open, rm} from 'node:fs/promises'
-
+import type {Received} from '../api/messages.js'
+import {Keepsakes} from '../backup/keepsakes.js'
 import type {JsonObject} from '../erlang/json.js'
 import {expectList, expectObject} from '../http/shapes.js'
-import {print, stdin} from '../output/streams.js'
+import {deliver} from '../output/delivery.js'
+import {whenInterrupted} from '../output/interruption.js'
+import {complain, print, stdin} from '../output/streams.js'
+import {counted} from '../output/words.js'
 import type {Broker} from './broker.js'
 import {Failure, Refusal} from './failures.js'
 import {expectFormat, formatList} from './formats.js'
@@ -42,24 +46,68 @@ export async function getMessages(broker: Broker, words: readonly string[]): Pro
     const {value, source} = await broker.send(path, (http) => http.submit(path, body))
     return expectList<JsonObject>(value, {}, source)
   }
-  const messages = file ? await writePayload(String(file), get) : await get()
-  const columns = file ? ['routing_key', 'exchange', 'message_count', 'payload_bytes', 'redelivered'] : []
-  print(await formatList(messages, format, {...settings, columns}))
+  const output = async (request: Get) => {
+    const messages = file ? await writePayload(String(file), request) : await request()
+    const columns = file ? ['routing_key', 'exchange', 'message_count', 'payload_bytes', 'redelivered'] : []
+    print(await formatList(messages, format, {...settings, columns}))
+  }
+  if (String(ackmode).endsWith('_requeue_true')) await output(get)
+  else await withRecoveryFile(String(body.queue), get, output)
+}
+
+type Get = () => Promise<JsonObject[]>
+
+/**
+ * Saves removed messages to a file if their output fails or is interrupted. They are not read before they are removed,
+ * as by `get_messages`: scripts that share a queue rely on the single request to get each message once.
+ */
+async function withRecoveryFile(queue: string, get: Get, output: (get: Get) => Promise<void>): Promise<void> {
+  let removal: Promise<JsonObject[]> | undefined
+  let saving: Promise<void> | undefined
+  const save = () => (saving ??= saveRemoved(queue, removal))
+  const release = whenInterrupted(save)
+  try {
+    await output(() => (removal = get()))
+    await deliver()
+  } catch (error) {
+    await save()
+    throw error
+  } finally {
+    // Otherwise the program would end before an interruption has saved the messages.
+    await saving
+    release()
+  }
+}
+
+async function saveRemoved(queue: string, removal: Promise<JsonObject[]> | undefined): Promise<void> {
+  const messages = (await removal?.catch(() => undefined)) ?? []
+  const removed = new Keepsakes()
+  removed.add(messages.map((message) => ({...message, queue}) as unknown as Received))
+  const saved = await removed.write()
+  if (!saved) return
+  const {count, file, lines} = saved
+  const copy =
+    file === undefined
+      ? `No copy can be saved, so here it is:\n${lines}`
+      : `A copy is in ${file}, which rmqctl publish_message --from restores.`
+  complain(`The output may lack ${counted(count, 'message')} removed from '${queue}'. ${copy}`)
 }
 
 /** Opens the file first, so that no message is taken from its queue that then cannot be written. */
-async function writePayload(path: string, get: () => Promise<JsonObject[]>): Promise<JsonObject[]> {
-  const file = await open(path, 'a').catch(({code}: NodeJS.ErrnoException) => {
+async function writePayload(path: string, get: Get): Promise<JsonObject[]> {
+  const fail = ({code}: NodeJS.ErrnoException) => {
     throw new Failure(`The file ${path} cannot be written (${code}).`)
-  })
+  }
+  const file = await open(path, 'a').catch(fail)
   let isWritten = false
   try {
     const messages = await get()
     const [message] = messages
     if (!message) throw new Failure('The queue is empty: no file was written.')
     const {payload, payload_encoding: encoding} = message
-    await file.truncate()
-    await file.writeFile(Buffer.from(String(payload), encoding === 'base64' ? 'base64' : 'utf8'))
+    await file.truncate().catch(fail)
+    await file.writeFile(Buffer.from(String(payload), encoding === 'base64' ? 'base64' : 'utf8')).catch(fail)
+    await file.sync().catch(fail)
     isWritten = true
     return messages
   } finally {

@@ -47,6 +47,15 @@ describe.runIf(existsSync('/dev/full'))('no message is lost to a full disk', () 
     const {exitCode} = await runInto('/dev/full', ['batch', '-'], remove.join(' '))
     expect({exitCode, left: await drain(broker, vhost, 'q')}).toEqual({exitCode: 64, left: ids})
   })
+
+  it('as rabbitmqadmin', async () => {
+    const get = ['get', 'queue=q', 'count=100', 'ackmode=ack_requeue_false']
+    const {exitCode, stderr} = await runInto('/dev/full', ['--script-name', 'rabbitmqadmin', ...get])
+    expect({exitCode, stderr}).toEqual({exitCode: 74, stderr: expect.stringContaining('lack 100 messages')})
+    const [, copy = ''] = /A copy is in (\S+),/.exec(stderr) ?? []
+    expect(await runInto(temporaryFile('out', ''), ['publish_message', '--from', copy])).toMatchObject({exitCode: 0})
+    expect(await drain(broker, vhost, 'q')).toEqual([...ids.slice(100), ...ids.slice(0, 100)])
+  })
 })
 
 it('with one profile, each message is in the file or in the queue', async () => {
