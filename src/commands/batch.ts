@@ -8,7 +8,7 @@ import {runAll} from '../batch/schedule.js'
 import {exitCodes} from '../errors.js'
 
 import {Interrupt} from '../output/interruption.js'
-import {complain, isForPeople, printLine, remark, stderr, stdout, write, writeBytes} from '../output/streams.js'
+import {complain, isForPeople, printLine, remark, stderr, stdout, writeBytes, writeRedacted} from '../output/streams.js'
 
 export default class Batch extends BrokerCommand<typeof Batch> {
   static override isOwn = true
@@ -61,7 +61,7 @@ export default class Batch extends BrokerCommand<typeof Batch> {
     const {jobs, flags} = this
     const isText = flags.formatter === undefined
     const isBrief = isText && isForPeople(stdout())
-    const writers = {out: writeBytes, err: (text: string) => write(stderr(), text)}
+    const writers = {out: writeBytes, err: (text: string) => writeRedacted(stderr(), text)}
     const printer = new Printer(jobs, writers, isBrief)
     const interrupt = new Interrupt(() => remark('Waiting for the running commands. Interrupt again to stop at once.'))
     let hasFailed = false
@@ -75,7 +75,7 @@ export default class Batch extends BrokerCommand<typeof Batch> {
       },
     )
     if (isText) printer.flush()
-    else await this.printRows(jobs.map(toRow))
+    else await this.printRedactedRows(jobs.map(toRow))
     if (isBrief && !this.isQuiet) printLine(this.progress())
     interrupt.release()
     const failure = summarizeFailures(jobs, interrupt.name && `stopped by ${interrupt.name}`)

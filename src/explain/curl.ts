@@ -4,8 +4,7 @@ import {withoutSecrets} from '../command_line/masking.js'
 import {shellWord, shellWords} from '../command_line/shell.js'
 import {ToolError} from '../errors.js'
 import type {RecordedRequest, Recorder} from '../http/recorder.js'
-import {withoutHidden} from '../output/hidden.js'
-import {print} from '../output/streams.js'
+import {print, redactor} from '../output/streams.js'
 import {cellForTerminal, escapeInQuotes} from '../output/terminal.js'
 import type {Login} from '../settings/credentials.js'
 import {rehearse} from './rehearsal.js'
@@ -95,7 +94,7 @@ class Secrets {
       `${mark}${this.#variable('RMQCTL_SECRET', `${name}, ${notation}`, secret)}${mark}`
     // The hash may come from the broker, so that the user cannot know it.
     const named = withoutSecrets(json, '', (name, secret) => (name === 'password_hash' ? secret : marked(name, secret)))
-    const parts = escapeInQuotes(withoutHidden(named, marked)).split(mark)
+    const parts = escapeInQuotes(redactor().text(named, marked)).split(mark)
     // Every second part is a variable.
     const quote = isWord ? shellWord : (text: string) => text.replace(/[\\$`]/g, '\\$&')
     return parts.map((part, at) => (at % 2 === 0 ? quote(part) : isWord ? `"${part}"` : part)).join('')

@@ -12,7 +12,7 @@ import {exitCodes, findExit, ToolError, UsageError} from '../errors.js'
 import {inParallel} from '../http/parallel.js'
 import {Capture} from '../output/capture.js'
 import {whenInterrupted} from '../output/interruption.js'
-import {complain, printLine, stdout, withProgress, writeBytes} from '../output/streams.js'
+import {complain, stdout, withProgress, writeBytes, writeRedacted} from '../output/streams.js'
 import {withoutCluster} from '../settings/clusters.js'
 import {askedProfiles} from './asked.js'
 import {matchProfiles} from './profiles.js'
@@ -123,7 +123,7 @@ async function runAll(members: readonly Member[]): Promise<void> {
 async function printAll(members: readonly Member[], format?: string): Promise<void> {
   const first = members.find(({exitCode}) => exitCode === exitCodes.success)
   if (first?.command instanceof ListCommand) await first.command.printTogether(members.flatMap(({items}) => items))
-  else if (format === 'json') printLine(await stringify(await Promise.all(members.map(toObject))))
+  else if (format === 'json') writeRedacted(stdout(), `${await stringify(await Promise.all(members.map(toObject)))}\n`)
   else if (!(members[0]?.command instanceof ListCommand))
     for (const {profile, capture} of members) {
       const {bytes} = capture

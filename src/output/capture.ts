@@ -1,12 +1,14 @@
 import {AsyncLocalStorage} from 'node:async_hooks'
 import {Readable} from 'node:stream'
 
-import {type Output, redirect, type Streams} from './streams.js'
+import {Redactor} from './hidden.js'
+import {type Output, redactor, redirect, type Streams} from './streams.js'
 
 /** Collects the output of a command instead of printing it. Standard input is empty. */
 export class Capture implements Streams {
   readonly #chunks: Uint8Array[] = []
   err = ''
+  readonly redactor = new Redactor(redactor())
   readonly stdout: Output
   readonly stderr: Output = {isTTY: false, isPlain: true, isBuffered: true, write: (text) => (this.err += text)}
 

@@ -1,6 +1,7 @@
 import {fstatSync} from 'node:fs'
 import type {Readable} from 'node:stream'
 
+import {Redactor} from './hidden.js'
 import type {Activity} from './progress.js'
 import {fold, forTerminal, styledForTerminal} from './terminal.js'
 
@@ -20,6 +21,8 @@ export interface Streams {
   stdin: Readable & {isTTY?: boolean}
   stdout: Output
   stderr: Output
+  /** Missing for the streams of the process. */
+  redactor?: Redactor
 }
 
 let streams: () => Streams = () => process
@@ -33,39 +36,34 @@ export const stdin = () => streams().stdin
 export const stdout = () => streams().stdout
 export const stderr = () => streams().stderr
 
+let topRedactor = new Redactor()
+
+/** The secrets of the running command. Each line of a batch and each profile has its own. */
+export const redactor = (): Redactor => streams().redactor ?? topRedactor
+
 /**
  * Writes text that may contain control characters: on a terminal they are escaped, in a pipe they are not. All modules
  * must use this function or `print`.
  */
-export const write = (stream: Output, text: string) => send(stream, stream.isTTY ? forTerminal(text) : text)
+export const write = (stream: Output, text: string) => writeRedacted(stream, redactor().text(text))
 
-type Filter = (text: string) => string
-
-const unchanged: Filter = (text) => text
-let filter = unchanged
-
-/**
- * Changes all text right before it is written, until the next command line begins.
- * @returns whether it was so already
- */
-export function filterOutput(other: Filter): boolean {
-  const isSame = filter === other
-  filter = other
-  return isSame
-}
+/** The same for text that was redacted already, such as the output of a nested command. */
+export const writeRedacted = (stream: Output, text: string) => send(stream, stream.isTTY ? forTerminal(text) : text)
 
 /** Set while the last line of the terminal may say how far some work is. */
 let progress: typeof import('./progress.js') | undefined
 
 function send(stream: Output, text: string | Uint8Array): void {
   if (text.length === 0) return
-  const shown = typeof text === 'string' ? filter(text) : text
-  if (stream === process.stdout || stream === process.stderr) progress?.makeRoom(stream.isTTY, shown)
-  stream.write(shown)
+  if (stream === process.stdout || stream === process.stderr) progress?.makeRoom(stream.isTTY, text)
+  stream.write(text)
 }
 
 /** Writes formatted text to stdout. On a terminal it may contain our own colours. */
-export function print(text: string): void {
+export const print = (text: string): void => printRedacted(redactor().text(text))
+
+/** The same for serialized output, whose values were redacted before. */
+export function printRedacted(text: string): void {
   writeAnnounced()
   send(stdout(), stdout().isTTY ? styledForTerminal(text) : text)
 }
@@ -73,7 +71,7 @@ export function print(text: string): void {
 /** Writes bytes to stdout as they are; on a terminal as text that it shows and does not obey. */
 export function writeBytes(bytes: Buffer): void {
   writeAnnounced()
-  if (stdout().isTTY) write(stdout(), bytes.toString())
+  if (stdout().isTTY) writeRedacted(stdout(), bytes.toString())
   else send(stdout(), bytes)
 }
 
@@ -110,7 +108,8 @@ export function writeAnnounced(): void {
  *
  * @param usage the usage text to add, which may have bold headings
  */
-export function complain(text: string, usage = ''): void {
+export function complain(message: string, usage = ''): void {
+  const text = redactor().text(message)
   const stream = stderr()
   writeAnnounced()
   const folded = isForPeople(stream) ? fold(text, stream.columns || undefined) : text
@@ -125,7 +124,7 @@ let hasProgress = false
 
 /** Sets whether the program runs under the name of an original tool. Called again for each command line. */
 export const speakAs = ({isOriginal}: {isOriginal: boolean}, isQuiet: boolean): void => {
-  filter = unchanged
+  topRedactor = new Redactor()
   hasOriginalName = isOriginal
   hasProgress = !isOriginal && !isQuiet && canDraw(process.stderr)
 }
@@ -134,7 +133,8 @@ export const speakAs = ({isOriginal}: {isOriginal: boolean}, isQuiet: boolean): 
 export async function withProgress<T>(activity: Activity, work: () => Promise<T>): Promise<T> {
   if (!hasProgress) return work()
   progress ??= await import('./progress.js')
-  return progress.follow({...activity, describe: () => filter(activity.describe())}, work)
+  const secrets = redactor()
+  return progress.follow({...activity, describe: () => secrets.text(activity.describe())}, work)
 }
 
 /** Leaves the terminal to somebody who draws on all of it. */

@@ -2,7 +2,7 @@ import {withoutSecrets} from '../command_line/masking.js'
 import type {JsonObject} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
-import {quotesHidden, withoutHidden} from '../output/hidden.js'
+import {redactor} from '../output/streams.js'
 import type {Comparison} from './comparison.js'
 import {keyOf} from './kind.js'
 import {user} from './kinds/index.js'
@@ -34,8 +34,8 @@ export function hideSecrets(changes: readonly Change[], secrets: ReadonlySet<str
   const known = [...secrets].filter(({length}) => length > 3)
   for (const change of changes) {
     if (change.error === undefined) continue
-    const shown = known.reduce((text, secret) => text.replaceAll(secret, '****'), withoutHidden(change.error))
-    change.error = quotesHidden(shown)
+    const shown = known.reduce((text, secret) => text.replaceAll(secret, '****'), redactor().text(change.error))
+    change.error = redactor().isQuotedIn(shown)
       ? 'the broker refuses it. Its reason is not shown, because it quotes a secret.'
       : withoutSecrets(shown)
   }

@@ -1,6 +1,6 @@
 import {login, withoutSecrets} from '../command_line/masking.js'
 import {canonical, isObject, type Json, type JsonObject} from '../erlang/json.js'
-import {hide} from '../output/hidden.js'
+import {redactor} from '../output/streams.js'
 import type {Path} from './documents.js'
 import {type Category, categories} from './kind.js'
 import {kindOf} from './kinds/index.js'
@@ -45,7 +45,7 @@ const isNoSecret = () => false
 const words = new Set([...queueTypes, ...exchangeTypes, ...userTags])
 
 /**
- * Hides from all output what came from references, and what stands where secrets are.
+ * Redacts from the output of this command what came from references, and what stands where secrets are.
  * @param fileNames names of files, which everybody sees: `staging` is no secret if a file is called `staging.yaml`
  */
 export function hideSecretsOf(document: JsonObject, replaced: readonly Replaced[], fileNames: readonly string[]): void {
@@ -56,7 +56,7 @@ export function hideSecretsOf(document: JsonObject, replaced: readonly Replaced[
   for (const {path, text, reference} of [...texts, ...found]) {
     const owner = valueAt(document, path.slice(0, 2))
     // A name is no secret, even if it is also the password.
-    if (!isObject(owner) || owner.name !== text) hide(text, reference)
+    if (!isObject(owner) || owner.name !== text) redactor().add(text, reference)
   }
 }
 

@@ -1,10 +1,14 @@
-import {afterEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it} from 'vitest'
 
-import {hide, quotesHidden, withoutHidden} from '../../src/output/hidden.js'
-import {speakAs} from '../../src/output/streams.js'
+import {Redactor} from '../../src/output/hidden.js'
+import {redactor, speakAs} from '../../src/output/streams.js'
+import {runProcess} from '../helpers/process.js'
+import {stubBroker, temporaryFile} from '../helpers/stub_broker.js'
 
-const beginCommandLine = () => speakAs({isOriginal: false}, true)
-afterEach(beginCommandLine)
+let secrets: Redactor
+beforeEach(() => {
+  secrets = new Redactor()
+})
 
 describe('a hidden text', () => {
   for (const [notation, shown] of Object.entries({
@@ -15,32 +19,76 @@ describe('a hidden text', () => {
     'in a word for a shell': "a\"b'\\''c d",
   }))
     it(`is replaced ${notation}`, () => {
-      hide('a"b\'c d', '${env:X}')
-      expect(withoutHidden(`<${shown}> ${shown}`)).toBe('<${env:X}> ${env:X}')
+      secrets.add('a"b\'c d', '${env:X}')
+      expect(secrets.text(`<${shown}> ${shown}`)).toBe('<${env:X}> ${env:X}')
     })
 
   it('is replaced as a whole, if another one is a part of it', () => {
-    hide('orders', 'ORDERS')
-    hide('orders-eu', 'BOTH')
-    expect(withoutHidden('orders-eu orders-us xorders')).toBe('BOTH ORDERS-us xORDERS')
+    secrets.add('orders', 'ORDERS')
+    secrets.add('orders-eu', 'BOTH')
+    expect(secrets.text('orders-eu orders-us xorders')).toBe('BOTH ORDERS-us xORDERS')
   })
 
   it('has at least four characters', () => {
-    hide('abc')
-    expect(withoutHidden('abc')).toBe('abc')
+    secrets.add('abc')
+    expect(secrets.text('abc')).toBe('abc')
   })
 
   it('is also found if it is broken into lines, or written as codes', () => {
-    hide('abcdefgh!')
-    expect(quotesHidden('<<"abcd"\n  "efgh!">>')).toBe(true)
-    expect(quotesHidden('<<97,98,99,100,\n 101,102,103,104,33>>')).toBe(true)
-    expect(quotesHidden('abcdefg')).toBe(false)
+    secrets.add('abcdefgh!')
+    expect(secrets.isQuotedIn('<<"abcd"\n  "efgh!">>')).toBe(true)
+    expect(secrets.isQuotedIn('<<97,98,99,100,\n 101,102,103,104,33>>')).toBe(true)
+    expect(secrets.isQuotedIn('abcdefg')).toBe(false)
   })
 
-  it('is replaced in all output until another command line begins', () => {
-    hide('abcd')
-    beginCommandLine()
-    hide('efgh')
-    expect(withoutHidden('abcd efgh')).toBe('abcd ****')
+  it('is forgotten when another command line begins', () => {
+    redactor().add('abcd')
+    speakAs({isOriginal: false}, true)
+    expect(redactor().text('abcd')).toBe('abcd')
+  })
+})
+
+describe('the secrets of a definitions file', {retry: 0}, () => {
+  const withPassword = () => temporaryFile('users.yaml', "users: [{name: app, password: '${env:PW}', tags: []}]")
+  const empty = {'GET /users': [], 'GET /user-limits': []}
+
+  it.each([[[]], [['--formatter', 'json']]])('do not alter the export of a later line of a batch %j', async (more) => {
+    const queues = [{name: 'billing.invoices', vhost: '/', arguments: {}}]
+    const {env} = await stubBroker({'GET /definitions': {queues}, 'GET /vhosts': []})
+    const stdin = `validate ${withPassword()}\nexport_definitions -`
+    const args = ['batch', '-', '--parallel', '1', ...more]
+    const {exitCode, stdout} = await runProcess(args, {env: {...env, PW: 'billing'}, stdin})
+    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('billing.invoices')})
+  })
+
+  it.each(['change', 'create', 'user', 'action'])('do not alter keys and keywords: %s', async (PW) => {
+    const {env} = await stubBroker(empty)
+    const diff = async (...args: string[]) =>
+      (await runProcess(['diff', withPassword(), '--formatter', ...args], {env: {...env, PW}})).stdout
+    const plan = {changes: [{action: 'create', kind: 'user', name: 'app'}]}
+    expect(JSON.parse(await diff('json'))).toMatchObject(plan)
+    expect(JSON.parse(await diff('json', '--profile', 'eu', '--profile', 'us'))).toMatchObject([
+      {result: plan},
+      {result: plan},
+    ])
+    expect(await diff('csv')).toMatch(/^"?action"?,.*\n"?create"?,"?user/s)
+  })
+
+  it.each([
+    'diff FILE',
+    'diff FILE --formatter json',
+    'diff FILE --formatter csv',
+    'diff FILE --formatter json --profile eu --profile us',
+    'explain apply FILE',
+    'batch -',
+    'batch - --formatter json',
+    'explain batch -',
+  ])('are redacted by %s', async (line) => {
+    const {env} = await stubBroker(empty)
+    const file = temporaryFile('users.yaml', "users: [{name: 'app-${env:PW}', password: bunny, tags: []}]")
+    const args = line.replace('FILE', file).split(' ')
+    const {stdout, stderr} = await runProcess(args, {env: {...env, PW: 's3cret'}, stdin: `apply ${file}`})
+    expect(stdout).toContain('app-${env:PW}')
+    expect(stdout + stderr).not.toContain('s3cret')
   })
 })
