@@ -1,4 +1,5 @@
 import {ActionCommand} from '../base_commands/action.js'
+import {BaseCommand, type Rehearsal} from '../base_commands/base.js'
 import {BrokerCommand} from '../base_commands/broker.js'
 import {findCommand} from '../command_line/find_command.js'
 import {connection, selectsObjects} from '../command_line/flags.js'
@@ -22,6 +23,8 @@ export interface Batch {
   http: Http
   quiet: boolean
   silent: boolean
+  /** Set under `explain` and `--print-curl`. */
+  rehearsal: Rehearsal | undefined
 }
 
 /** One command of a batch. */
@@ -68,6 +71,8 @@ export async function prepareJob({number, words}: Line, batch: Batch): Promise<J
 
   const Class = await loadCommand(command.id)
   const invocation = withQuiet(await readOptions(found, Class), batch)
+  if (invocation.options.has('to'))
+    throw new ToolError('--to names another cluster, but all lines of a batch use the same one', 'usage')
   const vhost = lastValue(invocation.options, 'vhost') ?? batch.settings.vhost
   // With --match or --where, nobody knows yet which objects it will change.
   const isNamed = !selectsObjects(Class, invocation.options)
@@ -79,6 +84,7 @@ export async function prepareJob({number, words}: Line, batch: Batch): Promise<J
   const create = () => {
     const created = createCommand(Class, invocation)
     if (created instanceof BrokerCommand) created.adopt(batch.settings, batch.http)
+    if (batch.rehearsal && created instanceof BaseCommand) created.rehearsal = {recorder: batch.rehearsal.recorder}
     return created
   }
   // The check sees the same kind of streams as the run.

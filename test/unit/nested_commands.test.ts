@@ -1,3 +1,5 @@
+import {readFileSync} from 'node:fs'
+
 import {describe, expect, it} from 'vitest'
 
 import {Capture, captured} from '../../src/output/capture.js'
@@ -66,5 +68,21 @@ describe('buffered output', {retry: 0}, () => {
     const {env} = await stubBroker({...queue, 'POST /queues/%2F/q/get': found})
     const {stdout} = await runProcess([...profiles, 'get_messages', 'q', '--formatter', 'json'], {env})
     expect(stdout.split(headers)).toHaveLength(3)
+  })
+})
+
+describe('the lines of a batch', {retry: 0}, () => {
+  it.each(['explain batch -', 'batch - --print-curl'])('change nothing under %s', async (line) => {
+    const {env} = await stubBroker()
+    const before = readFileSync(env.RMQCTL_CONFIG, 'utf8')
+    expect(await runProcess(line.split(' '), {env, stdin: 'config remove eu'})).toMatchObject({exitCode: 0})
+    expect(readFileSync(env.RMQCTL_CONFIG, 'utf8')).toBe(before)
+  })
+
+  it.each(['diff', 'migrate start'])('refuse %s --to, which would act on the cluster of the batch', async (name) => {
+    const {env, requests} = await stubBroker()
+    const {exitCode, stderr} = await runProcess(['batch', '-'], {env, stdin: `${name} --from eu --to us`})
+    expect({exitCode, requests}).toEqual({exitCode: 64, requests: []})
+    expect(stderr).toContain('line 1: --to names another cluster')
   })
 })
