@@ -8,10 +8,11 @@ import {readOptions} from './command_line/read_options.js'
 import {reportError} from './command_line/report_error.js'
 import {scan} from './command_line/scan.js'
 import {toolNamed} from './command_line/tools.js'
+import {findIgnoredVariables, isDryRunByVariable} from './command_line/variables.js'
 import {exitCodes} from './errors.js'
 import {areSeveral, askedProfiles} from './fleet/asked.js'
 import {guardOutput} from './output/interruption.js'
-import {complain, flush, print, speakAs, stderr, stdout} from './output/streams.js'
+import {complain, flush, print, remark, speakAs, stderr, stdout} from './output/streams.js'
 
 /** Runs the command line of this process, and ends the process. */
 export async function run(program?: string): Promise<void> {
@@ -56,6 +57,8 @@ async function runCommand(found: Invocation, command: Command): Promise<void> {
   const Class = await loadCommand(command.id)
   const invocation = await readOptions(found, Class)
   if (invocation.options.get('help') === true) return (await import('./help/index.js')).printHelp(invocation)
+  for (const name of findIgnoredVariables(process.env)) remark(`Warning: ${name} is ignored: use the option instead.`)
+  if (isDryRunByVariable(Class, process.env)) remark('Note: this is a dry run, because RMQCTL_DRY_RUN is set.')
   if (!invocation.tool.isOriginal && areSeveral(askedProfiles(invocation, process.env)))
     return (await import('./fleet/run.js')).runFleet(Class, invocation)
   const runnable = createCommand(Class, invocation)

@@ -16,6 +16,7 @@ export interface Verdict {
 
 /** A health check, whose exit code is the answer. With -s it prints nothing. */
 export abstract class CheckCommand<T extends typeof Command> extends NodeCommand<T> {
+  static override isReadOnly = true
   static override exits: typeof NodeCommand.exits = {unavailable: 'The check failed, or the broker did not answer'}
 
   /** For how many seconds the check must pass before `await` believes it, since some numbers of the broker are old. */

@@ -18,6 +18,7 @@ export const columnArgs = {column: Args.string({multiple: true, description: 'Co
 
 /** A command that prints a table. Its class names the columns and fetches the items. */
 export abstract class ListCommand<T extends typeof Command, R> extends BrokerCommand<T> {
+  static override isReadOnly = true
   static override defaultFormatter: FormatterName = 'table'
   static sharedFlags = arranging
   static columns: Columns<never> = {}

@@ -5,6 +5,7 @@ import {BaseCommand} from './base.js'
 
 /** A command that asks no broker. */
 export abstract class LocalCommand<T extends typeof Command> extends BaseCommand<T> {
+  static override isReadOnly = true
   static override access = 'no broker'
 
   /** JSON and YAML also have the node that the original would ask. @param value the result for these formats */

@@ -12,6 +12,8 @@ export interface Shown {
 
 /** A command that prints a single value of a node. */
 export abstract class ShowCommand<T extends typeof Command> extends NodeCommand<T> {
+  static override isReadOnly = true
+
   protected override async work(): Promise<void> {
     const {message, object = {result: 'ok', value: message}} = await this.answer()
     await this.printValue(this.wantsObject ? termMap(object) : message)

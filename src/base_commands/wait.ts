@@ -28,6 +28,8 @@ const alone = 'Target node seems to be the only one in a single node cluster, th
 
 /** A command that waits until a node reports something. */
 export abstract class WaitCommand<T extends typeof Command> extends NodeCommand<T> {
+  static override isReadOnly = true
+
   /** The sentence for when the time is over. */
   protected abstract readonly complaint: string
 

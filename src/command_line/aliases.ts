@@ -14,7 +14,8 @@ import {indexOfArgument, type Switches, scan} from './scan.js'
  * @param invocation names no command
  * @param file holds one `name = words` on a line; the last line with a name counts
  * @returns nothing if there is no such alias, or its first word is no command
- * @throws ConfigError (78) if a quote is not closed, or if the alias names a program and others may write the file
+ * @throws ConfigError (78) if a quote is not closed, if the alias contains --yes or --allow-data-loss, or if it names a
+ * program and others may write the file
  */
 export async function expandAlias(invocation: Invocation, file: string): Promise<Invocation | undefined> {
   const {manifest, tool, typed, name, nameLength} = invocation
@@ -22,6 +23,9 @@ export async function expandAlias(invocation: Invocation, file: string): Promise
   if (text === undefined) return undefined
   const meaning = split(text)
   if (!meaning) throw new ConfigError(`The alias ${name} in ${file} has a quote that is not closed.`)
+  const consent = meaning.map((word) => /^--(?:yes|allow[-_]data[-_]loss)(?==|$)/.exec(word)?.[0]).find(Boolean)
+  if (consent)
+    throw new ConfigError(`The alias ${name} in ${file} contains ${consent}, which must be on the command line.`)
   if (meaning.some((word) => /^--via(?:=|$)/.test(word)))
     await expectTrusted(file, `The program of the alias ${name} is not run`)
   const topic = invocation.topic === tool.topic ? [] : [invocation.topic]

@@ -28,6 +28,8 @@ export interface CommandClass {
   reason?: string
   /** The command that shows what this one has changed; missing if it changes nothing. */
   verifyWith?: string
+  /** Whether it is known to change nothing. */
+  isReadOnly?: boolean
   /** Why it works with one cluster at a time, as a clause; missing if several are possible. */
   forOne?: string | undefined
   /** Whether its first argument is a file that it writes. */

@@ -6,12 +6,13 @@ import {type Invocation, lastValue} from './invocation.js'
 import type {CommandClass} from './load.js'
 import {isShown, mask, withoutSecrets} from './masking.js'
 import {type Options, optionTyped, type Switches, scan, type Words} from './scan.js'
+import {isDryRunByVariable} from './variables.js'
 
 /**
  * Reads the words again with the command's own options, and counts its arguments. Where `--help` is among the options,
- * nothing else is checked.
+ * nothing else is checked. Every command line passes through here, nested ones too, so RMQCTL_DRY_RUN is applied here.
  *
- * @throws UsageError
+ * @throws UsageError; ConfigError (78) for an invalid RMQCTL_DRY_RUN
  */
 export async function readOptions(invocation: Invocation, Class: CommandClass): Promise<Invocation> {
   if (Class.takesAll && invocation.args.length > 0) return {...invocation, options: new Map()}
@@ -32,6 +33,7 @@ export async function readOptions(invocation: Invocation, Class: CommandClass): 
     if (!invocation.tool.isOriginal) expectNode(options, definitions)
     expectOneMatch(words, options)
     checkCount(Class, given, options)
+    if (isDryRunByVariable(Class, process.env)) options.set('dry-run', true)
   }
   return {...invocation, args: Class.ignoresMore ? [] : given, options}
 }

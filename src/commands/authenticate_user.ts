@@ -16,6 +16,7 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
   static override description = "Check a user's password; fails if the broker rejects it"
   static override usage = 'authenticate_user <username> <password>'
   static override examples = ['<%= config.bin %> <%= command.id %> alice < password.txt']
+  static override isReadOnly = true
   static override section = 'Users'
   static override guides = ['access-control']
   static override args = {

@@ -17,6 +17,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   ]
   static override usage = 'autocomplete [prefix]'
   static override examples = ['<%= config.bin %> <%= command.id %> list_q']
+  static override isReadOnly = true
   static override section = 'Help'
   static override guides = ['cli']
   static override args = {

@@ -33,6 +33,7 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
     '<%= config.bin %> <%= command.id %> 4.3 --file definitions.json',
   ]
   static override givesVerdict = true
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['upgrade']
   static override access = 'the management tag; with the administrator tag, nothing is left out'

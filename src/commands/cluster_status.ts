@@ -10,6 +10,7 @@ export default class ClusterStatus extends NodeCommand<typeof ClusterStatus> {
     'Show cluster members, versions, alarms, partitions, listeners and feature flags, as one node sees them'
   static override aliases = ['diagnostics:cluster_status']
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override isReadOnly = true
   static override section = 'Cluster'
   static override guides = ['clustering', 'cluster-formation']
   static override gap =

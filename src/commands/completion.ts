@@ -16,6 +16,7 @@ export default class Completion extends BaseCommand<typeof Completion> {
   static override examples = [
     '<%= config.bin %> <%= command.id %> bash > ~/.local/share/bash-completion/completions/rmqctl',
   ]
+  static override isReadOnly = true
   static override access = 'no broker'
   static override section = 'Help'
   static override args = {

@@ -18,6 +18,7 @@ export default class DescribeQueue extends BrokerCommand<typeof DescribeQueue> {
   static override description =
     'Show all about one queue: its state, replicas, messages and limits, which policy is in effect and why others are not, its bindings, the application behind each consumer, where dead letters go, and what doctor finds about it'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override access =

@@ -31,6 +31,7 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     '<%= config.bin %> <%= command.id %> --from staging --to production',
   ]
   static override givesVerdict = true
+  static override isReadOnly = true
   static override section = 'Definitions'
   static override access =
     'the administrator tag for users, permissions and limits; access to the virtual host for everything else'

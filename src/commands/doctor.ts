@@ -37,6 +37,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   ]
   static override forOne = undefined
   static override givesVerdict = true
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['management', 'troubleshooting-networking']
   static override access = 'the management tag; with the administrator tag, nothing is left out'

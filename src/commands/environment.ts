@@ -7,6 +7,7 @@ export default class Environment extends NodeCommand<typeof Environment> {
   static override summary = 'Print the application environment of a node as Erlang terms'
   static override aliases = ['diagnostics:environment']
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
+  static override isReadOnly = true
   static override section = 'Configuration and Environment'
   static override guides = ['configure', 'monitoring']
   static override gap = 'works only for the node that answers, and only from 3.9.27, 3.10.13 and 3.11.5 on'

@@ -14,6 +14,7 @@ export default class FederationStatus extends NodeCommand<typeof FederationStatu
   static override aliases = ['diagnostics:federation_status']
   static override usage = 'federation_status [--only-down]'
   static override examples = ['<%= config.bin %> <%= command.id %> --only-down --formatter json']
+  static override isReadOnly = true
   static override section = 'Federation plugin'
   static override guides = ['federation']
   static override gap = 'an error of more than one word is shown as text, not as an Erlang term'

@@ -23,6 +23,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override usage = 'hash_password <cleartext_password> [--hashing-algorithm <algorithm>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet < password.txt']
   static override guides = ['passwords']
+  static override isReadOnly = true
   static override args = {
     cleartext_password: secret(
       Args.string({description: 'Password; if omitted, it is read from standard input or prompted for'}),

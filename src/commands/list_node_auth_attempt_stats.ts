@@ -13,6 +13,7 @@ export default class ListNodeAuthAttemptStats extends NodeCommand<typeof ListNod
   static override summary = 'Show how many login attempts on the node succeeded and failed'
   static override aliases = ['diagnostics:list_node_auth_attempt_stats']
   static override examples = ['<%= config.bin %> <%= command.id %> --by-source']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['access-control', 'monitoring']
   static override access = 'the monitoring tag'

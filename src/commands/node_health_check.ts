@@ -11,6 +11,7 @@ export default class NodeHealthCheck extends NodeCommand<typeof NodeHealthCheck>
   static override summary = 'Run the deprecated health check of a node; does nothing from 3.13 on'
   static override aliases = ['diagnostics:node_health_check']
   static override examples = ['<%= config.bin %> <%= command.id %>']
+  static override isReadOnly = true
   static override section = 'Deprecated'
   static override guides = ['monitoring']
   static override gap = 'the API has this check up to 3.12; from 3.13 on it does nothing, as in the original'

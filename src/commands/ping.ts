@@ -10,6 +10,7 @@ export default class Ping extends BrokerCommand<typeof Ping> {
     'Check that the management API answers and accepts the credentials. For any other node of the cluster, check that it is running'
   static override aliases = ['diagnostics:ping']
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 5']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override gap = 'checks the management API, not the operating system process of the node'

@@ -11,6 +11,7 @@ export default class Report extends NodeCommand<typeof Report> {
   static override summary = 'Print a status report of a node, its cluster and every virtual host, for support'
   static override aliases = ['diagnostics:report']
   static override examples = ['<%= config.bin %> <%= command.id %> > report.txt']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override gap =

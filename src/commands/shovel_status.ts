@@ -13,6 +13,7 @@ export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
   static override aliases = ['diagnostics:shovel_status']
   static override usage = 'shovel_status'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override isReadOnly = true
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
   static override access = 'the monitoring tag and permissions on the virtual hosts of the shovels'

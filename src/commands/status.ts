@@ -14,6 +14,7 @@ export default class Status extends NodeCommand<typeof Status> {
     'Show the status of a node: runtime, plugins, files, alarms, memory, limits, totals and listeners'
   static override aliases = ['diagnostics:status']
   static override examples = ['<%= config.bin %> <%= command.id %> --unit mb']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override gap =

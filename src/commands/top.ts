@@ -25,6 +25,7 @@ export default class Top extends BrokerCommand<typeof Top> {
     '<%= config.bin %> <%= command.id %> --formatter json_stream --count 12',
   ]
   static override forOne = 'it fills the screen'
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override access = 'the management tag; the monitoring tag to see the nodes'

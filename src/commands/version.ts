@@ -8,6 +8,7 @@ export default class Version extends BrokerCommand<typeof Version> {
   static override summary = 'Print the version of the broker and, in rmqctl, of rmqctl itself'
   static override aliases = ['diagnostics:version', 'plugins:version']
   static override examples = ['<%= config.bin %> <%= command.id %>']
+  static override isReadOnly = true
   static override section = 'Help'
   static override access = 'the management tag'
   static override defaultTimeout = 10

@@ -2,6 +2,7 @@
 
 import type {Command, Entry} from '../command_line/manifest.js'
 import type {Tool} from '../command_line/tools.js'
+import {withoutVariable} from '../command_line/variables.js'
 
 type Option = Entry['flags'][string]
 
@@ -30,4 +31,4 @@ export function examplesOf(tool: Tool, {entry, topic, name}: Command): string[] 
 export const guideUrl = (guide: string): string => `https://www.rabbitmq.com/docs/${guide}`
 
 /** How variables and profiles stand in for the options of the connection. */
-export const settingsNote = `Instead of an option --some-name, you can set the variable RMQCTL_SOME_NAME (for --node: RABBITMQ_NODENAME) or the key some_name of a profile (except for --config, --profile and --trace-http). Some settings have no option: the passphrase of a key (RMQCTL_KEY_PASSPHRASE, key_passphrase), and the keys password_command and token_command. The first of these wins: options, the profile of --profile, variables, the profile of RMQCTL_PROFILE, the profile of 'config use', the profile default.`
+export const settingsNote = `Instead of an option --some-name, you can set the variable RMQCTL_SOME_NAME (for --node: RABBITMQ_NODENAME; for --aliases-file: RABBITMQ_CLI_ALIASES_FILE) or the key some_name of a profile (except for --config, --profile, --trace-http, --dry-run and --aliases-file). RMQCTL_DRY_RUN leaves read-only commands as they are. These have neither: ${withoutVariable.map((name) => `--${name}`).join(', ')}, and the options of single commands, such as --allow-data-loss. Some settings have no option: the passphrase of a key (RMQCTL_KEY_PASSPHRASE, key_passphrase), and the keys password_command and token_command. The first of these wins: options, the profile of --profile, variables, the profile of RMQCTL_PROFILE, the profile of 'config use', the profile default.`

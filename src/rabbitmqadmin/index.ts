@@ -1,4 +1,5 @@
 import {withoutSecrets} from '../command_line/masking.js'
+import {isDryRunSet} from '../command_line/variables.js'
 import {exitCodes, rabbitmqadminExitCodes, ToolError} from '../errors.js'
 import {complain, print} from '../output/streams.js'
 import {Broker} from './broker.js'
@@ -37,6 +38,8 @@ async function run(argv: readonly string[]): Promise<void> {
   if (verb === 'help') return print(help(rest))
   const command = Object.hasOwn(commands, verb) ? commands[verb] : undefined
   if (!command) throw new Refusal(`Action ${verb} not understood`)
+  if (isDryRunSet(process.env) && verb !== 'list' && verb !== 'show')
+    throw new Failure(`RMQCTL_DRY_RUN is set, and rabbitmqadmin has no dry run: ${verb} was not run.`)
   const broker = await Broker.connect(configuration, process.env)
   try {
     await command(broker, rest)

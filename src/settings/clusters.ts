@@ -2,7 +2,14 @@ import type {ConnectionFlags} from '../command_line/flags.js'
 import {resolveSettings, type Settings} from './resolve.js'
 
 /** The variables that do not say where to connect, or as whom. */
-const general = new Set(['RMQCTL_CONFIG', 'RMQCTL_TIMEOUT', 'RMQCTL_RETRIES', 'RMQCTL_TRACE_HTTP'])
+const general = new Set([
+  'RMQCTL_CONFIG',
+  'RMQCTL_TIMEOUT',
+  'RMQCTL_RETRIES',
+  'RMQCTL_TRACE_HTTP',
+  'RMQCTL_DRY_RUN',
+  'RMQCTL_VHOST',
+])
 
 /** The environment without what says where to connect, and as whom. */
 export function withoutCluster(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {

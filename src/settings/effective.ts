@@ -1,7 +1,8 @@
 import type {ConnectionFlags} from '../command_line/flags.js'
 import {withoutSecrets} from '../command_line/masking.js'
+import {parseSwitch} from '../command_line/variables.js'
 import {Logins, type UrlSource} from './credentials.js'
-import {findSetting, type Key, type Layer, parseSwitch, type Sourced} from './layers.js'
+import {findSetting, type Key, type Layer, type Sourced} from './layers.js'
 import {locateConfig} from './profiles.js'
 import {findProxy} from './proxies.js'
 import {

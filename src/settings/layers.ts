@@ -1,5 +1,6 @@
 import {dirname, resolve} from 'node:path'
 import {isSecretName} from '../command_line/masking.js'
+import {parseSwitch} from '../command_line/variables.js'
 import {ConfigError, type ToolError, UsageError} from '../errors.js'
 
 /** The keys of a profile, and the kind of value that each takes. */
@@ -131,13 +132,6 @@ export function profileLayer(table: Readonly<Record<string, unknown>>, name: str
     source,
     refuse: (message) => new ConfigError(message),
   }
-}
-
-/** Reads `1`, `true`, `0` or `false`. An empty text is false. */
-export function parseSwitch(source: string, text: string): boolean {
-  if (/^(1|true)$/i.test(text)) return true
-  if (/^(0|false|)$/i.test(text)) return false
-  throw new ConfigError(`${source} must be 1 or true, or 0 or false.`)
 }
 
 /** Reads `key=value` from the command line. Several values are a list. @throws ConfigError */

@@ -4,6 +4,8 @@ import {remark} from '../../output/streams.js'
 import {isTable} from '../../settings/toml.js'
 
 export default class List extends ConfigCommand<typeof List> {
+  static override isReadOnly = true
+
   static override summary = 'List the profiles'
   static override description =
     'List the profiles with their URLs and users, and which one is in use. Includes the profiles of ~/.rabbitmqadmin.conf whose names are not taken'

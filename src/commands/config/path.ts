@@ -7,6 +7,7 @@ import {findGivenConfig} from '../../settings/sources.js'
 export default class Path extends ConfigCommand<typeof Path> {
   static override summary = 'Print the path of the configuration file, whether it exists or not'
   static override examples = ['<%= config.bin %> <%= command.id %>']
+  static override isReadOnly = true
   static override defaultFormatter: FormatterName = 'string'
 
   protected override async work() {

@@ -2,6 +2,8 @@ import {ConfigCommand} from '../../base_commands/config.js'
 import {effectiveSettings} from '../../settings/effective.js'
 
 export default class Show extends ConfigCommand<typeof Show> {
+  static override isReadOnly = true
+
   static override summary = 'Show the settings in use and where each comes from'
   static override description =
     'Show the settings in use, and the option, variable or profile key that each comes from. Secrets are hidden, and no broker is contacted'

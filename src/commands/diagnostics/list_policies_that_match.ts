@@ -14,6 +14,7 @@ export default class ListPoliciesThatMatch extends BrokerCommand<typeof ListPoli
   static override summary = 'List the policies that match a queue or an exchange, starting with the one that applies'
   static override usage = 'list_policies_that_match [--object-type <type>] <name>'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders --object-type exchange invoices']
+  static override isReadOnly = true
   static override section = 'Policies'
   static override guides = ['parameters']
   static override gap =

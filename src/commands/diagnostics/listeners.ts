@@ -7,6 +7,7 @@ import {listenerLine, listenerMap, listenerRow, sortListeners} from '../../views
 export default class Listeners extends NodeCommand<typeof Listeners> {
   static override summary = 'List the interfaces, ports and protocols that the node listens on'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter csv']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['networking', 'monitoring']
   static override access = 'the monitoring tag'

@@ -11,6 +11,7 @@ import {isUnit} from '../../views/units.js'
 export default class MemoryBreakdown extends NodeCommand<typeof MemoryBreakdown> {
   static override summary = "Show what uses the node's memory"
   static override examples = ['<%= config.bin %> <%= command.id %> --unit mb']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['memory-use', 'monitoring']
   static override access = 'the monitoring tag'

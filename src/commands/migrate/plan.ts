@@ -9,6 +9,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
   static override description =
     'Show what `migrate start` would create on the new cluster, what the new one refuses, and who uses which queue on the old one. Nothing is changed'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
+  static override isReadOnly = true
   static override flags = {...clusters, ...queueType}
 
   protected override banner() {

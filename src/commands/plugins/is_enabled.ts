@@ -11,6 +11,7 @@ export default class IsEnabled extends NodeCommand<typeof IsEnabled> {
   static override summary = 'Fail if any of the plugins is not enabled on a node'
   static override usage = 'is_enabled <plugin1> [ <plugin2>] [--offline] [--online]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_shovel rabbitmq_stream']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
   static override gap = 'the API cannot read the enabled plugins file of a stopped node (--offline)'

@@ -11,6 +11,7 @@ export default class List extends NodeCommand<typeof List> {
   static override summary = 'List the plugins that are enabled on a node'
   static override usage = 'list [pattern] [--verbose] [--minimal] [--enabled] [--implicitly-enabled]'
   static override examples = ["<%= config.bin %> <%= command.id %> --implicitly-enabled '^rabbitmq_shovel'"]
+  static override isReadOnly = true
   static override section = 'Plugin Management'
   static override guides = ['plugins']
   static override gap = 'disabled plugins and the dependencies of plugins are not listed'

@@ -11,6 +11,7 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
   static override summary = 'Show the Raft state of the replicas of a quorum queue'
   static override aliases = ['diagnostics:quorum_status']
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
+  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['quorum-queues']
   static override gap =

@@ -15,6 +15,7 @@ export default class ListStreamTracking extends BrokerCommand<typeof ListStreamT
   static override summary = 'List the consumer offsets and publishing ids that a stream tracks'
   static override usage = 'list_stream_tracking <stream> [--all | --offset | --writer] [--vhost <vhost>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices --offset']
+  static override isReadOnly = true
   static override section = 'Stream plugin'
   static override guides = ['streams']
   static override gap = 'not available before 3.13'
