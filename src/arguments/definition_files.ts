@@ -1,12 +1,11 @@
 import {existsSync} from 'node:fs'
-import {readFile} from 'node:fs/promises'
-import {text as textOf} from 'node:stream/consumers'
 
 import * as Flags from '@oclif/core/flags'
+import {NotText, readTextFile} from '../command_line/input.js'
+import {readStdinText} from '../command_line/input_streams.js'
 import {findMistake, isTooDeep, type JsonObject, parseGiven} from '../erlang/json.js'
 import {MissingFromApi, ToolError, UsageError} from '../errors.js'
 import {replaceFile} from '../output/files.js'
-import {stdin} from '../output/streams.js'
 
 export const formatFlag = {
   format: Flags.string({
@@ -40,9 +39,9 @@ export async function writeText(path: string, text: string): Promise<void> {
 
 /** Reads a file, or standard input. @throws ToolError (65) */
 export async function readText(path: string | undefined): Promise<string> {
-  if (path === undefined) return textOf(stdin())
-  const text = await readFile(path, 'utf8').catch((error: unknown) => {
-    throw fileError(error, path, 'read from')
+  if (path === undefined) return readStdinText()
+  const text = await readTextFile(path).catch((error: unknown) => {
+    throw error instanceof NotText ? error : fileError(error, path, 'read from')
   })
   if (text === '') throw dataError(`File ${path} is zero-sized`)
   return text

@@ -1,13 +1,12 @@
 import {isUtf8} from 'node:buffer'
-import {open, readFile, stat} from 'node:fs/promises'
+import {stat} from 'node:fs/promises'
 import type {Readable} from 'node:stream'
-import {buffer} from 'node:stream/consumers'
-
 import {unpublishable} from '../api/message_losses.js'
 import {type Message, type Properties, propertyOf, type Received, withoutCounts} from '../api/messages.js'
+import {NotText} from '../command_line/input.js'
+import {openInput, readBytes, readTextLines, splitLines} from '../command_line/input_streams.js'
 import {isObject, type JsonObject, parseGiven} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
-import {stdin} from '../output/streams.js'
 import {parsePairs} from './pairs.js'
 
 interface Options {
@@ -47,7 +46,7 @@ export async function* messagesFrom(payload: string | undefined, options: Option
     return
   }
   const input = file === undefined ? [Buffer.from(payload ?? '')] : await openFile(file)
-  for await (const line of linesOf(input)) yield {...template, ...encoded(line)}
+  for await (const line of splitLines(input)) yield {...template, ...encoded(line)}
 }
 
 /** AMQP's number for a message that survives a restart. */
@@ -73,10 +72,14 @@ const encoded = (bytes: Buffer): Pick<Message, 'payload' | 'payload_encoding'> =
 
 async function* recorded(file: string, options: Options): AsyncGenerator<Given> {
   let number = 0
-  for await (const line of linesOf(await openFile(file))) {
-    number++
-    const text = line.toString()
-    if (text.trim() !== '') yield {...(await readRecord(text, number, options)), line: number}
+  try {
+    for await (const text of readTextLines(await openFile(file), '--from')) {
+      number++
+      if (text.trim() !== '') yield {...(await readRecord(text, number, options)), line: number}
+    }
+  } catch (error) {
+    if (!(error instanceof NotText)) throw error
+    throw new ToolError(`line ${number + 1} of --from is cut off within a character, or ${error.code}.`, 'dataError')
   }
 }
 
@@ -116,31 +119,11 @@ async function readRecord(text: string, line: number, options: Options): Promise
   }
 }
 
-const bytesOf = async (file: string): Promise<Buffer> =>
-  file === '-' ? buffer(stdin()) : readFile(file).catch((error) => Promise.reject(unreadable(file, error)))
+const bytesOf = (file: string): Promise<Buffer> =>
+  readBytes(file).catch((error) => Promise.reject(unreadable(file, error)))
 
-async function openFile(file: string): Promise<Readable> {
-  if (file === '-') return stdin()
-  const handle = await open(file).catch((error) => Promise.reject(unreadable(file, error)))
-  return handle.createReadStream()
-}
+const openFile = (file: string): Promise<Readable> =>
+  openInput(file).catch((error) => Promise.reject(unreadable(file, error)))
 
 const unreadable = (file: string, {code}: NodeJS.ErrnoException) =>
   new ToolError(`the file ${file} cannot be read (${code}).`, 'dataError')
-
-/** Splits bytes into lines. A line ends with a line feed, or with CR and line feed; a CR alone belongs to the line. */
-async function* linesOf(input: AsyncIterable<Buffer> | Iterable<Buffer>): AsyncGenerator<Buffer> {
-  let parts: Buffer[] = []
-  for await (const chunk of input) {
-    let start = 0
-    for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
-      yield withoutReturn(Buffer.concat([...parts, chunk.subarray(start, end)]))
-      parts = []
-      start = end + 1
-    }
-    if (start < chunk.length) parts.push(chunk.subarray(start))
-  }
-  if (parts.length > 0) yield Buffer.concat(parts)
-}
-
-const withoutReturn = (line: Buffer) => (line.at(-1) === 13 ? line.subarray(0, -1) : line)

@@ -14,10 +14,7 @@ export interface InvalidLine {
 export function splitLines(text: string): {lines: Line[]; invalid: InvalidLine[]} {
   const lines: Line[] = []
   const invalid: InvalidLine[] = []
-  for (const [index, content] of text
-    .replace(/^\ufeff/, '')
-    .split(/\r?\n/)
-    .entries()) {
+  for (const [index, content] of text.split(/\r?\n/).entries()) {
     const number = index + 1
     const words = split(content)
     if (typeof words === 'string') invalid.push({number, message: words})

@@ -1,15 +1,14 @@
-import {readFileSync} from 'node:fs'
-
+import {readTextFileSync} from '../command_line/input.js'
+import {readStdinText} from '../command_line/input_streams.js'
 import {ToolError} from '../errors.js'
-import {stdin} from '../output/streams.js'
 import {type Batch, type Job, prepareJob} from './jobs.js'
 import {type InvalidLine, splitLines} from './lines.js'
 
 /** Reads the text of a batch from a file, or from stdin for `-`. @throws ToolError (65) */
 export async function readBatch(file: string): Promise<string> {
-  if (file === '-') return (await import('node:stream/consumers')).text(stdin())
+  if (file === '-') return readStdinText()
   try {
-    return readFileSync(file, 'utf8')
+    return readTextFileSync(file)
   } catch (error) {
     throw new ToolError(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`, 'dataError')
   }

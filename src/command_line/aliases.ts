@@ -1,8 +1,8 @@
-import {readFileSync} from 'node:fs'
 import {ConfigError} from '../errors.js'
 import {expectTrusted} from '../output/file_owners.js'
 import {complain} from '../output/streams.js'
 import {globals, optionsOf} from './flags.js'
+import {readTextFileSync} from './input.js'
 import type {Invocation} from './invocation.js'
 import {lookUp} from './manifest.js'
 import {indexOfArgument, type Switches, scan} from './scan.js'
@@ -53,11 +53,11 @@ export async function expandAlias(invocation: Invocation, file: string): Promise
 function readAliases(file: string): Record<string, string> {
   let text = ''
   try {
-    text = readFileSync(file, 'utf8')
+    text = readTextFileSync(file)
   } catch (error) {
     complain(`Error reading aliases file ${file}: ${`${(error as NodeJS.ErrnoException).code}`.toLowerCase()}`)
   }
-  const entries = text.split('\n').flatMap((line): [string, string][] => {
+  const entries = text.split(/\r?\n/).flatMap((line): [string, string][] => {
     const at = line.indexOf('=')
     return at === -1 ? [] : [[line.slice(0, at).trim(), line.slice(at + 1)]]
   })

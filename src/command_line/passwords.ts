@@ -1,8 +1,8 @@
 import {createInterface} from 'node:readline'
 import {Writable} from 'node:stream'
-
 import {whenInterrupted} from '../output/interruption.js'
 import {printLine, stdin, tell} from '../output/streams.js'
+import {readTextLines} from './input_streams.js'
 
 /**
  * Reads a password from stdin: the first line of a pipe, trimmed as the original trims it, or a line typed at a terminal,
@@ -10,6 +10,7 @@ import {printLine, stdin, tell} from '../output/streams.js'
  *
  * @param prompt is always printed at a terminal; for a pipe, as in the original, only if not `isQuiet`
  * @returns undefined if stdin ends before a line
+ * @throws NotText (65)
  */
 export async function readPassword(prompt: string, isQuiet: boolean): Promise<string | undefined> {
   const [password] = (await readSecrets([prompt], isQuiet)) ?? []
@@ -19,22 +20,18 @@ export async function readPassword(prompt: string, isQuiet: boolean): Promise<st
 /** Reads one secret after the other, each as `readPassword` does. @returns undefined if stdin ends before the last */
 export async function readSecrets(prompts: readonly string[], isQuiet: boolean): Promise<string[] | undefined> {
   const input = stdin()
-  const lines = input.isTTY ? undefined : createInterface({input})
-  const pipe = lines?.[Symbol.asyncIterator]()
+  const pipe = input.isTTY ? undefined : readTextLines(input, 'standard input')
   const secrets: string[] = []
   try {
     for (const prompt of prompts) {
       if (pipe && !isQuiet) printLine(prompt)
-      const secret = pipe
-        ? ((await pipe.next()) as IteratorResult<string, undefined>).value?.trim()
-        : await askUnseen(prompt)
+      const secret = pipe ? (await pipe.next()).value?.trim() : await askUnseen(prompt)
       if (secret === undefined) return undefined
       secrets.push(secret)
     }
     return secrets
   } finally {
-    lines?.close()
-    if (lines) input.destroy()
+    await pipe?.return(undefined)
   }
 }
 

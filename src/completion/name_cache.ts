@@ -1,8 +1,9 @@
 import {createHash} from 'node:crypto'
-import {mkdir, readdir, readFile, rename, rm, stat, writeFile} from 'node:fs/promises'
+import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises'
 import {homedir} from 'node:os'
 import {dirname, isAbsolute, join} from 'node:path'
 
+import {readTextFile} from '../command_line/input.js'
 import {doubtOf} from '../output/file_owners.js'
 
 const freshMs = 30_000
@@ -40,7 +41,7 @@ export class NameCache {
     const unknown = {answers: {}, failedAt: 0}
     // Root may have the home of another user, who must not lead it to other files.
     if (await doubtOf(file)) return new NameCache(undefined, unknown)
-    const text = await readFile(file, 'utf8').catch(() => '')
+    const text = await readTextFile(file).catch(() => '')
     return new NameCache(file, parse(text) ?? unknown)
   }
 

@@ -1,11 +1,10 @@
-import {isUtf8} from 'node:buffer'
-import {readdir, readFile, stat} from 'node:fs/promises'
+import {readdir, stat} from 'node:fs/promises'
 import {join, sep} from 'node:path'
-import {buffer as bytesOf} from 'node:stream/consumers'
 
+import {NotText, readTextFile} from '../command_line/input.js'
+import {readStdinText} from '../command_line/input_streams.js'
 import {findMistake, isObject, isTooDeep, type JsonObject, parse, parseNumber, placeIn} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
-import {stdin} from '../output/streams.js'
 
 /** The way to a value inside a document, such as `['queues', 3, 'name']`. */
 export type Path = readonly (string | number)[]
@@ -49,15 +48,15 @@ async function filesIn(path: string): Promise<string[]> {
 
 async function readFileOf(path: string): Promise<Document[]> {
   const file = path === '-' ? 'standard input' : path
-  const bytes = await (path === '-' ? bytesOf(stdin()) : readFile(path)).catch(({code}: NodeJS.ErrnoException) => {
+  const text = await (path === '-' ? readStdinText() : readTextFile(path)).catch((error: NodeJS.ErrnoException) => {
+    if (error instanceof NotText) throw error
+    const {code} = error
     throw fileError(
       file,
       undefined,
       code === 'ENOENT' ? 'there is no such file.' : `the file cannot be read (${code}).`,
     )
   })
-  if (!isUtf8(bytes)) throw fileError(file, undefined, 'the file is not text in UTF-8.')
-  const text = bytes.toString().replace(/^\uFEFF/, '')
   const isJson = /\.json$/i.test(path) || /^\s*\{\s*["}]/.test(text)
   const documents = isJson ? [await readJson(file, text)] : await readYaml(file, text)
   if (documents.length === 0) throw fileError(file, undefined, 'the file is empty.')

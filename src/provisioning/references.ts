@@ -1,6 +1,6 @@
-import {readFileSync} from 'node:fs'
 import {dirname, resolve} from 'node:path'
 
+import {readTextFileSync} from '../command_line/input.js'
 import {isObject, type Json, parseNumber} from '../erlang/json.js'
 import type {Path} from './documents.js'
 
@@ -81,7 +81,7 @@ function lookUp(name: string, file: string): string {
     return value
   }
   try {
-    return readFileSync(resolve(dirname(file), where), 'utf8').replace(/\r?\n$/, '')
+    return readTextFileSync(resolve(dirname(file), where)).replace(/\r?\n$/, '')
   } catch (error) {
     throw new Error(`the file ${where} cannot be read (${(error as NodeJS.ErrnoException).code})`)
   }

@@ -1,6 +1,7 @@
-import {readFileSync, statSync} from 'node:fs'
+import {statSync} from 'node:fs'
 import {join} from 'node:path'
 
+import {readTextFileSync} from '../command_line/input.js'
 import {type Ini, IniError, readSection as interpolateSection, parseIni} from '../settings/rabbitmqadmin/ini.js'
 import {Failure, Refusal} from './failures.js'
 import {type Key, options, type Values} from './options.js'
@@ -53,7 +54,7 @@ function readSection(file: string, node: string): Values {
 
 function readIni(file: string): Ini {
   try {
-    return parseIni(readFileSync(file, 'utf8'))
+    return parseIni(readTextFileSync(file))
   } catch (error) {
     if (error instanceof IniError) throw new Failure(`Line ${error.line} of ${file} cannot be read.`)
     throw new Failure(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`)

@@ -1,5 +1,4 @@
-import {readFile} from 'node:fs/promises'
-
+import {readTextFile} from '../command_line/input.js'
 import {type JsonObject, parseGiven, stringify} from '../erlang/json.js'
 import {path} from '../http/client.js'
 import {replaceFile} from '../output/files.js'
@@ -37,7 +36,7 @@ function expectFile([file, ...more]: readonly string[]): string {
 const pathOf = ({settings: {vhost}}: Broker) => (vhost ? path`/definitions/${vhost}` : '/definitions')
 
 async function readDefinitions(file: string): Promise<unknown> {
-  const text = await readFile(file, 'utf8').catch(({code}: NodeJS.ErrnoException) => {
+  const text = await readTextFile(file).catch(({code}: NodeJS.ErrnoException) => {
     throw new Failure(`The file ${file} cannot be read (${code}).`)
   })
   try {

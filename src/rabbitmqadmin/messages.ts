@@ -1,11 +1,12 @@
 import {open, rm} from 'node:fs/promises'
 import type {Received} from '../api/messages.js'
 import {Keepsakes} from '../backup/keepsakes.js'
+import {readBytes} from '../command_line/input_streams.js'
 import type {JsonObject} from '../erlang/json.js'
 import {expectList, expectObject} from '../http/shapes.js'
 import {deliver} from '../output/delivery.js'
 import {whenInterrupted} from '../output/interruption.js'
-import {complain, print, stdin} from '../output/streams.js'
+import {complain, print} from '../output/streams.js'
 import {counted} from '../output/words.js'
 import type {Broker} from './broker.js'
 import {Failure, Refusal} from './failures.js'
@@ -17,17 +18,13 @@ import {fillIn, parseWords} from './words.js'
 export async function publishMessage(broker: Broker, words: readonly string[]): Promise<void> {
   const body = await parseWords(words, objects.publish, broker.settings)
   const path = fillIn(objects.publish.path, body)
-  const message = 'payload' in body ? body : {...body, payload: await readInput(), payload_encoding: 'base64'}
+  const message = 'payload' in body ? body : {...body, payload: await readBase64(), payload_encoding: 'base64'}
   const {value, source} = await broker.send(path, (http) => http.submit(path, message))
   const {routed} = expectObject<{routed: boolean}>(value, {routed: 'boolean'}, source)
   broker.say(routed ? 'Message published' : 'Message published but NOT routed')
 }
 
-async function readInput(): Promise<string> {
-  const parts: Buffer[] = []
-  for await (const part of stdin()) parts.push(Buffer.from(part))
-  return Buffer.concat(parts).toString('base64')
-}
+const readBase64 = async () => (await readBytes('-')).toString('base64')
 
 /** Older releases, such as 4.0, fail at other words with an error of the server. */
 const ackModes = ['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false']

@@ -1,5 +1,4 @@
-import {readFileSync} from 'node:fs'
-
+import {readTextFileSync} from '../command_line/input.js'
 import {ConfigError} from '../errors.js'
 import {findSetting, type Key, type Layer} from './layers.js'
 import type {Address} from './urls.js'
@@ -165,7 +164,7 @@ const missingPasswordError = (username: string, origin: string) =>
 function readFirstLine(file: string, source: string): string {
   let text: string
   try {
-    text = readFileSync(file, 'utf8')
+    text = readTextFileSync(file)
   } catch (error) {
     throw new ConfigError(`The file ${file} of ${source} cannot be read (${(error as NodeJS.ErrnoException).code}).`)
   }

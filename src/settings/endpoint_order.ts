@@ -1,7 +1,8 @@
-import {mkdir, readFile, writeFile} from 'node:fs/promises'
+import {mkdir, writeFile} from 'node:fs/promises'
 import {homedir} from 'node:os'
 import {dirname, isAbsolute, join} from 'node:path'
 
+import {readTextFile} from '../command_line/input.js'
 import {doubtOf} from '../output/file_owners.js'
 import type {Sourced} from './layers.js'
 
@@ -42,7 +43,7 @@ async function takeTurn(env: NodeJS.ProcessEnv): Promise<number> {
   const file = join(xdg && isAbsolute(xdg) ? xdg : join(env.HOME || homedir(), '.cache'), 'rmqctl', 'turn')
   // With `sudo -E`, root has the home folder of another user, who could have put a link there.
   if (await doubtOf(file)) return randomInt(1_000_000)
-  const last = await readFile(file, 'utf8').catch(() => '')
+  const last = await readTextFile(file).catch(() => '')
   const turn = /^\d{1,9}$/.test(last.trim()) ? Number(last) + 1 : randomInt(1_000_000)
   try {
     await mkdir(dirname(file), {recursive: true, mode: 0o700})

@@ -1,7 +1,7 @@
-import {readFileSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {isAbsolute, join, resolve} from 'node:path'
 
+import {readTextFileSync} from '../command_line/input.js'
 import {ConfigError} from '../errors.js'
 import {remark} from '../output/streams.js'
 import {type Layer, profileLayer} from './layers.js'
@@ -91,7 +91,7 @@ export async function readProfiles(
   const file = locateConfig(given, env)
   let text: string
   try {
-    text = readFileSync(file, 'utf8')
+    text = readTextFileSync(file)
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException
     if (mayBeMissing && (code === 'ENOENT' || code === 'ENOTDIR')) return new Profiles(file, {}, env)

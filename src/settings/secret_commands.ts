@@ -1,5 +1,6 @@
 import {once} from 'node:events'
 import {dirname, resolve} from 'node:path'
+import {decodeText} from '../command_line/input.js'
 import {plainWords} from '../command_line/plain_words.js'
 import {ConfigError, TimedOut} from '../errors.js'
 import {expectTrusted} from '../output/file_owners.js'
@@ -57,9 +58,9 @@ async function run(program: string, args: readonly string[], source: string, sec
     // A child process of the command may still hold the pipe open.
     child.stdout?.destroy()
   }
-  let output = ''
-  child.stdout?.setEncoding('utf8').on('data', (text) => {
-    output += text
+  let output = Buffer.alloc(0)
+  child.stdout?.on('data', (chunk: Buffer) => {
+    output = Buffer.concat([output, chunk])
     if (output.length > outputLimit) end()
   })
   let isLate = false
@@ -80,7 +81,15 @@ async function run(program: string, args: readonly string[], source: string, sec
   } finally {
     clearTimeout(timer)
   }
-  const [line] = output.split(/\r?\n/, 1)
+  const line = firstLineOf(output, source)
   if (!line) throw new ConfigError(`The command of ${source} printed nothing on its first line.`)
   return line
+}
+
+function firstLineOf(output: Buffer, source: string): string | undefined {
+  try {
+    return decodeText(output, `The output of ${source}`).split(/\r?\n/, 1)[0]
+  } catch (error) {
+    throw new ConfigError((error as Error).message)
+  }
 }

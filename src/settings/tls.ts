@@ -1,6 +1,6 @@
 import {createPrivateKey, X509Certificate} from 'node:crypto'
-import {readFile} from 'node:fs/promises'
 
+import {readTextFile} from '../command_line/input.js'
 import {ConfigError} from '../errors.js'
 
 /** Options of Node's `tls.connect`. */
@@ -56,7 +56,7 @@ export async function loadTls({cacert, cert, key = cert, passphrase, insecure}: 
 }
 
 async function read({value, source}: TlsFile): Promise<string> {
-  return readFile(value, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  return readTextFile(value).catch((error: NodeJS.ErrnoException) => {
     throw new ConfigError(`The file ${value} of ${source} cannot be read (${error.code}).`)
   })
 }

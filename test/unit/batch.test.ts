@@ -8,7 +8,7 @@ import {runAll} from '../../src/batch/schedule.js'
 
 describe('the lines of a batch', () => {
   it('are split as a shell would, and numbered', () => {
-    const text = `\ufeff# a comment\n\nadd_user alice 's3cret #1'  # another\r\n\tset_permissions -p "a b" alice '' '.*' x\\ y a#b 'a'#b a"\\$b"\n`
+    const text = `# a comment\n\nadd_user alice 's3cret #1'  # another\r\n\tset_permissions -p "a b" alice '' '.*' x\\ y a#b 'a'#b a"\\$b"\n`
     expect(splitLines(text)).toEqual({
       lines: [
         {number: 3, words: ['add_user', 'alice', 's3cret #1']},

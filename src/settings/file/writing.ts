@@ -1,9 +1,10 @@
 import {rmSync} from 'node:fs'
-import {lstat, mkdir, open, readdir, readFile, readlink, realpath, rename, rm, rmdir, stat} from 'node:fs/promises'
+import {lstat, mkdir, open, readdir, readlink, realpath, rename, rm, rmdir, stat} from 'node:fs/promises'
 import {hostname} from 'node:os'
 import {dirname, join, resolve} from 'node:path'
 import {setTimeout} from 'node:timers/promises'
 
+import {readTextFile} from '../../command_line/input.js'
 import {ConfigError, ToolError} from '../../errors.js'
 import {expectTrusted} from '../../output/file_owners.js'
 import {whenInterrupted} from '../../output/interruption.js'
@@ -72,7 +73,7 @@ async function replace(target: string, lock: string, edit: Edit): Promise<boolea
     try {
       // Another writer may have taken us for dead, and created the folder again.
       if ((await readdir(lock)).length > 1) return false
-      await handle.writeFile(await edit(await readFile(target, 'utf8').catch(emptyWhenMissing)))
+      await handle.writeFile(await edit(await readTextFile(target).catch(emptyWhenMissing)))
       await handle.sync()
     } finally {
       await handle.close()

@@ -1,9 +1,9 @@
-import {readFile} from 'node:fs/promises'
 import {homedir} from 'node:os'
 import {join} from 'node:path'
 
 import {parse, TomlError} from 'smol-toml'
 
+import {readTextFile} from '../../command_line/input.js'
 import {ConfigError} from '../../errors.js'
 import {isTable} from '../toml.js'
 import type {Foreign} from './foreign.js'
@@ -30,7 +30,7 @@ export async function readRabbitmqadmin(env: NodeJS.ProcessEnv): Promise<Rabbitm
   const file = rabbitmqadminFile(env)
   let text: string
   try {
-    text = await readFile(file, 'utf8')
+    text = await readTextFile(file)
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
