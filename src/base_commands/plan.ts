@@ -58,7 +58,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
   }
 
   protected async makePlan() {
-    const isOnlyPlanned = this.flags['dry-run'] || this.rehearsal !== undefined
+    const isOnlyPlanned = this.flags['dry-run'] || this.statics.isReadOnly || this.rehearsal !== undefined
     this.comparison = await this.compare().catch(async (error) => {
       // If somebody has deleted the virtual host of that run, users are still kept out.
       if (error instanceof BrokerError && !isOnlyPlanned) await this.finishEarlierRun()

@@ -93,3 +93,12 @@ describe('migrate plan', () => {
     expect(await run('migrate', 'plan')).toMatchObject({exitCode: 64, stderr: expect.stringContaining('--from')})
   })
 })
+
+describe('migrate plan after an interrupted replacement', {retry: 0}, () => {
+  it('does not finish it: the mocks accept no such write', async () => {
+    const journal = {name: 'rmqctl-replacing-1', value: {vhost: '/', items: [], shovels: [], keptOut: []}}
+    const vhosts = {'/api/vhosts': [{name: '/'}]}
+    clusters({blue: vhosts, green: {...vhosts, '/api/global-parameters': [journal]}})
+    expect(await migrate('plan')).toMatchObject({exitCode: 0})
+  })
+})
