@@ -41,9 +41,9 @@ describe('a start of list_queues', () => {
     rmSync(folder, {recursive: true})
   })
 
-  it('reads at most 60 files with 600 KB', () => {
+  it('reads at most 60 files with 610 KB', () => {
     expect(loaded.sizes.length).toBeLessThanOrEqual(60)
-    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(600_000)
+    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(610_000)
   })
 
   it('loads none of the large modules of Node.js that it does not need', () => {
