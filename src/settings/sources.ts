@@ -1,4 +1,5 @@
 import type {ConnectionFlags} from '../command_line/flags.js'
+import {UsageError} from '../errors.js'
 import {serves, type UrlSource} from './credentials.js'
 import {environmentLayer, findSetting, flagLayer, type Layer, type Sourced} from './layers.js'
 import {fullName} from './node_name.js'
@@ -6,8 +7,12 @@ import {type GivenValue, readProfiles} from './profiles.js'
 import type {TlsFiles} from './tls.js'
 import {parseUrl} from './urls.js'
 
-/** Options, the profile of --profile, variables, and the usual profile: the first one counts. */
+/**
+ * Options, the profile of --profile, variables, and the usual profile: the first one counts.
+ * @throws UsageError for several profiles: `fleet/run.ts` splits them up wherever they are supported
+ */
 export async function readLayers(flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<Layer[]> {
+  if (new Set([flags.profile].flat()).size > 1) throw new UsageError('--profile can name only one cluster here')
   const profiles = await readProfiles(findGivenConfig(flags, env), env)
   const upper = byFlag(flags, 'profile')
   const {usual} = profiles

@@ -86,3 +86,15 @@ describe('the lines of a batch', {retry: 0}, () => {
     expect(stderr).toContain('line 1: --to names another cluster')
   })
 })
+
+describe('several profiles, where only one is supported', {retry: 0}, () => {
+  it.each(['await list_vhosts', 'explain purge_queue q', '--script-name rabbitmqctl purge_queue q'])(
+    'are refused by %s',
+    async (line) => {
+      const {env, requests} = await stubBroker()
+      const {exitCode, stderr} = await runProcess([...line.split(' '), '--profile', 'eu', '--profile', 'us'], {env})
+      expect({exitCode, requests}).toEqual({exitCode: 64, requests: []})
+      expect(stderr).toContain('--profile can name only one cluster here')
+    },
+  )
+})
