@@ -2,7 +2,7 @@ import type {Command} from '@oclif/core/command'
 import * as nodes from '../api/nodes.js'
 import * as overview from '../api/overview.js'
 import {type Term, termMap} from '../erlang/term.js'
-import {MissingFromApi} from '../errors.js'
+import {MissingFromApi, ToolError} from '../errors.js'
 import {announce, isForPeople, remark, stdout, writeAnnounced} from '../output/streams.js'
 import type {Settings} from '../settings/resolve.js'
 import type {Route} from './base.js'
@@ -129,6 +129,22 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
     return this.flags.node ?? (await overview.get(this.http)).node
   }
 
+  /** The node that a JSON or YAML result names. It is empty if the request fails, because the work has succeeded. */
+  protected async nodeForResult(): Promise<string> {
+    try {
+      return await this.node()
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      remark(`Warning: the command succeeded, but the name of the node is unknown: ${error.message}`)
+      return ''
+    }
+  }
+
+  /** Requests the node for the result ahead of a change that may lock the caller out, such as a new password. */
+  protected async prefetchNode(): Promise<void> {
+    if (this.wantsObject) await this.node()
+  }
+
   /** Sets `flags.node` for a banner that names the node. */
   protected async chooseNode(): Promise<void> {
     this.flags.node = await this.node()
@@ -158,6 +174,6 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
   /** A result as the original prints it: JSON and YAML have the node beside it. */
   protected async withNode(value: Term): Promise<Term> {
     if (!this.wantsObject) return value
-    return termMap({node: await this.node(), result: 'ok', value})
+    return termMap({node: await this.nodeForResult(), result: 'ok', value})
   }
 }

@@ -29,6 +29,7 @@ export default class ChangePassword extends ActionCommand<typeof ChangePassword>
   protected override async perform() {
     const password = this.args.password ?? (await readPassword('Password: ', this.isQuiet))
     if (password === undefined) throw missingPassword('software')
+    await this.prefetchNode()
     await users.setPassword(this.http, this.args.username, {password})
   }
 }

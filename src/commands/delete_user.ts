@@ -38,6 +38,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
 
   /** From 4.0 on, deleting an unknown user is not an error. */
   protected override async perform() {
+    await this.prefetchNode()
     try {
       await users.remove(this.http, this.args.username)
     } catch (error) {

@@ -31,6 +31,7 @@ export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
   }
 
   protected override async perform() {
+    await this.prefetchNode()
     await users.setTags(this.http, this.args.username, this.tags)
   }
 }

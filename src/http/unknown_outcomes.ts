@@ -48,7 +48,8 @@ export async function finishChange(error: UnknownOutcome, {method, ifLost, again
       return await again()
     } catch (latest) {
       if (isTemporary(latest)) continue
-      if (!(latest instanceof HttpError)) break
+      // The first request may have changed or deleted the caller.
+      if (!(latest instanceof HttpError) || latest.status === 401) break
       // The first request has deleted it.
       if (method === 'DELETE' && latest.status === 404) return 204
       throw latest

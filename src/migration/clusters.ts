@@ -164,7 +164,7 @@ export async function describeTarget(http: Http, queueType?: string): Promise<Ta
   const {rabbitmq_version: release} = await overview.get(http)
   const [types, allUsers, allVhosts, deprecated] = await Promise.all([
     exchanges.listTypes(http),
-    users.list(http, ['name', 'password_hash']),
+    users.listWithHashes(http),
     vhosts.list(http, ['name', 'default_queue_type']),
     isAtLeast(release, '4.1') ? features.listDeprecated(http, 'all') : [],
   ])

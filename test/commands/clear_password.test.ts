@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound} from '../helpers/management.js'
+import {awkward, management, notFound, overview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const user = (username = 'alice') => management().get(`/api/users/${username}`)
@@ -34,6 +34,7 @@ describe('clear_password', () => {
   for (const options of [[], ['--formatter', 'json']]) {
     it(`fails for an unknown user with ${options.join(' ') || 'no option'}`, async () => {
       user().reply(404, notFound)
+      if (options.length > 0) overview()
       const {exitCode, stderr} = await run('clear_password', 'alice', ...options)
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\n{:no_such_user, "alice"}\n'})
     })

@@ -5,7 +5,10 @@ import {awkward, management, notFound, overview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const user = (username = 'alice') => management().get(`/api/users/${username}`)
-const hash = {password_hash: 'c2FsdGhhc2g=', hashing_algorithm: 'rabbit_password_hashing_sha256'}
+const hash = {
+  password_hash: Buffer.alloc(36, 'hash').toString('base64'),
+  hashing_algorithm: 'rabbit_password_hashing_sha256',
+}
 
 describe('set_user_tags', () => {
   testAction({

@@ -60,16 +60,17 @@ export const user: Kind = {
     return isPassword(String(password), live) ? rest : {...rest, password}
   },
   async list(http) {
-    const [all, limited] = await Promise.all([
-      users.list(http, ['name', 'password_hash', 'hashing_algorithm', 'tags']),
-      limits.listForUsers(http),
-    ])
+    const [all, limited] = await Promise.all([users.listWithHashes(http), limits.listForUsers(http)])
     const known = new Map(limited.map(({user, limits}) => [user, limits]))
     return all.map((each) => user.normalise({...each, limits: known.get(each.name) ?? {}}))
   },
   isSpared: ({tags}) => Array.isArray(tags) && tags.includes('protected'),
-  create: (http, item) => put(http, {tags: [], password_hash: '', ...item}, {}),
-  update: (http, item, live) => put(http, {...live, ...item}, live),
+  async create(http, item) {
+    const name = String(item.name)
+    await users.put(http, name, passwordOf({password_hash: '', ...item}), ((item.tags ?? []) as string[]).join(','))
+    await putLimits(http, name, toMap(item.limits), {})
+  },
+  update,
   remove: (http, {name}) => users.remove(http, String(name)),
 }
 
@@ -82,12 +83,22 @@ function isPassword(password: string, {password_hash, hashing_algorithm}: JsonOb
   return hash.length === stored.length - 4 && timingSafeEqual(hash, stored.subarray(4))
 }
 
-/** A PUT replaces the password and the tags, so that both are always sent. */
-async function put(http: Http, item: JsonObject, live: JsonObject): Promise<void> {
-  const {name, password, password_hash, hashing_algorithm, tags} = item
-  const login = password === undefined ? {password_hash, hashing_algorithm} : {password}
-  await users.put(http, String(name), login as users.Password, (tags as string[]).join(','))
-  await putLimits(http, String(name), toMap(item.limits), toMap(live.limits))
+const passwordOf = ({password, password_hash, hashing_algorithm}: JsonObject) =>
+  (password === undefined ? defined({password_hash, hashing_algorithm}) : {password}) as users.Password
+
+/** Writes only what differs. The limits go first: with a new password or new tags, the caller may lose its access. */
+async function update(http: Http, item: JsonObject, live: JsonObject): Promise<void> {
+  const name = String(item.name)
+  const differs = (field: string) => item[field] !== undefined && canonical(item[field]) !== canonical(live[field])
+  const hasNewPassword =
+    item.password === undefined
+      ? differs('password_hash') || differs('hashing_algorithm')
+      : !isPassword(String(item.password), live)
+  const tags = item.tags as string[]
+  if (differs('limits')) await putLimits(http, name, toMap(item.limits), toMap(live.limits))
+  if (hasNewPassword && differs('tags')) await users.put(http, name, passwordOf(item), tags.join(','))
+  else if (hasNewPassword) await users.setPassword(http, name, passwordOf(item))
+  else if (differs('tags')) await users.setTags(http, name, tags)
 }
 
 async function putLimits(http: Http, name: string, wanted: JsonObject, live: JsonObject): Promise<void> {
