@@ -16,11 +16,7 @@ export const create = (http: Http, category: string, items: readonly JsonObject[
 
 /** Like `create`, for several categories. What belongs to an exchange comes right after it. */
 export async function createTogether(http: Http, all: Record<string, readonly JsonObject[]>): Promise<void> {
-  const {exchanges} = all
-  if (exchanges)
-    await deletionMarks.clear(http, (mark) =>
-      exchanges.some(({vhost, name}) => vhost === mark.vhost && name === mark.name),
-    )
+  await deletionMarks.clearBeforeImport(http, all.exchanges ?? [])
   await http.post('/definitions', all, {ifLost: 'undone'})
 }
 

@@ -1,8 +1,10 @@
 import {byBytes} from '../erlang/byte_order.js'
-import type {Json, JsonObject} from '../erlang/json.js'
+import {canonical, isObject, type Json, type JsonObject} from '../erlang/json.js'
 import {HttpError, ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {VhostNotFound} from './broker_errors.js'
+import {CreatorPermissionsLeft, withoutCreatorPermissions} from './creator_permissions.js'
+import * as deletionMarks from './deletion_marks.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
 
@@ -89,61 +91,97 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
 }
 
 /**
- * Imports definitions and waits until the broker has finished. An error does not undo what was already imported. The
- * API gives its caller all permissions in every new virtual host, which the original does not do, so they are removed
- * again.
+ * Imports definitions with `POST /api/definitions`, and waits until the broker has finished. An error does not undo what
+ * was already imported. The import may change the caller's password or tags, so it is the last request: new virtual
+ * hosts, in which the caller's permissions have to be reset, are imported before it.
  *
- * @throws VhostNotFound, on 3.x; ToolError (69) with the text of the broker
+ * @throws VhostNotFound, on 3.x; ToolError (69) with the text of the broker; CreatorPermissionsLeft (3)
  */
 export async function importAll(http: Http, definitions: JsonObject): Promise<void> {
-  const before = new Set((await vhosts.list(http, ['name'])).map(({name}) => name))
-  const failure = await http.post('/definitions', repairOperatorPolicies(definitions)).then(
-    () => undefined,
-    (error: unknown) => error,
-  )
-  if (failure && !HttpError.is(failure, 400, 500)) throw failure
-  const names = getItems(definitions, 'vhosts').map(({name}) => String(name))
-  const created = names.filter((name) => !before.has(name))
-  if (created.length > 0) await removeCreatorPermissions(http, created, getItems(definitions, 'permissions'))
-  if (HttpError.is(failure, 400)) throw toRefusal(failure.reason)
-  if (failure) throw new ToolError(`${(failure as Error).message} ${partialImport}`, 'unavailable', {cause: failure})
+  const existing = new Set((await vhosts.list(http, ['name'])).map(({name}) => name))
+  const added = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
+  const rest = {...repairOperatorPolicies(definitions)}
+  await deletionMarks.clearBeforeImport(http, getItems(definitions, 'exchanges'))
+  let left: CreatorPermissionsLeft | undefined
+  try {
+    if (added.length > 0) {
+      left = await importNewVhosts(http, added, getItems(definitions, 'permissions'))
+      rest.vhosts = (definitions.vhosts as JsonObject[]).filter((item) => !added.includes(item))
+    }
+    await http.post('/definitions', rest)
+  } catch (error) {
+    if (HttpError.is(error, 400)) throw toRefusal(error.reason, added.length > 0)
+    if (HttpError.is(error, 500))
+      throw new ToolError(`${error.message} ${partialImport}`, 'unavailable', {cause: error})
+    throw error
+  }
+  if (left) throw left
 }
 
-/** Keeps the permissions that the definitions themselves contain. */
-async function removeCreatorPermissions(http: Http, created: string[], permissions: JsonObject[]): Promise<void> {
-  const {name: caller} = await session.whoami(http)
-  const given = new Set(permissions.flatMap(({user, vhost}) => (user === caller ? [vhost] : [])))
-  for (const vhost of created) if (!given.has(vhost)) await vhosts.removeOwnPermissions(http, vhost)
+/** @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite */
+async function importNewVhosts(http: Http, items: JsonObject[], permissions: JsonObject[]) {
+  const names = items.map(({name}) => String(name))
+  try {
+    await withoutCreatorPermissions(http, names, (ifLost) => http.post('/definitions', {vhosts: items}, {ifLost}))
+    return undefined
+  } catch (error) {
+    if (!(error instanceof CreatorPermissionsLeft)) throw error
+    const {name: caller} = await session.whoami(http)
+    const isOverwritten = (name: string) => permissions.some(({user, vhost}) => user === caller && vhost === name)
+    return error.vhosts.every(isOverwritten) ? undefined : error
+  }
 }
 
-/** Ignores what is not an item; the broker will refuse it. */
-const getItems = (definitions: JsonObject, category: string): JsonObject[] => {
+/** Returns the objects in one category of definitions, such as `queues`. The broker refuses whatever else is there. */
+export const getItems = (definitions: JsonObject, category: string): JsonObject[] => {
   const items = definitions[category]
   return Array.isArray(items) ? items.filter((item) => item !== null && typeof item === 'object') : []
 }
 
-/** Whether the broker already has all of these definitions, with the same values. */
+/**
+ * Whether an import is known to change nothing, by a comparison with `GET /api/definitions`. A field or a category that
+ * the export does not have counts as changed.
+ */
 export async function areImported(http: Http, definitions: JsonObject): Promise<boolean> {
-  const present = await exportAll(http)
-  const wanted = repairOperatorPolicies(definitions)
-  return Object.keys(keys).every((category) => {
-    const items = present[category] as JsonObject[]
-    const known = new Map(items.map((item) => [getKey(category, item), sortMembers(item) as JsonObject]))
-    return getItems(wanted, category).every((item) => {
-      const own = known.get(getKey(category, item))
-      if (own === undefined) return false
-      return Object.entries(item).every(([name, value]) => isSame(name, sortMembers(value), own[name]))
+  const exported = await exportAll(http)
+  return Object.entries(repairOperatorPolicies(definitions)).every(([category, items]) => {
+    // Other fields describe the export, such as `rabbit_version`.
+    if (!Object.hasOwn(keys, category)) return !Array.isArray(items) || items.length === 0
+    if (!Array.isArray(items)) return false
+    const stored = new Map(getItems(exported, category).map((item) => [getKey(category, item), item]))
+    return items.every((item) => {
+      const current = isObject(item) && stored.get(getKey(category, item))
+      return current && isImported(category, item, current)
     })
   })
 }
 
-/**
- * Members that only one side has do not count as different: `internal` defaults to false, and limits are also
- * parameters.
- */
-function isSame(name: string, value: Json, own: Json | undefined): boolean {
-  if (own === undefined) return value === false
-  return name === 'limits' || stringifyMember(value) === stringifyMember(own)
+/** The values to which an import resets the fields that an item omits. */
+const importDefaults: Record<string, JsonObject> = {
+  users: {password_hash: '', hashing_algorithm: 'rabbit_password_hashing_sha256'},
+  vhosts: {description: '', tags: [], default_queue_type: 'classic'},
+  policies: {priority: 0, 'apply-to': 'all'},
+}
+
+function isImported(category: string, item: JsonObject, stored: JsonObject): boolean {
+  // Some versions export `internal` only if it is true.
+  const current = Object.fromEntries([['internal', false], ...listFields(stored)])
+  const given = listFields(item)
+  const reset = Object.entries(importDefaults[category] ?? {}).filter(
+    // Up to 4.0, a default queue type that was never set is the text `undefined`.
+    ([name]) => !given.some(([each]) => each === name) && (current[name] ?? 'undefined') !== 'undefined',
+  )
+  return [...given, ...reset].every(([name, value]) => name in current && canonical(value) === canonical(current[name]))
+}
+
+/** Lists the fields of an item with those of its `metadata`. rabbitmqctl exports limits as a list of pairs. */
+function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
+  const fields = [...Object.entries(item), ...Object.entries(isObject(metadata) ? metadata : {metadata})]
+  const isPairs = (value: Json) => Array.isArray(value) && value.every(Array.isArray)
+  return fields.map(([name, value]) => [
+    name,
+    name === 'limits' && isPairs(value) ? Object.fromEntries(value as [string, Json][]) : value,
+  ])
 }
 
 /**
@@ -167,10 +205,10 @@ const repairParameter = ({value, ...parameter}: JsonObject): JsonObject => {
   return {...parameter, value: {...policy, definition: Object.fromEntries(definition as [string, Json][])}}
 }
 
-function toRefusal(reason: string): ToolError {
+function toRefusal(reason: string, hasNewVhosts: boolean): ToolError {
   const [, vhost] = /^no_such_vhost: (".*")$/s.exec(reason) ?? []
   if (vhost !== undefined) return new VhostNotFound(JSON.parse(vhost) as string)
-  const isWhole = /body size limit|parse_json/i.test(reason)
+  const isWhole = !hasNewVhosts && /body size limit|parse_json/i.test(reason)
   return new ToolError(isWhole ? reason : `${unquoteBinary(reason).trimEnd()}\n${partialImport}`, 'unavailable', {
     layout: 'block',
   })

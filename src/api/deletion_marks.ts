@@ -1,3 +1,5 @@
+import type {JsonObject} from '../erlang/json.js'
+import {HttpError} from '../errors.js'
 import {type Http, path} from '../http/client.js'
 import {ifThere} from './broker_errors.js'
 import * as parameters from './parameters.js'
@@ -22,6 +24,19 @@ export const list = (http: Http) => http.list<Mark>(path`/parameters/${component
 export async function clear(http: Http, isMeant: (mark: Mark) => boolean): Promise<void> {
   for (const {vhost, name} of (await list(http)).filter(isMeant))
     await ifThere(parameters.clear(http, {vhost, component, name}))
+}
+
+/**
+ * Clears the marks of the exchanges that an import is about to create. It does nothing for a user who may not see marks,
+ * whose import the broker refuses too.
+ */
+export async function clearBeforeImport(http: Http, exchanges: readonly JsonObject[]): Promise<void> {
+  if (exchanges.length === 0) return
+  try {
+    await clear(http, (mark) => exchanges.some(({vhost, name}) => vhost === mark.vhost && name === mark.name))
+  } catch (error) {
+    if (!HttpError.is(error, 401, 403)) throw error
+  }
 }
 
 /** The words of the command that clears a mark. */

@@ -1,6 +1,7 @@
-import {HttpError, InvalidName, ToolError} from '../errors.js'
+import {HttpError, InvalidName, MissingFromApi, ToolError} from '../errors.js'
 import {type Http, path} from '../http/client.js'
 import {VhostNotFound} from './broker_errors.js'
+import {readModifyWrite} from './read_modify_write.js'
 import * as releases from './releases.js'
 import * as session from './session.js'
 import {noStatistics} from './statistics.js'
@@ -24,13 +25,6 @@ interface Metadata {
   description?: string
   tags?: string[]
   /** 4.0 returns the text `undefined` if there is none. */
-  default_queue_type?: string
-}
-
-export interface VhostMetadata {
-  description: string
-  /** Comma-separated. */
-  tags: string
   default_queue_type?: string
 }
 
@@ -64,47 +58,36 @@ const isForAdministrators = (error: unknown) => HttpError.is(error, 401) && erro
 const isListed = async (http: Http, name: string) => (await list(http, ['name'])).some((vhost) => vhost.name === name)
 
 /**
- * Creates a virtual host, unless it exists. The API gives the caller all permissions in it and the original gives none,
- * so they are removed again.
+ * Creates a virtual host, unless it exists. It uses `POST /api/definitions`, which the broker finishes even if the client
+ * is killed. A PUT would stop halfway: the virtual host would not run, and never get its built-in exchanges (3.10.8 to
+ * 4.3.6).
+ *
+ * @throws ToolError (65) if the API would alter a tag or the broker refuses; CreatorPermissionsLeft (3)
  */
-export async function create(http: Http, name: string, metadata: VhostMetadata): Promise<void> {
+export async function create(http: Http, name: string, metadata: Metadata): Promise<void> {
   const vhost = path`/vhosts/${name}`
   if (await exists(http, name)) return
-  const {default_queue_type: type, tags} = metadata
-  await expectUnchanged(http, 'vhost', session.parseTags(tags))
-  // 3.10.8 expects another name for this member and would ignore the usual one.
-  const body = {...metadata, ...(type && {defaultqueuetype: type})}
-  const status = await http.put(vhost, body, {ifLost: async () => ((await exists(http, name)) ? 'done' : 'undone')})
-  if (status === 201) await removeOwnPermissions(http, name)
-}
-
-/**
- * Like `create`, but by an import, which the broker finishes even if this program is killed. It would stop a PUT in the middle: the
- * virtual host would not run, and lack its built-in exchanges for good (3.10.8 and 4.3.6).
- */
-export async function createWhole(http: Http, name: string, metadata: Metadata): Promise<void> {
-  // No request could reach a virtual host with a name such as `..`, so this throws.
-  path`/${name}`
-  if (await exists(http, name)) return
-  await expectUnchanged(http, 'vhost', metadata.tags ?? [])
-  await http.post('/definitions', {vhosts: [{name, metadata}]}, {ifLost: 'undone'})
-  await removeOwnPermissions(http, name)
-}
-
-/** Removes the permissions that the user was given for creating the virtual host. */
-export async function removeOwnPermissions(http: Http, vhost: string): Promise<void> {
-  try {
-    const {name: caller} = await session.whoami(http)
-    await http.delete(path`/permissions/${vhost}/${caller}`)
-  } catch (cause) {
-    if (HttpError.is(cause, 404)) return
-    const {message, exit} = cause as ToolError
-    throw new ToolError(
-      `virtual host '${vhost}' was created, but the permissions that its creator was given could not be removed: ${message}`,
-      exit ?? 'software',
-      {cause},
+  const {description = '', tags = [], default_queue_type: type} = metadata
+  await expectUnchanged(http, 'vhost', tags)
+  // 4.2.5 stores tags inside `metadata` unparsed, and all versions read the queue type only from there.
+  const definition = {name, description, tags, metadata: {default_queue_type: type}}
+  // Most commands load this module, and few need the parser for Erlang terms.
+  const {withoutCreatorPermissions} = await import('./creator_permissions.js')
+  await withoutCreatorPermissions(http, [name], async (ifLost) => {
+    const refusal = await http.post('/definitions', {vhosts: [definition]}, {ifLost}).then(
+      () => undefined,
+      (error: unknown) => {
+        if (error instanceof HttpError) return error
+        throw error
+      },
     )
-  }
+    // A failed check is no reason to report the creation as failed.
+    const isCreated = http.isRehearsal || (await exists(http, name).catch(() => !refusal))
+    if (isCreated && refusal) throw refusal
+    // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
+    if (!isCreated)
+      await http.put(vhost, {description, tags, default_queue_type: type, defaultqueuetype: type}, {ifLost})
+  })
 }
 
 export interface VhostChange extends Metadata {
@@ -117,32 +100,38 @@ export interface VhostChange extends Metadata {
  * the default queue type to classic, so all of them are sent back.
  *
  * @throws VhostNotFound; ToolError (65) if the API would alter a tag, (69) if the release cannot change the default
- * queue type
+ * queue type or the API does not return the metadata
  */
 export async function update(http: Http, name: string, change: VhostChange): Promise<void> {
   const vhost = path`/vhosts/${name}`
-  const {metadata, description, tags} = await get(http, name, ['metadata', 'description', 'tags'])
-  const {
-    description: was,
-    tags: had = [],
-    default_queue_type: type,
-  } = metadata ?? {description, tags: session.parseTags(tags ?? [])}
-  const whole = {
-    description: was ?? '',
-    tags: had,
-    ...(type && type !== 'undefined' && {default_queue_type: type}),
-    ...change,
-  }
-  await expectUnchanged(http, 'vhost', whole.tags)
+  await expectUnchanged(http, 'vhost', change.tags ?? [])
   if (change.default_queue_type !== undefined && !(await releases.isSince(http, '3.11.17'))) {
     throw await releases.missingFeature(http, 'a default queue type that can be changed', '3.11.17')
   }
-  if ((await http.put(vhost, whole)) === 201) {
+  const status = await readModifyWrite(http, vhost, async () => {
+    const whole = {...(await getMetadata(http, name)), ...change}
+    await expectUnchanged(http, 'vhost', whole.tags)
+    return whole
+  })
+  if (status === 201) {
     throw new ToolError(
       `somebody else deleted virtual host '${name}' at the same time: it exists again, but it is empty.`,
       'software',
     )
   }
+}
+
+/** Reads what a PUT has to send back. Before 3.8, virtual hosts have no metadata. */
+async function getMetadata(http: Http, name: string) {
+  const {metadata, ...beside} = await get(http, name, ['metadata', 'description', 'tags'])
+  if (
+    !metadata &&
+    (beside.description === undefined || beside.tags === undefined) &&
+    (await releases.isSince(http, '3.8'))
+  )
+    throw new MissingFromApi(`the management API does not return the metadata of virtual host '${name}'`)
+  const {description = '', tags = [], default_queue_type: type}: Omit<Vhost, 'name' | 'tracing'> = metadata ?? beside
+  return {description, tags: session.parseTags(tags), ...(type && type !== 'undefined' && {default_queue_type: type})}
 }
 
 /**

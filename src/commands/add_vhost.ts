@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
+import {parseTags} from '../api/session.js'
 import * as vhosts from '../api/vhosts.js'
 import {defaultQueueType, expectQueueType} from '../arguments/queue_types.js'
 import {ActionCommand} from '../base_commands/action.js'
@@ -39,6 +40,10 @@ export default class AddVhost extends ActionCommand<typeof AddVhost> {
 
   protected override async perform() {
     const {description, tags, 'default-queue-type': type} = this.flags
-    await vhosts.create(this.http, this.args.vhost, {description, tags, ...(type && {default_queue_type: type})})
+    await vhosts.create(this.http, this.args.vhost, {
+      description,
+      tags: parseTags(tags),
+      ...(type && {default_queue_type: type}),
+    })
   }
 }

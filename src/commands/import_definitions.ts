@@ -59,10 +59,13 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
     const wanted = this.chosen(await parseDefinitions(await readText(this.args.file_path)))
     this.size = Object.values(wanted).flat().length
     const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.areImported(this.http, wanted))
+    // The import may change the caller's password, so what the output needs is requested before it.
+    await this.prefetchNode()
+    const sentence = isUnchanged || this.wantsObject || this.isQuiet ? undefined : await this.sentence()
     if (isUnchanged) remark('Note: nothing was imported, because the broker already has all of these definitions.')
     else await definitions.importAll(this.http, wanted)
     if (this.wantsObject) print((await this.valueText(termMap({node: await this.node(), result: 'ok'}))).trimEnd())
-    else if (!isUnchanged && !this.isQuiet) await this.printValue(await this.sentence())
+    else if (sentence) await this.printValue(sentence)
   }
 
   private chosen(all: JsonObject): JsonObject {

@@ -7,7 +7,7 @@ import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {inParallel} from '../http/parallel.js'
 import {definitionOf, type Kind, keyOf} from './kind.js'
-import {kinds, operatorPolicy, policy, queue, user, vhost, vhostLimits} from './kinds/index.js'
+import {kinds, operatorPolicy, permission, policy, queue, user, vhost, vhostLimits} from './kinds/index.js'
 import {loosened} from './kinds/vhost_limits.js'
 import {noteFailure} from './outcome.js'
 import type {Change} from './plan.js'
@@ -65,10 +65,18 @@ function stagesOf(changes: readonly Change[], caller: Caller): Stage[] {
     ),
     ...(kind === queue && !isDeletion ? ofQueues : []),
   ]
+  const newVhosts = new Set(of(vhost, false).flatMap(({action, item}) => (action === 'create' ? [item.name] : [])))
+  // `default_users` grants permissions in a new virtual host. That is no concurrent change, and the file overrides them.
+  const isGrantInNewVhost = ({kind, item}: Change) => kind === permission && newVhosts.has(item.vhost)
   const stage =
     (own: readonly Change[]): Stage =>
     (http) =>
-      makeAll(http, own, caller)
+      makeAll(
+        http,
+        own,
+        caller,
+        own.filter((change) => !isGrantInNewVhost(change)),
+      )
   const isOfPolicies = (kind: Kind) => kind === policy || kind === operatorPolicy
   const [first, ...rest] = kinds.map((kind) =>
     isOfPolicies(kind)
@@ -145,9 +153,9 @@ async function changePolicies(http: Http, changes: readonly Change[], caller: Ca
   }
 }
 
-async function makeAll(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
+async function makeAll(http: Http, changes: readonly Change[], caller: Caller, toCheck = changes): Promise<void> {
   const {isAdministrator, goesOn} = caller
-  await checkAgain(http, changes)
+  await checkAgain(http, toCheck)
   const isReplaced = (change: Change) => change.action === 'replace' || comesWithQueues(change, changes)
   const isImported = (change: Change) =>
     isAdministrator && change.kind.isImported && change.action !== 'delete' && !isReplaced(change)

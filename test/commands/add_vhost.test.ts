@@ -1,23 +1,27 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {awkward, management, notFound, vhostCreator} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const getVhost = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}`).query({disable_stats: 'true'})
-const put = (vhost = 'orders', body?: object) => management().put(`/api/vhosts/${vhost}`, body as undefined)
+const post = (body?: object) => management().post('/api/definitions', body as undefined)
 const deletePermissions = (vhost = 'orders') => management().delete(`/api/permissions/${vhost}/guest`)
 const banner = 'Adding vhost "orders" ...\n'
 
-/** 3.10.8 reads the type from another field than later releases. */
-const typed = (type: string) => ({description: '', tags: '', default_queue_type: type, defaultqueuetype: type})
+const typed = (type: string) => ({metadata: {default_queue_type: type}})
 
-/** Expects the creation of a vhost that does not exist. */
-function expectCreation(vhost: string, body: object) {
-  getVhost(vhost).reply(404, notFound)
-  put(vhost, body).reply(201)
-  whoami(['administrator'])
-  deletePermissions(vhost).reply(204)
+/** Expects the import of a vhost that does not exist. */
+function expectImport(fields: object = {}, {name, segment} = {name: 'orders', segment: 'orders'}) {
+  getVhost(segment).reply(404, notFound)
+  vhostCreator()
+  post({vhosts: [{name, description: '', tags: [], metadata: {}, ...fields}]}).reply(204)
+  getVhost(segment).reply(200, {name})
+}
+
+function expectCreation(...args: Parameters<typeof expectImport>) {
+  expectImport(...args)
+  deletePermissions(args[1]?.segment).reply(204)
 }
 
 describe('add_vhost', () => {
@@ -25,25 +29,25 @@ describe('add_vhost', () => {
     words: ['add_vhost', 'orders'],
     banner: 'Adding vhost "orders" ...',
     first: () => getVhost(),
-    arrange: () => expectCreation('orders', {description: '', tags: ''}),
+    arrange: () => expectCreation(),
   })
 
   for (const [words, metadata] of [
-    [['-d', 'Order intake'], {description: 'Order intake', tags: ''}],
-    [['--description', 'a', '--tags', 'eu,prod'], {description: 'a', tags: 'eu,prod'}],
-    [['--description=--quiet', '--tags=-t'], {description: '--quiet', tags: '-t'}],
+    [['-d', 'Order intake'], {description: 'Order intake'}],
+    [['--description', 'a', '--tags', 'eu,prod'], {description: 'a', tags: ['eu', 'prod']}],
+    [['--description=--quiet', '--tags=-t'], {description: '--quiet', tags: ['-t']}],
     [['--default-queue-type', 'quorum'], typed('quorum')],
     [['--default-queue-type', 'stream'], typed('stream')],
     [['--default-queue-type', 'classic'], typed('classic')],
   ] as const) {
     it(`stores ${words.join(' ')}`, async () => {
-      expectCreation('orders', metadata)
+      expectCreation(metadata)
       expect(await run('add_vhost', 'orders', ...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
   }
 
   it('encodes special characters in the name', async () => {
-    expectCreation(awkward.segment, {description: '', tags: ''})
+    expectCreation({}, awkward)
     expect(await run('add_vhost', awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
@@ -52,38 +56,50 @@ describe('add_vhost', () => {
     expect(await run('add_vhost', 'orders', '--tags', 'a')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
-  it('keeps the permissions if somebody else created the vhost meanwhile', async () => {
+  it('removes its permissions only after an import whose response was lost has granted them', {retry: 0}, async () => {
     getVhost().reply(404, notFound)
-    put().reply(204)
-    expect(await run('add_vhost', 'orders')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    vhostCreator()
+    post().reply(502, 'Bad Gateway')
+    const grant = {user: 'guest', vhost: 'orders', configure: '.*', write: '.*', read: '.*'}
+    for (const grants of [[], [grant]]) {
+      management()
+        .get('/api/vhosts')
+        .query(true)
+        .reply(200, [{name: 'orders'}])
+      management().get('/api/permissions').reply(200, grants)
+    }
+    post().reply(204)
+    getVhost().reply(200, {name: 'orders'})
+    deletePermissions().reply(204)
+    expect(await run('add_vhost', 'orders', '--retries', '1')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
-  for (const [status, exitCode, end] of [
-    [401, 77, /DELETE \/api\/permissions\/orders\/guest \(401\): No\.\n$/],
-    [500, 69, /answered 500 to DELETE \/api\/permissions\/orders\/guest: No\.\n$/],
+  for (const [status, end] of [
+    [401, /DELETE \/api\/permissions\/orders\/guest \(401\): No\.\n$/],
+    [500, /answered 500 to DELETE \/api\/permissions\/orders\/guest: No\.\n$/],
     [
       504,
-      75,
       /answered 504 to DELETE \/api\/permissions\/orders\/guest: No\. DELETE \S+ was sent but not answered, .* Check list_vhosts before you retry\.\n$/,
     ],
   ] as const) {
     it(`says that its permissions stay if their removal is answered with ${status}`, async () => {
-      getVhost().reply(404, notFound)
-      put().reply(201)
-      whoami(['administrator'])
+      expectImport()
       deletePermissions().reply(status, {error: 'error', reason: 'No'})
       const outcome = await run('add_vhost', 'orders')
-      expect(outcome).toMatchObject({exitCode, stdout: banner})
+      expect(outcome).toMatchObject({exitCode: 3, stdout: banner})
       expect(outcome.stderr).toMatch(
-        /^Error: virtual host 'orders' was created, but the permissions that its creator was given could not be removed: http/,
+        /^Error: virtual host 'orders' was created, but the permissions that the API gives the creator could not be removed: http/,
       )
       expect(outcome.stderr).toMatch(end)
     })
   }
 
   it('shows why the broker refuses', async () => {
-    getVhost().reply(404, notFound)
-    put().reply(400, {error: 'bad_request', reason: 'Unsupported default queue type'})
+    getVhost().twice().reply(404, notFound)
+    vhostCreator()
+    post().reply(400, {error: 'bad_request', reason: '{case_clause,…}'})
+    deletePermissions().reply(404, notFound)
+    management().put('/api/vhosts/orders').reply(400, {error: 'bad_request', reason: 'Unsupported default queue type'})
     expect(await run('add_vhost', 'orders')).toEqual({
       exitCode: 65,
       stdout: banner,

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, notFound, origin, overview} from '../helpers/management.js'
+import {management, notFound, origin, overview, vhostCreator} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 describe('explain', () => {
@@ -25,16 +25,10 @@ PUT ${origin}/api/permissions/orders%2Feu/alice  (not sent)
   })
 
   it('prints also the requests that would follow a change', async () => {
-    management()
-      .get('/api/vhosts/neu')
-      .query({disable_stats: 'true'})
-      .reply(404, notFound)
-      .get('/api/whoami')
-      .reply(200, {name: 'guest', tags: []})
+    management().get('/api/vhosts/neu').query({disable_stats: 'true'}).reply(404, notFound)
+    vhostCreator()
     const {stdout} = await run('explain', 'add_vhost', 'neu')
-    expect(stdout).toMatch(
-      /PUT .*\/vhosts\/neu .*\n.*\nGET .*\/whoami\nDELETE .*\/permissions\/neu\/guest {2}\(not sent\)\n$/,
-    )
+    expect(stdout).toMatch(/POST .*\/definitions .*\n.*\nDELETE .*\/permissions\/neu\/guest {2}\(not sent\)\n$/)
   })
 
   it('prints the requests up to a failure, and fails in the same way', async () => {

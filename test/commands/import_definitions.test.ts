@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, overview, whoami} from '../helpers/management.js'
+import {management, overview, vhostCreator} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'import-'))
@@ -41,6 +41,7 @@ describe('import_definitions', () => {
     words,
     banner,
     first: () => {
+      overview()
       vhosts('orders')
       return post()
     },
@@ -127,24 +128,36 @@ describe('import_definitions', () => {
     expect(await run('-q', 'import_definitions', holding(text))).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  it('removes the permissions that the API adds on new virtual hosts, and keeps those of the file', async () => {
-    const text = JSON.stringify({
-      vhosts: [{name: 'old'}, {name: 'new/ä'}, {name: 'own'}],
-      permissions: [{user: 'guest', vhost: 'own', configure: '', write: '', read: ''}],
-    })
+  it('imports new virtual hosts first, and removes the permissions that the API adds in them', async () => {
+    const added = [{name: 'new/ä'}, {name: 'own'}]
+    const permissions = [{user: 'guest', vhost: 'own', configure: '', write: '', read: ''}]
     vhosts('old')
-    post(text).reply(204)
-    whoami(['administrator'])
+    vhostCreator()
+    post({vhosts: added}).reply(204)
     management().delete('/api/permissions/new%2F%C3%A4/guest').reply(204)
-    expect(await run('-q', 'import_definitions', holding(text))).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    // This failure does not count, because the file overwrites these permissions.
+    management().delete('/api/permissions/own/guest').reply(500, '')
+    post({vhosts: [{name: 'old'}], permissions}).reply(204)
+    const text = JSON.stringify({vhosts: [{name: 'old'}, ...added], permissions})
+    expect(await run('-q', 'import_definitions', holding(text))).toEqual(silent)
+  })
+
+  it('imports the rest, and exits with 3, if these permissions cannot be removed', {retry: 0}, async () => {
+    vhosts()
+    vhostCreator()
+    post({vhosts: definitions.vhosts}).reply(204)
+    management().delete('/api/permissions/orders/guest').reply(500, '')
+    post({...definitions, vhosts: []}).reply(204)
+    const stderr = expect.stringContaining("virtual host 'orders' was created, but the permissions")
+    expect(await run('-q', ...words)).toEqual({exitCode: 3, stdout: '', stderr})
   })
 
   it('says that a part may have been imported, and still removes these permissions', async () => {
     vhosts()
-    post().reply(400, {error: 'bad_request', reason: 'tags_not_present'})
-    whoami(['administrator'])
+    vhostCreator()
+    post({vhosts: definitions.vhosts}).reply(400, {error: 'bad_request', reason: 'timeout'})
     management().delete('/api/permissions/orders/guest').reply(404, {error: 'Object Not Found', reason: 'Not Found'})
-    const stderr = 'Error:\ntags_not_present\nSome of the definitions may have been imported.\n'
+    const stderr = 'Error:\ntimeout\nSome of the definitions may have been imported.\n'
     expect(await run('-q', ...words)).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

@@ -27,7 +27,6 @@ describe('set_vhost_tags', () => {
     [{metadata: {...metadata, default_queue_type: 'undefined'}}, {description: 'kept'}],
     [{metadata: {}, description: 'undefined', tags: ['x']}, {description: ''}],
     [{description: 'kept', tags: 'x,y'}, {description: 'kept'}],
-    [{}, {description: ''}],
   ] as const) {
     it(`sends back the old settings: ${JSON.stringify(was)}`, async () => {
       getVhost().reply(200, was)
@@ -35,6 +34,13 @@ describe('set_vhost_tags', () => {
       expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
   }
+
+  it('sends no old settings to a version that has none', {retry: 0}, async () => {
+    getVhost().reply(200, {})
+    overview('3.7.28')
+    put({description: '', tags: ['a', 'b,c']}).reply(204)
+    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+  })
 
   it('clears the tags if none are given', async () => {
     getVhost(awkward.segment).reply(200, {metadata})
@@ -44,7 +50,6 @@ describe('set_vhost_tags', () => {
   })
 
   it('refuses a tag that 3.10.8 would garble', async () => {
-    getVhost().reply(200, {metadata})
     overview('3.10.8')
     const stderr =
       "Error: the management API of this release would garble the tag 'ä', so nothing was changed: use another tag.\n"
@@ -61,7 +66,7 @@ describe('set_vhost_tags', () => {
   for (const tag of [' a', 'a\t', '\u0085a', '']) {
     const isHeld = tag !== ''
     it(`${isHeld ? 'refuses' : 'sends'} the tag ${JSON.stringify(tag)}`, async () => {
-      getVhost().reply(200, {metadata})
+      if (!isHeld) getVhost().reply(200, {metadata})
       if (/[^\0-\x7f]/.test(tag)) overview()
       if (!isHeld) put({description: 'kept', tags: [tag], default_queue_type: 'quorum'}).reply(204)
       const {exitCode, stderr} = await run('set_vhost_tags', 'orders', tag)

@@ -55,7 +55,6 @@ describe('update_vhost_metadata', () => {
 
   for (const release of ['3.8.9', '3.10.8', '3.11.9']) {
     it(`changes nothing if ${release} would ignore the default queue type`, async () => {
-      answerVhost()
       overview(release)
       const stderr = `Error: RabbitMQ ${release} does not have a default queue type that can be changed, which came with 3.11.17.\n`
       const outcome = await run(...words, '--default-queue-type', 'stream')

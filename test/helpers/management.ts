@@ -20,6 +20,12 @@ export const overview = (release = '4.3.6', times = 1) =>
 export const whoami = (tags: readonly string[] | string) =>
   management().get('/api/whoami').reply(200, {name: 'guest', tags})
 
+/** Mocks the requests that precede the creation of a virtual host: the caller, and a configuration without `default_users`. */
+export function vhostCreator() {
+  whoami(['administrator'])
+  management().get('/api/config/effective').reply(200, '[{rabbit,[]}]', {'content-type': 'text/plain'})
+}
+
 /** The body of RabbitMQ's 404. */
 export const notFound = {error: 'Object Not Found', reason: 'Not Found'}
 

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest'
 
 import {scan} from '../../src/command_line/scan.js'
 import {readValues} from '../../src/command_line/values.js'
-import {management, notFound} from '../helpers/management.js'
+import {management, notFound, vhostCreator} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const switches = {
@@ -181,7 +181,12 @@ describe('a command line', () => {
   ]) {
     it(`creates the vhost v with the description text, written as ${typed.join(' ')}`, async () => {
       management().get('/api/vhosts/v').query({disable_stats: 'true'}).reply(404, notFound)
-      management().put('/api/vhosts/v', {description: 'text', tags: ''}).reply(204)
+      vhostCreator()
+      management()
+        .post('/api/definitions', /"name":"v","description":"text"/)
+        .reply(204)
+      management().get('/api/vhosts/v').query({disable_stats: 'true'}).reply(200, {name: 'v'})
+      management().delete('/api/permissions/v/guest').reply(204)
       expect(await run(...typed)).toEqual({exitCode: 0, stdout: 'Adding vhost "v" ...\n', stderr: ''})
     })
   }

@@ -57,7 +57,7 @@ export const vhost: Kind = {
     return undefined
   },
   async create(http, {name, description = '', tags = [], default_queue_type: type, protected_from_deletion}) {
-    await vhosts.createWhole(http, String(name), {
+    await vhosts.create(http, String(name), {
       description: String(description),
       tags: tags as string[],
       ...(type !== undefined && {default_queue_type: String(type)}),
