@@ -75,8 +75,17 @@ export type Declaration = Pick<Exchange, 'type' | 'durable' | 'auto_delete' | 'i
  */
 export async function declare(http: Http, vhost: string, name: string, exchange: Declaration): Promise<void> {
   session.expectOneLine(name)
-  const isCalledNew = (await put(http, vhost, name, exchange)) === 201
-  if (!isCalledNew || http.isRehearsal || (await find(http, vhost, name))) return
+  await declareWith(http, vhost, name, () => put(http, vhost, name, exchange))
+}
+
+/**
+ * Like `declare`, for a caller that builds the request itself.
+ * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again after a mark was cleared
+ */
+export async function declareWith(http: Http, vhost: string, name: string, send: () => Promise<number>): Promise<void> {
+  const isCalledNew = (await send()) === 201
+  // A failed check is no reason to report the declaration as failed.
+  if (!isCalledNew || http.isRehearsal || (await find(http, vhost, name).catch(() => true))) return
   try {
     await deletionMarks.clear(http, (mark) => mark.vhost === vhost && mark.name === name)
   } catch (error) {
@@ -86,7 +95,7 @@ export async function declare(http: Http, vhost: string, name: string, exchange:
       'noPermission',
     )
   }
-  await put(http, vhost, name, exchange)
+  await send()
 }
 
 async function put(http: Http, vhost: string, name: string, exchange: Declaration): Promise<number> {

@@ -47,7 +47,9 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
     }
     await bindings.remove(this.http, {...wanted, ...first})
     // 3.10.8 does nothing, and answers 204, if the exchange was imported without `auto_delete`.
-    if (!this.rehearsal && (await bindings.between(this.http, wanted)).some((each) => bindings.isSame(each, first)))
+    // A failed check is no reason to report the deletion as failed.
+    const left = this.rehearsal ? [] : await bindings.between(this.http, wanted).catch(() => [])
+    if (left.some((each) => bindings.isSame(each, first)))
       throw new ToolError(
         `the broker says that the binding is deleted, but still has it: delete the exchange '${wanted.source}' and declare it again.`,
         'unavailable',

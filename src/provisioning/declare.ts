@@ -14,7 +14,8 @@ import {compare} from './values.js'
 export async function declare(http: Http, kind: FindableKind, wanted: JsonObject): Promise<boolean> {
   const before = await kind.find(http, wanted)
   if (!before) await kind.create(http, wanted)
-  const live = before ?? (await kind.find(http, wanted))
+  // A failed check is no reason to report the declaration as failed.
+  const live = before ?? (await kind.find(http, wanted).catch(() => undefined))
   const differences = live ? compare(wanted, live) : []
   if (differences.length === 0) return !before
   const text = (value: unknown) => (value === undefined ? 'none' : canonical(value as never))

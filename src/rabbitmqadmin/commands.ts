@@ -1,3 +1,4 @@
+import * as exchanges from '../api/exchanges.js'
 import * as queues from '../api/queues.js'
 import {withoutStatistics} from '../api/statistics.js'
 import * as vhosts from '../api/vhosts.js'
@@ -87,6 +88,8 @@ async function declare(broker: Broker, words: readonly string[]): Promise<void> 
   await broker.send(path, async (http) => {
     if (noun === 'binding') await http.post(path, body, {ifLost: 'undone'})
     else if (noun === 'vhost') await declareVhost(http, path, body)
+    else if (noun === 'exchange')
+      await exchanges.declareWith(http, String(body.vhost), String(body.name), () => http.put(path, body))
     else await http.put(path, noun === 'queue' ? withQueueType(body) : body)
   })
   broker.say(`${noun} declared`)

@@ -1,5 +1,7 @@
+import {getItems} from '../api/definitions.js'
+import * as deletionMarks from '../api/deletion_marks.js'
 import {readTextFile} from '../command_line/input.js'
-import {type JsonObject, parseGiven, stringify} from '../erlang/json.js'
+import {isObject, type JsonObject, parseGiven, stringify} from '../erlang/json.js'
 import {path} from '../http/client.js'
 import {replaceFile} from '../output/files.js'
 import type {Broker} from './broker.js'
@@ -21,7 +23,12 @@ export async function importDefinitions(broker: Broker, words: readonly string[]
   const file = expectFile(words)
   const at = pathOf(broker)
   const definitions = await readDefinitions(file)
-  await broker.send(at, (http) => http.post(at, definitions))
+  const {vhost} = broker.settings
+  const exchanges = isObject(definitions) ? getItems(definitions, 'exchanges') : []
+  await broker.send(at, async (http) => {
+    await deletionMarks.clearBeforeImport(http, vhost ? exchanges.map((each) => ({...each, vhost})) : exchanges)
+    await http.post(at, definitions)
+  })
   // The original has the host and the file in this order.
   broker.say(
     `Uploaded definitions from "${broker.host}" to ${file}. The import process may take some time. Consult server logs to track progress.`,

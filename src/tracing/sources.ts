@@ -45,6 +45,7 @@ const copying = ['direct', 'fanout', 'topic', 'headers']
  *
  * @param text the exchange, and after a colon the routing key; both may contain colons themselves
  * @throws ToolError (65) if the exchange does not exist, (69) if another queue would change what happens to messages
+ * or delete the exchange
  */
 export async function exchangeSource(http: Http, vhost: string, text: string): Promise<Source> {
   const {exchange, key} = await splitExchange(http, vhost, text)
@@ -56,16 +57,24 @@ export async function exchangeSource(http: Http, vhost: string, text: string): P
   // Messages that nobody else takes would no longer go there.
   if ((await exchanges.alternateOf(http, vhost, exchange)) !== undefined)
     throw refuse(`exchange '${name}' has an alternate exchange, which would miss messages`)
+  // The broker deletes such an exchange with its last binding, which would be that of the tap.
+  if (exchange.auto_delete === true && (await listKeys(http, vhost, name)).size === 0)
+    throw refuse(`exchange '${name}' is auto-delete and has no bindings, so following it would delete it`)
   if (key !== undefined) return {exchange: name, keys: [key]}
   if (type !== 'direct') return {exchange: name, keys: ['#']}
-  const all = await bindings.list(http, vhost, ['source', 'destination', 'routing_key'])
-  const keys = new Set(all.filter(({source}) => source === name).map(({routing_key: own}) => own))
+  const keys = await listKeys(http, vhost, name)
   if (keys.size === 0)
     throw new ToolError(
       `exchange '${name}' has no bindings: say which key to follow, as in ${name}:KEY.`,
       'unavailable',
     )
   return {exchange: name, keys: [...keys]}
+}
+
+/** The routing keys of the bindings whose source is an exchange. */
+async function listKeys(http: Http, vhost: string, exchange: string): Promise<Set<string>> {
+  const all = await bindings.list(http, vhost, ['source', 'destination', 'routing_key'])
+  return new Set(all.filter(({source}) => source === exchange).map(({routing_key: key}) => key))
 }
 
 async function splitExchange(http: Http, vhost: string, text: string) {

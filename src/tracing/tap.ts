@@ -24,7 +24,14 @@ export class Tap {
 
   async open(exchange: string, keys: readonly string[]): Promise<void> {
     const {http, vhost, name} = this
-    const own: JsonObject = {'x-queue-type': 'classic', 'x-expires': expiryMs, 'x-max-length': length}
+    const own: JsonObject = {
+      'x-queue-type': 'classic',
+      'x-expires': expiryMs,
+      'x-max-length': length,
+      // These override a policy for all queues, by which a full tap would reject publishes or dead-letter its copies.
+      'x-overflow': 'drop-head',
+      'x-dead-letter-exchange': `${name}-nowhere`,
+    }
     await queues.declare(http, vhost, name, {durable: true, auto_delete: false, arguments: own})
     for (const key of keys)
       await bindings.create(http, {

@@ -1,0 +1,92 @@
+import {once} from 'node:events'
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {afterAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
+
+import {makeVhost, sendTo} from '../broker/send.js'
+import {linkTo, ours, ownName, spawnOurs} from '../broker/tools.js'
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {answer, passOn} from '../helpers/front.js'
+import {eventually} from './nodes.js'
+import {behindProxy} from './proxy.js'
+
+const broker = connect(inject('broker'))
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const exists = async () => (await api(broker, 'GET', '/exchanges/effects/events')).status === 200
+
+beforeEach(() => makeVhost(broker, 'effects'))
+afterAll(() => api(broker, 'DELETE', '/vhosts/effects'))
+
+describe('trace_tail --exchange', () => {
+  const tail = ['trace_tail', '-p', 'effects', '--exchange']
+
+  it.each(['events', 'events:key'])('refuses the auto-delete exchange %s until it has a binding', async (source) => {
+    await send('PUT', '/exchanges/effects/events', {type: 'topic', auto_delete: true})
+    const follow = () => ours(broker, [...tail, source, '--timeout', '1'], ownName)
+    expect(await follow()).toMatchObject({exitCode: 69, stderr: expect.stringContaining("'events' is auto-delete")})
+    expect(await exists()).toBe(true)
+    await send('PUT', '/queues/effects/jobs', {durable: true})
+    await send('POST', '/bindings/effects/e/events/q/jobs', {routing_key: '#'})
+    expect(await follow()).toMatchObject({exitCode: 0})
+    expect(await exists()).toBe(true)
+  })
+
+  it('dead-letters no copies by a policy for all queues', async () => {
+    await send('PUT', '/queues/effects/dead', {durable: true})
+    await send('POST', '/bindings/effects/e/amq.fanout/q/dead', {})
+    const definition = {'max-length': 0, 'dead-letter-exchange': 'amq.fanout'}
+    await send('PUT', '/policies/effects/all', {pattern: '^(?!dead)', definition, 'apply-to': 'queues'})
+    const child = spawnOurs(broker, [...tail, 'amq.topic'], ownName)
+    const closed = once(child, 'close')
+    onTestFinished(async () => {
+      child.kill()
+      await closed
+    })
+    await expect.poll(() => send('GET', '/exchanges/effects/amq.topic/bindings/source'), eventually).toHaveLength(1)
+    const message = {routing_key: 'a', payload: 'copy', payload_encoding: 'string', properties: {}}
+    for (let count = 0; count < 3; count++) await send('POST', '/exchanges/effects/amq.topic/publish', message)
+    const get = {count: 3, ackmode: 'ack_requeue_false', encoding: 'auto'}
+    expect(await send('POST', '/queues/effects/dead/get', get)).toEqual([])
+  })
+})
+
+describe('an exchange whose deletion was interrupted', () => {
+  const marks = '/parameters/exchange-delete-in-progress/effects'
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-marks-'))
+  const file = join(directory, 'definitions.json')
+  const exchange = {name: 'events', type: 'direct', durable: true, auto_delete: false, arguments: {}}
+  afterAll(() => rmSync(directory, {recursive: true}))
+
+  it.each([
+    ['rabbitmqctl', ['import_definitions', file], {vhost: 'effects'}],
+    ['rabbitmqadmin', ['import', file], {vhost: 'effects'}],
+    ['rabbitmqadmin', ['-V', 'effects', 'import', file], {}],
+    ['rabbitmqadmin', ['-V', 'effects', 'declare', 'exchange', 'name=events', 'type=direct'], {}],
+  ])('is created by %s, variant %#', async (tool, args, vhost) => {
+    for (const name of ['events', 'other']) await send('PUT', `${marks}/${name}`, {value: true})
+    writeFileSync(file, JSON.stringify({exchanges: [{...exchange, ...vhost}]}))
+    expect(await ours(broker, args, {link: linkTo(tool)})).toMatchObject({exitCode: 0})
+    expect(await exists()).toBe(true)
+    expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
+  })
+})
+
+it.each([
+  [['declare_exchange', 'events']],
+  [['set_policy', 'p', 'x', '{"max-length":1}', '--formatter', 'json']],
+  [['declare_queue', 'new']],
+  [['delete_binding', 'amq.direct', 'jobs']],
+])('%j succeeds if only the check after the change fails', async (args) => {
+  await send('PUT', '/queues/effects/jobs', {durable: true})
+  await send('POST', '/bindings/effects/e/amq.direct/q/jobs', {routing_key: 'a'})
+  let isChanged = false
+  const proxy = await behindProxy(broker, (request, response, front) => {
+    const behave = isChanged ? answer(500) : passOn
+    isChanged ||= request.method !== 'GET'
+    return behave(request, response, front)
+  })
+  expect(await ours(proxy, ['-p', 'effects', ...args], ownName)).toMatchObject({exitCode: 0})
+  expect(isChanged).toBe(true)
+})
