@@ -95,9 +95,13 @@ describe('several endpoints of a cluster of three nodes', {retry: 0, timeout: 90
   async function account(what: string, all: Turn[]) {
     const living = cluster.nodes.find((_, index) => !killed.has(index)) as Broker
     const {body} = await api(living, 'GET', '/definitions')
+    const changes = gates.flatMap(({answered}) => answered.filter(isChange))
+    // The request of `add_vhost`, in every 20th turn, has no name in its path, so duplicates show only in its count.
+    const isImport = (request: string) => request === 'POST /api/definitions'
+    expect(changes.filter(isImport).length).toBeLessThanOrEqual(Math.ceil(turns / 20))
     const wrong = judge(
       all,
-      gates.flatMap(({answered}) => answered.filter(isChange)),
+      changes.filter((request) => !isImport(request)),
       body,
     )
     const counts = Object.entries(wrong).map(([name, {length}]) => `${name} ${length}`)
