@@ -61,8 +61,9 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
       await adaptReason(this.http, this.args.explanation),
       this.flags['per-connection-delay'],
     )
-    const user = await session.whoami(this.http)
-    if (!session.seesAll(user))
+    // The note is no reason to fail after the connections were closed.
+    const user = await session.whoami(this.http).catch(() => undefined)
+    if (user && !session.seesAll(user))
       remark(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
     return this.withNode(`Closed ${chosen.length} connections`)
   }

@@ -28,6 +28,17 @@ function expectClosing(...names: string[]) {
 describe('close_all_connections', () => {
   testBrokerCommand({words, banner: banner.trimEnd(), first: list})
 
+  it('succeeds if only the request for the note about permissions fails', {retry: 0}, async () => {
+    list().reply(200, open)
+    remove('b').reply(204)
+    management().get('/api/whoami').reply(500, '')
+    expect(await run('close_all_connections', '-q', 'why')).toEqual({
+      exitCode: 0,
+      stdout: 'Closed 1 connections\n',
+      stderr: '',
+    })
+  })
+
   testCloseReason(['close_all_connections'], (header) => {
     list().reply(200, open)
     remove('b', header).reply(204)
