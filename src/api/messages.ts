@@ -5,6 +5,7 @@ import {expectList, expectObject} from '../http/shapes.js'
 import {ExchangeNotFound} from './broker_errors.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
+import {assertAvailable} from './unavailable_queues.js'
 import * as vhosts from './vhosts.js'
 
 /** The properties of a message by their AMQP names, with its headers among them. */
@@ -95,7 +96,7 @@ export async function get(
     return found.map((message) => ({...message, queue: name}))
   } catch (error) {
     if (HttpError.is(error, 404)) {
-      await queues.assertAvailable(http, vhost, [name])
+      await assertAvailable(http, vhost, [name])
       throw queues.missing(vhost, name)
     }
     if (error instanceof TooLarge)

@@ -48,9 +48,9 @@ export function describeOutage(queue: Pick<Queue, 'vhost' | 'name'> & Availabili
   return `${subject} has lost quorum (offline: ${members.filter((member) => !online.includes(member)).join(', ')})`
 }
 
-/** A step needs the count of a queue that has none. The exit code is 69. */
+/** A step needs a queue that is unavailable, or a count that is unknown. The exit code is 69. */
 export class QueueUnavailable extends ToolError {
   constructor(queue: Parameters<typeof describeOutage>[0]) {
-    super(`${describeOutage(queue)}, so its message count is unknown: try again when it is running.`, 'unavailable')
+    super(`${describeOutage(queue)}: try again when it is running.`, 'unavailable')
   }
 }

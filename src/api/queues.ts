@@ -80,20 +80,26 @@ export const listEverywhere = (http: Http): Promise<Queue[]> =>
  * @param columns the fields to request, with `name`, and with `vhost` for `/queues`
  */
 export async function listWithTotals(http: Http, path: string, columns: readonly string[]): Promise<Queue[]> {
-  const request = (fields: readonly string[], query: Record<string, string>) =>
-    // The rows are sorted later, and sorting them takes 3.10.8 up to half of its time.
-    http.list<Queue>(path, {columns: [...new Set(fields)].join(), ...query, sort: ''}, queueShape)
-  const [responding, defined] = await Promise.all([
-    request(columns, withoutStatistics),
-    request([...columns, ...availabilityFields, 'exclusive', 'auto_delete'], noStatistics),
-  ])
-  const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
+  const [responding, defined] = await listBothWays(http, path, columns)
   const keys = new Set(responding.map(keyOf))
   // Clients create and delete temporary queues all the time, so the two responses often differ in those.
   const isOmitted = (queue: Queue) =>
     !keys.has(keyOf(queue)) && !(isAvailable(queue) && (queue.exclusive || queue.auto_delete))
   return [...responding, ...defined.filter(isOmitted)]
 }
+
+/** Requests what the queues report themselves, and what the metadata store knows of them. */
+export function listBothWays(http: Http, path: string, columns: readonly string[]): Promise<[Queue[], Queue[]]> {
+  const request = (fields: readonly string[], query: Record<string, string>) =>
+    // The rows are sorted later, and sorting them takes 3.10.8 up to half of its time.
+    http.list<Queue>(path, {columns: [...new Set(fields)].join(), ...query, sort: ''}, queueShape)
+  return Promise.all([
+    request(columns, withoutStatistics),
+    request([...columns, ...availabilityFields, 'exclusive', 'auto_delete'], noStatistics),
+  ])
+}
+
+const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
 
 const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 
@@ -353,25 +359,6 @@ async function findIn(
     const reason = await vhosts.explainNotFound(http, vhost)
     throw reason instanceof VhostNotFound ? new QueueNotFound(name) : reason
   }
-}
-
-/** Lists the queues of a virtual host that are down or have lost quorum, with what `describeOutage` needs. */
-export async function listUnavailable(http: Http, vhost: string): Promise<Queue[]> {
-  const all = await vhosts.listContentsIfAny(http, vhost, 'queues', (path, ...more) => {
-    const columns = ['name', ...availabilityFields, ...more].join()
-    return http.list<Queue>(path, {columns, ...noStatistics, sort: ''}, queueShape)
-  })
-  return all.filter((queue) => !isAvailable(queue)).map((queue) => ({...queue, vhost}))
-}
-
-/**
- * Checks that queues can take or give messages now. Those that do not exist are not its concern.
- * @throws QueueUnavailable for the first that is down or has lost quorum
- */
-export async function assertAvailable(http: Http, vhost: string, names: readonly string[]): Promise<void> {
-  if (names.length === 0) return
-  const unavailable = (await listUnavailable(http, vhost)).find(({name}) => names.includes(name))
-  if (unavailable) throw new QueueUnavailable(unavailable)
 }
 
 function toAmqpError(error: unknown): AmqpError | undefined {

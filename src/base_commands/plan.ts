@@ -1,9 +1,7 @@
 import {existsSync} from 'node:fs'
-
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import type {InferredFlags} from '@oclif/core/interfaces'
-
 import * as session from '../api/session.js'
 import {writeText} from '../arguments/definition_files.js'
 import {BrokerError, ToolError} from '../errors.js'
@@ -20,7 +18,9 @@ import type {Need} from '../provisioning/plan.js'
 import {needsOf} from '../provisioning/report.js'
 import {hideSecrets, verify} from '../provisioning/result.js'
 import {undoOf} from '../provisioning/undo.js'
+import {Unfinished} from '../replacing/attempt.js'
 import {finishLeft} from '../replacing/index.js'
+import {listLeft} from '../replacing/job.js'
 import {BrokerCommand} from './broker.js'
 
 /** The options of all commands that carry out a plan. */
@@ -68,11 +68,20 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
     for (const note of this.comparison.notes) remark(`Note: ${note}.`)
   }
 
-  /** What one user has left must not keep others with fewer rights from their own work. */
+  /** Whether the command has to wait for an unfinished replacement in a virtual host. */
+  protected dependsOn(_vhost: string): boolean {
+    return true
+  }
+
+  /** An earlier run must not block the work of users with fewer rights, nor work elsewhere while it waits for a node. */
   private async finishEarlierRun(): Promise<boolean> {
     try {
       return await finishLeft(this.http)
     } catch (error) {
+      if (error instanceof Unfinished && !(await listLeft(this.http)).some(({vhost}) => this.dependsOn(vhost))) {
+        remark(`Warning: an earlier run in another virtual host is unfinished: ${error.message}`)
+        return false
+      }
       if (!(error instanceof ToolError) || error.exit !== 'noPermission') throw error
       remark(`Warning: this user cannot finish an earlier run, which an administrator has to do: ${error.message}`)
       return false

@@ -41,6 +41,10 @@ export default class Apply extends PlanCommand<typeof Apply> {
     return this.flags
   }
 
+  protected override dependsOn(vhost: string) {
+    return this.comparison === undefined || this.comparison.vhosts.has(vhost) || this.flags['prune-vhosts']
+  }
+
   protected override compare() {
     const {vhost, override: overrides} = this.flags
     const options = {vhost: this.askedVhost, defaultVhost: vhost, overrides}

@@ -7,6 +7,7 @@ import {withdraw} from '../backup/withdraw.js'
 import {BrokerCommand} from '../base_commands/broker.js'
 import {timeout, vhost} from '../command_line/flags.js'
 import {ToolError, UsageError} from '../errors.js'
+import {assertDeadLettersArrive} from '../moving/room.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
 import {print, remark, stdout, writeBytes} from '../output/streams.js'
@@ -35,7 +36,8 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
       summary: 'Reject the messages: they are dead-lettered if the queue says where to, else dropped',
     }),
     'allow-data-loss': Flags.boolean({
-      summary: 'With --remove and JSON: also remove messages that cannot be published again as they were',
+      summary:
+        'Also remove messages that cannot be published again as they were (with JSON), or reject them while their dead-letter queue is down',
     }),
     raw: Flags.boolean({summary: 'Print the payloads alone, byte for byte'}),
     truncate: Flags.integer({min: 0, helpValue: '<bytes>', summary: 'Show only the first bytes of each payload'}),
@@ -66,6 +68,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     })
     if (queue.type === 'stream')
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
+    if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.http, vhost, {...queue, name})
     const fate = remove ? 'remove' : reject ? 'reject' : 'keep'
     if (fate !== 'keep' && !this.rehearsal) return this.take(fate)
     const found = await messages.get(this.http, {vhost, name}, {count, fate, truncate})

@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {objectNotFound, QueueNotFound} from '../api/broker_errors.js'
 import * as overview from '../api/overview.js'
+import {isAvailable, QueueUnavailable} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {countedQueues, lossFlags} from '../base_commands/counted_queues.js'
 import {RemovalCommand} from '../base_commands/removal.js'
@@ -34,7 +35,10 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
     const {http, flags, selection} = this
     return {
       ...countedQueues(http, flags, selection),
-      async remove({name, type}: queues.Queue) {
+      async remove(queue: queues.Queue) {
+        const {name, type} = queue
+        // The broker would not respond until a killed node is back (4.0.5, 4.2.5).
+        if (!isAvailable(queue)) throw new QueueUnavailable({...queue, vhost: flags.vhost})
         if (type === 'stream') throw new ToolError('a stream cannot be purged', 'unavailable')
         await queues.purge(http, flags.vhost, name)
       },

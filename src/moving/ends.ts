@@ -5,6 +5,7 @@ import type {Queue} from '../api/queue.js'
 import * as queues from '../api/queues.js'
 import {Routing} from '../api/routing.js'
 import * as session from '../api/session.js'
+import {assertAvailable} from '../api/unavailable_queues.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {countBytes, countIfKnown, type Place} from './counts.js'
@@ -21,12 +22,14 @@ export interface Source extends Place {
    * drops what was delivered too often.
    */
   isFragile: boolean
+  /** How often each message can at least be put back before the queue drops it. Infinity without a delivery limit. */
+  returnsLeft: number
 }
 
 /** @throws ToolError (65) if the queue does not exist; QueueUnavailable */
 async function find(http: Http, {vhost, name}: Place): Promise<Queue> {
   session.expectOneLine(name)
-  await queues.assertAvailable(http, vhost, [name])
+  await assertAvailable(http, vhost, [name])
   return queues.get(http, vhost, name, members).catch(async (error) => {
     throw error instanceof QueueNotFound ? await queues.missingHere(http, vhost, name) : error
   })
@@ -49,12 +52,14 @@ export async function sourceOf(http: Http, place: Place): Promise<Source> {
       `'${place.name}' is an auto-delete queue: it would end with the move, and lose the messages that are left.`,
       'unavailable',
     )
-  return {...place, type, isFragile: type === 'quorum' && (await mayDropReturned(http, place.vhost, queue))}
+  const returnsLeft = type === 'quorum' ? await countReturnsLeft(http, place.vhost, queue) : Number.POSITIVE_INFINITY
+  return {...place, type, isFragile: returnsLeft <= 0, returnsLeft}
 }
 
-async function mayDropReturned(http: Http, vhost: string, queue: Queue): Promise<boolean> {
+/** The statistics count redeliveries for the whole queue, so all may have been of one message. */
+async function countReturnsLeft(http: Http, vhost: string, queue: Queue): Promise<number> {
   const [{keeps}] = (await findKeepers(http, vhost, [queue])) as [Keeper]
-  return (queue.message_stats?.redeliver ?? 0) >= keeps.limit('delivery-limit')
+  return keeps.limit('delivery-limit') - (queue.message_stats?.redeliver ?? 0)
 }
 
 /** Where messages go. */
@@ -154,7 +159,7 @@ export async function openExchange(
     )
   const routing = await Routing.read(http, vhost)
   const behind = new Set([name, alternate ?? name].flatMap((each) => [...routing.queuesBehind(each)]))
-  await queues.assertAvailable(http, vhost, [...behind])
+  await assertAvailable(http, vhost, [...behind])
   const reached = (
     await queues.list(http, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
   ).filter((queue) => behind.has(queue.name))

@@ -1,11 +1,12 @@
 import {QueueUnavailable} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
+import {assertAvailable} from '../api/unavailable_queues.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {withProgress} from '../output/streams.js'
 import {count, type Place} from './counts.js'
 import type {Source} from './ends.js'
-import {type End, movePortion} from './portion.js'
+import {type End, mostAhead, movePortion} from './portion.js'
 import {countRefused} from './refusal.js'
 import type {Route} from './route.js'
 
@@ -39,6 +40,13 @@ export interface Moved extends End {
  */
 const portionSize = 1000
 
+/**
+ * If a receiver goes down, the shovel puts the messages that it holds back again and again, and counts each time as a move. So it
+ * has to end before they reach the delivery limit. Half of that limit is a margin, since they do not take exact turns.
+ */
+const maxPortionOf = (source: Source): number =>
+  Math.min(portionSize, mostAhead(source) * Math.max(1, Math.floor(source.returnsLeft / 2)))
+
 /** Moves messages, one portion after the other, so that it can end between two of them. */
 export async function move(http: Http, order: Order): Promise<Moved> {
   const {source, queue, total} = order
@@ -47,7 +55,7 @@ export async function move(http: Http, order: Order): Promise<Moved> {
     source: await count(http, source),
     destination: queue && order.mayReturn ? await count(http, queue) : undefined,
   }
-  const most = source.isFragile ? total : portionSize
+  const most = source.isFragile ? total : maxPortionOf(source)
   let gone = 0
   let room = 0
   const describe = () => `${gone} of ${total} messages moved`
@@ -88,11 +96,12 @@ export async function move(http: Http, order: Order): Promise<Moved> {
  * @throws ToolError (3) if a receiver is unavailable
  */
 async function assertReceived(http: Http, {source, route, receivers}: Order, moved: number): Promise<void> {
-  await queues.assertAvailable(http, route.vhost, receivers).catch((error) => {
+  await assertAvailable(http, route.vhost, receivers).catch((error) => {
     if (!(error instanceof QueueUnavailable)) throw error
-    throw new ToolError(
-      `the move stopped after at least ${moved} messages, and the rest is still in '${source.name}': ${error.message}`,
-      'partial',
-    )
+    const start = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
+    const rest = source.isFragile
+      ? `'${source.name}' has dropped or dead-lettered those that reached its delivery limit meanwhile, and has the rest.`
+      : `The rest is still in '${source.name}'.`
+    throw new ToolError(`${start}, since ${error.message} ${rest}`, 'partial')
   })
 }

@@ -39,7 +39,7 @@ const countMs = 500
  * How many messages a shovel may hold at once. When a shovel ends, a quorum queue forgets the acknowledgements that still wait
  * behind 32 others for its disk, so that these messages would be moved again (4.3.6).
  */
-const mostAhead = ({type}: QueueDepth): number => (type === 'quorum' ? 30 : 1000)
+export const mostAhead = ({type}: Pick<QueueDepth, 'type'>): number => (type === 'quorum' ? 30 : 1000)
 /** How long a shovel may be idle before it is removed. Only of classic queues it is certain at once that they are empty. */
 const patienceFor = ({type, messages}: QueueDepth): number => (type === 'classic' && messages === 0 ? 1000 : 10_000)
 /** How long a shovel may hold messages and do nothing. After a crash of the broker it may wait for ever. */

@@ -1,4 +1,3 @@
-import * as queues from '../api/queues.js'
 import type {Http} from '../http/client.js'
 import {fromJson} from '../output/columns.js'
 import {counted} from '../output/words.js'
@@ -25,7 +24,6 @@ export async function requeue(http: Http, source: Source, wanted: Pick<Order, 't
     return {result, given: new Map([[source.name, wanted.total]])}
   }
   const receivers = origins.queues.map(({name}) => name)
-  await queues.assertAvailable(http, source.vhost, receivers)
   const before = {source: await count(http, source)}
   const detour = await Detour.open(http, source, origins)
   return through(detour, async () => {

@@ -2,10 +2,11 @@ import {effectivePolicy} from '../api/effective_policy.js'
 import * as overview from '../api/overview.js'
 import * as policies from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
-import {type Count, sumOf} from '../api/queue_counts.js'
+import {type Count, QueueUnavailable, sumOf} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {Retention, waitingLimits} from '../api/retention.js'
 import {Routing} from '../api/routing.js'
+import {listUnavailable} from '../api/unavailable_queues.js'
 import type {Http} from '../http/client.js'
 import {duration, size} from '../output/numbers.js'
 import {countNow} from './counts.js'
@@ -72,12 +73,29 @@ export function deadLetterQueues({keeps}: Keeper, routing: Routing): Set<string>
   return exchange === undefined ? new Set() : routing.queuesBehind(String(exchange), key)
 }
 
+/**
+ * Checks that the dead letters of a queue would arrive: the broker drops those for a queue that is down.
+ * @throws QueueUnavailable
+ */
+export async function assertDeadLettersArrive(
+  http: Http,
+  vhost: string,
+  queue: Pick<Queue, 'name' | 'type' | 'arguments'>,
+): Promise<void> {
+  const unavailable = await listUnavailable(http, vhost)
+  if (unavailable.length === 0) return
+  const [[keeper], routing] = await Promise.all([findKeepers(http, vhost, [queue]), Routing.read(http, vhost)])
+  const receivers = deadLetterQueues(keeper as Keeper, routing)
+  const down = unavailable.find(({name}) => receivers.has(name))
+  if (down) throw new QueueUnavailable(down)
+}
+
 /** Finds out whether dead letters of a queue come to one that keeps them, perhaps through others. */
 export async function findLetterBoxes(http: Http, vhost: string): Promise<(queue: Keeper) => boolean> {
   const [routing, all, unavailable] = await Promise.all([
     Routing.read(http, vhost),
     queues.list(http, vhost, ['name', 'type', 'arguments']),
-    queues.listUnavailable(http, vhost),
+    listUnavailable(http, vhost),
   ])
   const keepers = new Map((await findKeepers(http, vhost, all)).map((queue) => [queue.name, queue]))
   // Dead letters for a queue that is down are dropped.

@@ -34,6 +34,8 @@ export class Comparison {
     readonly repeat: (http: Http) => Promise<Plan>,
     /** The changes that are left out. */
     readonly left: readonly Change[],
+    /** The virtual hosts that the files describe. */
+    readonly vhosts: ReadonlySet<string>,
   ) {}
 
   /**
@@ -62,7 +64,7 @@ export class Comparison {
     const isShown = ({from, to}: Difference) => ![from, to].some((value) => wanted.secrets.has(String(value)))
     for (const loss of plan.losses)
       loss.fields = loss.fields.map((field) => (isShown(field) ? field : {path: field.path}))
-    return new Comparison(cluster, plan, wanted.secrets, wanted.notes, repeat, left)
+    return new Comparison(cluster, plan, wanted.secrets, wanted.notes, repeat, left, wanted.vhosts)
   }
 }
 

@@ -41,7 +41,7 @@ export async function replaceOrUndo({kind, name}: Item, {replace, undo, isReplac
     if (isAsBefore) throw error
     if (isAsBefore === undefined)
       throw new Unfinished(
-        `${error.message} The ${kind} '${name}' is half replaced. Nothing is lost: run the command again when the broker answers.`,
+        `${error.message} The ${kind} '${name}' is half replaced. Nothing is lost: the next run finishes it.`,
         'partial',
         {cause: error},
       )

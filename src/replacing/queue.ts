@@ -7,6 +7,7 @@ import * as policies from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
 import {isAvailable} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
+import {assertAvailable} from '../api/unavailable_queues.js'
 import {shellWord} from '../command_line/shell.js'
 import {canonical} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
@@ -135,7 +136,7 @@ async function bringBack(work: Work, definition: Definition): Promise<void> {
   if (!(await find(http, item))) await create(work, name, definition)
   for (const binding of item.bindings ?? []) await bindings.create(http, binding)
   if (await find(http, holder)) {
-    await queues.assertAvailable(http, vhost, [name, holder.name])
+    await assertAvailable(http, vhost, [name, holder.name])
     const route = await Route.toQueue(http, vhost, name, `${holder.name}-back`)
     await through(route, async () => {
       await pass(work, {name: holder.name, type: 'quorum'}, route)

@@ -164,8 +164,7 @@ describe('delete_queue', () => {
       expect(await run(...words, '-e')).toEqual({
         exitCode: 69,
         stdout: "Deleting queue 'q' on vhost 'orders' if queue is empty ...\n",
-        stderr:
-          "Error: queue 'q' in vhost 'orders' is down on node rabbit@three, so its message count is unknown: try again when it is running.\n",
+        stderr: "Error: queue 'q' in vhost 'orders' is down on node rabbit@three: try again when it is running.\n",
       })
     })
 

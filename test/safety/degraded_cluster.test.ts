@@ -90,6 +90,10 @@ beforeAll(async () => {
   await prepare('dead-letters')
   await declare(first, 'dead-letters', 'spare', ids.length)
   await declare(first, 'dead-letters', 'short', 0, {'x-max-length': 10, 'x-dead-letter-exchange': 'amq.fanout'})
+  await declare(first, 'dead-letters', 'work', ids.length, {'x-dead-letter-exchange': 'amq.fanout'})
+  await makeVhost(first, 'requeued')
+  await declare(third, 'requeued', 'orders', 0, {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
+  for (const name of ['failed', 'unrelated']) await declare(first, 'requeued', name, ids.length)
   await makeVhost(first, 'replicated')
   await declare(third, 'replicated', 'orders', ids.length, {'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1})
 })
@@ -131,6 +135,21 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     expect(stderr).toContain('would drop 90 of 100')
     expect(exitCode).toBe(2)
     expect(await peek('dead-letters', 'spare')).toEqual(ids)
+  })
+
+  it('get_messages --reject keeps messages whose dead-letter queue it is', async () => {
+    const {exitCode, stderr} = await rmqctl('get_messages', '-p', 'dead-letters', 'work', '--reject', '--count', '100')
+    expect(await peek('dead-letters', 'work')).toEqual(ids)
+    expect(stderr).toContain(`queue 'orders' in vhost 'dead-letters' is down on node ${third.node}`)
+    expect(exitCode).toBe(69)
+  })
+
+  it('requeue_messages is refused only if messages may come from the queue', async () => {
+    const {exitCode, stderr} = await rmqctl('requeue_messages', '-p', 'requeued', 'failed')
+    expect(stderr).toContain(`queue 'orders' in vhost 'requeued' is down on node ${third.node}`)
+    expect(exitCode).toBe(69)
+    expect(await rmqctl('requeue_messages', '-p', 'requeued', 'unrelated')).toMatchObject({exitCode: 0})
+    for (const name of ['failed', 'unrelated']) expect(await peek('requeued', name)).toEqual(ids)
   })
 
   it('the queue is listed, and its count is unknown', async () => {
@@ -225,7 +244,11 @@ it('the quorum queue has every message after all outages', async () => {
 
 describe('a node that stops while a command runs', () => {
   /** Runs rmqctl through a reverse proxy that stops the third node before it forwards the first matching request. */
-  async function runStopping(trigger: RegExp, args: string[], before: () => Promise<unknown> = async () => {}) {
+  async function runStopping(
+    trigger: RegExp,
+    args: string[],
+    {before = async () => {}, whileDown = async () => {}} = {},
+  ) {
     const front = new Front(first.url)
     let stopped: Promise<void> | undefined
     const url = await front.http(async (request, response) => {
@@ -236,7 +259,9 @@ describe('a node that stops while a command runs', () => {
       response.writeHead(status, headers).end(body)
     })
     try {
-      return await ours({...first, url}, args, ownName)
+      const outcome = await ours({...first, url}, args, ownName)
+      await whileDown()
+      return outcome
     } finally {
       await front.close()
       await ctl(third, 'start_app')
@@ -248,29 +273,59 @@ describe('a node that stops while a command runs', () => {
     await makeVhost(first, 'late')
     await declare(third, 'late', 'orders', 0)
     // The permissions are checked between the plan and the first change.
-    const {exitCode, stdout} = await runStopping(/^GET .*\/users\/guest\/permissions/, pruneQueues('late'), () =>
-      fill(first, 'late', 'orders', ids.length),
-    )
+    const {exitCode, stdout} = await runStopping(/^GET .*\/users\/guest\/permissions/, pruneQueues('late'), {
+      before: () => fill(first, 'late', 'orders', ids.length),
+    })
     expect(await idsIn('late', 'orders')).toEqual(ids)
     expect(stdout).toContain(`is down on node ${third.node}`)
     expect(exitCode).toBe(2)
   })
 
-  it('ends move_messages with 3 if it has the destination', async () => {
-    await makeVhost(first, 'moving')
-    await declare(third, 'moving', 'orders', 0)
-    await declare(first, 'moving', 'spare', ids.length)
-    const {exitCode, stderr} = await runStopping(/^POST \/api\/definitions/, [
-      'move_messages',
-      '-p',
-      'moving',
-      'spare',
-      'orders',
-    ])
-    expect([...(await idsIn('moving', 'spare')), ...(await idsIn('moving', 'orders'))].sort()).toEqual(ids.toSorted())
+  it.each([
+    ['classic', {}],
+    ['quorum', {'x-queue-type': 'quorum', 'x-delivery-limit': 20}],
+    ['strict', {'x-queue-type': 'quorum', 'x-delivery-limit': 3}],
+  ])('ends move_messages from a %s queue with 3 if it has the destination', async (vhost, args) => {
+    const many = Array.from({length: 1000}, (_, id) => `${id}`)
+    await makeVhost(first, vhost)
+    await declare(third, vhost, 'orders', 0)
+    await declare(first, vhost, 'spare', many.length, args)
+    const move = ['move_messages', '-p', vhost, 'spare', 'orders']
+    const {exitCode, stderr} = await runStopping(/^POST \/api\/definitions/, move)
+    expect([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))].sort()).toEqual(many.sort())
     expect(stderr).toContain(`is down on node ${third.node}`)
     expect(exitCode).toBe(3)
   })
+
+  it('leaves a conversion for the next run, and blocks no other virtual host', async () => {
+    await prepare('half')
+    await makeVhost(first, 'elsewhere')
+    const convert = ['convert_queues', '-p', 'half']
+    const {exitCode} = await runStopping(/^DELETE \/api\/bindings\/half/, convert, {
+      async whileDown() {
+        expect(await rmqctl(...convert)).toMatchObject({exitCode: 3, stderr: expect.stringContaining(third.node)})
+        const apply = await rmqctl('apply', '-p', 'elsewhere', file({queues: [{name: 'new'}]}))
+        expect(apply).toMatchObject({exitCode: 0, stderr: expect.stringContaining('is unfinished')})
+      },
+    })
+    expect(exitCode).toBe(3)
+    expect(await rmqctl(...convert)).toMatchObject({exitCode: 0})
+    expect(await listQueues('half')).toMatchObject([{name: 'orders', type: 'quorum'}])
+    // The stopped node forgets its last acknowledgements, so messages may arrive twice.
+    expect(new Set(await idsIn('half', 'orders'))).toEqual(new Set(ids))
+  })
+})
+
+it('move_messages refuses a quorum queue whose only member is on a drained node', async () => {
+  await makeVhost(first, 'drained')
+  await declare(third, 'drained', 'orders', 0, {'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1})
+  await declare(first, 'drained', 'spare', ids.length)
+  expect(await third.tool('rabbitmq-upgrade', ['drain'])).toMatchObject({exitCode: 0})
+  const {exitCode, stderr} = await rmqctl('move_messages', '-p', 'drained', 'spare', 'orders')
+  expect(await third.tool('rabbitmq-upgrade', ['revive'])).toMatchObject({exitCode: 0})
+  expect(await idsIn('drained', 'spare')).toEqual(ids)
+  expect(stderr).toContain(third.node)
+  expect(exitCode).toBe(69)
 })
 
 it('delete_queue refuses a condition for a stream, where the broker ignores it', async () => {
