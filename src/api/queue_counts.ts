@@ -22,6 +22,10 @@ export const isAvailable = (queue: Availability): boolean =>
 const hasLostQuorum = ({type, members, online}: Availability): boolean =>
   type === 'quorum' && Array.isArray(members) && Array.isArray(online) && online.length <= members.length / 2
 
+/** Whether a quorum queue is only between two leaders: it is `down` for some seconds, while most of its members are online. */
+export const isElecting = (queue: Availability): boolean =>
+  queue.type === 'quorum' && queue.state === 'down' && Array.isArray(queue.online) && !hasLostQuorum(queue)
+
 type CountField = 'messages' | 'messages_ready' | 'message_bytes'
 
 /** Reads a count from a queue of the API. */

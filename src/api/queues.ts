@@ -278,7 +278,7 @@ export async function remove(http: Http, vhost: string, name: string, conditions
 
 /**
  * The broker's own check is not enough. It ignores the conditions for a stream, and for a classic queue whose node was stopped with
- * `stop_app` (4.0.5 to 4.3.6).
+ * `stop_app` (4.0.5 to 4.3.6). It refuses both for a quorum queue.
  */
 async function assertConditions(http: Http, vhost: string, name: string, conditions: Condition[]): Promise<void> {
   const queue = conditions.length > 0 ? await findBeforeDeletion(http, vhost, name) : undefined

@@ -5,7 +5,7 @@ import * as consumers from '../api/consumers.js'
 import * as messages from '../api/messages.js'
 import * as policies from '../api/policies.js'
 import type {Queue} from '../api/queue.js'
-import {isAvailable} from '../api/queue_counts.js'
+import {isAvailable, isElecting} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {assertAvailable} from '../api/unavailable_queues.js'
 import {shellWord} from '../command_line/shell.js'
@@ -92,7 +92,7 @@ function isLike(queue: Queue, wanted: Definition): boolean {
  */
 async function discardIfUnavailable({http, item, note}: Work): Promise<boolean> {
   const queue = item.discardsIfUnavailable ? await queues.findCounted(http, item.vhost, item.name) : undefined
-  if (!queue || isAvailable(queue)) return false
+  if (!queue || isAvailable(queue) || isElecting(queue)) return false
   item.bindings = (await bindingsFor(http, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
   await note()
   await queues.remove(http, item.vhost, item.name, [])

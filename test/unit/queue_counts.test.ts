@@ -2,7 +2,7 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, it} from 'vitest'
 
-import {countOf, describeOutage, sumOf} from '../../src/api/queue_counts.js'
+import {countOf, describeOutage, isElecting, sumOf} from '../../src/api/queue_counts.js'
 import {root} from '../helpers/built.js'
 
 const quorum = {type: 'quorum', state: 'running', members: ['a', 'b', 'c']}
@@ -29,6 +29,11 @@ describe('the count of a queue', {retry: 0}, () => {
     expect(describeOutage({vhost: '/', name: 'q', ...quorum, online: ['a']})).toBe(
       "queue 'q' in vhost '/' has lost quorum (offline: b, c)",
     )
+  })
+
+  it('returns soon if only the leader is missing', () => {
+    const down = {...quorum, state: 'down'}
+    expect([['a', 'b'], ['a'], []].map((online) => isElecting({...down, online}))).toEqual([true, false, false])
   })
 
   it('has no default anywhere in the source', () => {
