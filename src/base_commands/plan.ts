@@ -168,7 +168,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
         : refused[0]?.objection
     const {changes, losses} = this.comparison.plan
     const outage = [...changes, ...losses].find((each) => each.outage)?.outage
-    const note = outage ? ` The ${outage}, so its message count is unknown.` : ''
+    const note = outage ? ` The ${outage}, so its message count is unknown: if you can, start the node first.` : ''
     throw new ToolError(`nothing was changed: ${advice}.${note}`, 'differs')
   }
 
