@@ -73,8 +73,9 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const remove = (conditions: queues.Condition[]) =>
       queues.remove(this.http, this.flags.vhost, this.args.queue_name, conditions)
     await remove(this.conditions).catch((error) => {
+      // Only our own refusals are overridden. That of the broker, for a quorum queue, stands.
       const isUnchecked =
-        error instanceof QueueUnavailable || (error instanceof AmqpError && error.code === 'not_implemented')
+        error instanceof QueueUnavailable || (error instanceof AmqpError && error.subject.endsWith('by streams'))
       if (!isUnchecked || !this.isLossAllowed) throw error
       return remove([])
     })

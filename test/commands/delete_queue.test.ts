@@ -168,6 +168,15 @@ describe('delete_queue', () => {
       })
     })
 
+    it('keeps a running quorum queue, which the broker refuses, also with --allow-data-loss', async () => {
+      answerQueue({type: 'quorum', messages_ready: 100})
+      check().reply(200, {...running, type: 'quorum', messages_ready: 100})
+      refused('queue.delete operations with if-empty flag set are not supported by quorum queues', {'if-empty': 'true'})
+      const {exitCode, stderr} = await run(...words, '-e', '--allow-data-loss')
+      expect(stderr).toContain('not supported by quorum queues')
+      expect(exitCode).toBe(69)
+    })
+
     it('deletes an unavailable queue with --allow-data-loss', async () => {
       listed([down])
       check().reply(500)
