@@ -6,8 +6,8 @@ import {isAtLeast} from './releases.js'
 /** The limits for messages that wait in a queue. */
 export const waitingLimits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const
 
-/** Where both set a limit, the stricter one counts. */
-const limits = [...waitingLimits, 'delivery-limit', 'max-age'] as const
+/** The settings by which a queue drops messages. Where a policy and an argument set one, the stricter counts. */
+export const limits = [...waitingLimits, 'delivery-limit', 'max-age'] as const
 
 export type Limit = (typeof limits)[number]
 

@@ -1,5 +1,6 @@
 import {effectivePolicy} from '../../api/effective_policy.js'
 import {type NamedPolicy, withoutMirroring} from '../../api/policies.js'
+import {limits} from '../../api/retention.js'
 import {agree, groupsOf, listed} from '../../output/words.js'
 import {Cluster} from '../cluster.js'
 import type {Finding} from '../finding.js'
@@ -75,9 +76,6 @@ function adviseRemoval(cluster: Cluster): Pick<Finding, 'message' | 'command'> {
     command: [removeCommand],
   }
 }
-
-/** Policy settings that make a queue drop messages. */
-const limits = ['max-length', 'max-length-bytes', 'message-ttl', 'max-age', 'expires', 'delivery-limit']
 
 /**
  * Finds a queue that gets a new limit when mirroring is removed. A policy that only mirrors is deleted, so the next one
