@@ -19,14 +19,14 @@ const onOneOnly = [
   'shell',
   'standalone',
   'tab_key',
-].map((name) => `test/broker/${name}.test.ts`)
+].map((name) => `test/*/${name}.test.ts`)
 
 /** The tests of the first release take longest. So these run at the same time as the rest, on the broker of those above. */
-const besides = ['links', 'mirrors', 'names', 'streams'].map((name) => `test/broker/${name}.test.ts`)
+const besides = ['links', 'mirrors', 'names', 'streams'].map((name) => `test/*/${name}.test.ts`)
 
 /** These take long or start brokers of all releases, so they run only with the newest one, which has no migration to test. */
 const onNewestOnly = ['fleet', ...(process.env.RMQCTL_TEST_FULL ? [] : ['interrupted_conversions'])].map(
-  (name) => `test/broker/${name}.test.ts`,
+  (name) => `test/*/${name}.test.ts`,
 )
 
 const onNone = (
@@ -52,7 +52,7 @@ const onBroker = (name: string, release: Release, files: {include: string[]; exc
     ...files,
     provide: {release},
     globalSetup: ['test/helpers/broker/shared.ts'],
-    setupFiles: ['test/broker/leaving.ts'],
+    setupFiles: ['test/helpers/live/leaving.ts'],
     runner: 'test/helpers/broker/runner.ts',
     // The files share one broker and the modules that they import.
     fileParallelism: false,
@@ -77,7 +77,7 @@ const walked: readonly Release[] = ['3.10.8', '4.0.5']
 const onMachines = (release: Release) => ({
   test: {
     name: `cluster ${release}`,
-    include: ['test/cluster/*.test.ts'],
+    include: ['test/cluster/walk.test.ts'],
     provide: {release},
     hookTimeout: 300_000,
     sequence: {groupOrder: 2},
@@ -87,7 +87,7 @@ const onMachines = (release: Release) => ({
 export default defineConfig({
   test: {
     projects: [
-      onNone('unit', {include: ['test/unit/**/*.test.ts', 'test/inventory.test.ts']}),
+      onNone('unit', {include: ['test/unit/**/*.test.ts']}),
       // There are many small files, so they share the modules that they import.
       onNone('commands', {
         include: ['test/commands/**/*.test.ts'],
@@ -97,11 +97,11 @@ export default defineConfig({
       onBroker('one release', releases[0], {include: [...onOneOnly, ...besides]}),
       ...releases.map((release, index) =>
         onBroker(`broker ${release}`, release, {
-          include: ['test/broker/**/*.test.ts'],
+          include: ['test/{integration,parity,safety,cluster,system}/*.test.ts'],
           exclude: [
             ...onOneOnly,
             ...(index === 0 ? besides : []),
-            ...(index === releases.length - 1 ? ['test/broker/migrate.test.ts'] : onNewestOnly),
+            ...(index === releases.length - 1 ? ['test/safety/migrate.test.ts'] : onNewestOnly),
           ],
         }),
       ),

@@ -1,11 +1,10 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-
-import {drain, fill} from '../broker/filled_queue.js'
-import {makeVhost, sendTo} from '../broker/send.js'
-import {ours, ownName} from '../broker/tools.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {definitionsFile} from '../helpers/definitions_file.js'
 import {Front} from '../helpers/front.js'
+import {drain, fill} from '../helpers/live/filled_queue.js'
+import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {ours, ownName} from '../helpers/live/tools.js'
 import {ctl, eventually, outages, takeDown} from './nodes.js'
 
 const ids = Array.from({length: 100}, (_, id) => `${id}`)

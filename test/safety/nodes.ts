@@ -1,8 +1,8 @@
 import {existsSync} from 'node:fs'
 
 import {expect, vi} from 'vitest'
-import {sendTo} from '../broker/send.js'
 import type {Broker} from '../helpers/broker/index.js'
+import {sendTo} from '../helpers/live/send.js'
 
 /** How a node goes down: `rabbitmqctl stop_app`, `rabbitmqctl shutdown`, or a crash. */
 export const outages = ['stop_app', 'shutdown', 'kill -9'] as const

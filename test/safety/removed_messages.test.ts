@@ -2,10 +2,9 @@ import {closeSync, existsSync, openSync, readFileSync} from 'node:fs'
 import {dirname} from 'node:path'
 
 import {afterAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
-
-import {drain, fill} from '../broker/filled_queue.js'
-import {makeVhost, sendTo} from '../broker/send.js'
 import {connect} from '../helpers/broker/index.js'
+import {drain, fill} from '../helpers/live/filled_queue.js'
+import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {runProcess} from '../helpers/process.js'
 import {temporaryFile} from '../helpers/stub_broker.js'
 

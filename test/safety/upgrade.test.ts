@@ -1,9 +1,8 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-
-import {drain, fill} from '../broker/filled_queue.js'
-import {makeVhost, sendTo} from '../broker/send.js'
-import {ours, ownName, words} from '../broker/tools.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import {drain, fill} from '../helpers/live/filled_queue.js'
+import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {ours, ownName, words} from '../helpers/live/tools.js'
 import {eventually, takeDown} from './nodes.js'
 import {runUpgradeScript} from './upgrade_script.js'
 

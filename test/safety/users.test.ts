@@ -6,11 +6,11 @@ import {Http} from '../../src/http/client.js'
 import {describeTarget} from '../../src/migration/clusters.js'
 import {translate} from '../../src/migration/definitions.js'
 import {resolveSettings} from '../../src/settings/resolve.js'
-import {sendTo} from '../broker/send.js'
-import {ours, ownName} from '../broker/tools.js'
 import {api} from '../helpers/broker/api.js'
 import {type Broker, connect} from '../helpers/broker/index.js'
 import {passOn} from '../helpers/front.js'
+import {sendTo} from '../helpers/live/send.js'
+import {ours, ownName} from '../helpers/live/tools.js'
 import {behindProxy} from './proxy.js'
 
 const broker = connect(inject('broker'))

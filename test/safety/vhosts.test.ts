@@ -1,11 +1,10 @@
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
-
-import {sendTo} from '../broker/send.js'
-import {ours, ownName} from '../broker/tools.js'
 import {api} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {answer, passOn} from '../helpers/front.js'
 import {Gate} from '../helpers/gate.js'
+import {sendTo} from '../helpers/live/send.js'
+import {ours, ownName} from '../helpers/live/tools.js'
 import {eventually} from './nodes.js'
 import {behindProxy} from './proxy.js'
 

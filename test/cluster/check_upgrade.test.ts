@@ -1,0 +1,186 @@
+import {readFileSync, writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import amqp, {type ChannelModel} from 'amqplib'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import {until} from '../helpers/live/clients.js'
+import {ours, ownName} from '../helpers/live/tools.js'
+
+const release = inject('release')
+const isOld = release === '3.10.8'
+const isNewest = release === '4.3'
+
+interface Finding {
+  level: string
+  rule: string
+  objects: {name: string}[]
+  clients: {name: string}[]
+}
+
+let cluster: Cluster
+let broker: Broker
+const connections: ChannelModel[] = []
+
+beforeAll(async () => {
+  const config = isNewest ? ['queue_master_locator', 'transient_nonexcl_queues'].map(permit) : []
+  cluster = await startCluster({release, size: isOld ? 2 : 1, config})
+  broker = cluster.nodes[0]
+})
+afterAll(async () => {
+  for (const connection of connections) await connection.close().catch(() => {})
+  await cluster?.stop()
+})
+
+const permit = (feature: string) => `deprecated_features.permit.${feature} = true`
+
+async function check(...args: string[]) {
+  const {exitCode, stdout, stderr} = await ours(broker, ['check_upgrade', ...args, '--formatter', 'json'], ownName)
+  const findings: Finding[] = JSON.parse(stdout).findings
+  const serious = findings
+    .filter(({level}) => level === 'stops' || level === 'breaks')
+    .map(({rule, objects, clients}) => [rule, objects.map(({name}) => name), clients.map(({name}) => name)])
+  return {exitCode, stderr, serious, rules: findings.map(({rule}) => rule)}
+}
+
+/** Opens a connection with a name, and consumes from a queue that it declares. */
+async function consume(
+  name: string,
+  queue: string,
+  options: amqp.Options.AssertQueue,
+  {query = '', isGlobal = false} = {},
+) {
+  const product = isGlobal ? {product: 'py-amqp', product_version: '5.1.1'} : {}
+  const connection = await amqp.connect(`${broker.amqpUrl}${query}`, {
+    clientProperties: {...product, connection_name: name},
+  })
+  connections.push(connection)
+  const channel = await connection.createChannel()
+  if (isGlobal) await channel.prefetch(4, true)
+  await channel.assertQueue(queue, options)
+  await channel.consume(queue, () => {})
+}
+
+const declare = (queue: string, body: object) => api(broker, 'PUT', `/queues/%2F/${queue}`, {durable: true, ...body})
+
+describe.skipIf(isNewest)('check_upgrade on an older release', () => {
+  it('finds nothing to repair on a new broker', async () => {
+    for (const to of [[], ['4.2'], ['4.3']])
+      expect(await check(...to)).toMatchObject({exitCode: 0, stderr: '', serious: []})
+  })
+
+  describe('with applications', () => {
+    beforeAll(async () => {
+      await consume('thumbnailer', 'tmp', {durable: false})
+      await consume('mailer', 'emails', {}, {isGlobal: true})
+      const located = {autoDelete: true, arguments: {'x-queue-master-locator': 'client-local'}}
+      await consume('old-client', 'old', located, {query: '?frameMax=4096'})
+      await declare('invoices', {})
+      const list = async (path: string) => (await api(broker, 'GET', path)).body
+      await until('see all consumers', async () => (await list('/consumers')).length === 3)
+      await until('see all connections', async () => (await list('/connections')).length === 3)
+      if (!isOld) return
+      const definition = {'ha-mode': 'all', 'message-ttl': 86_400_000}
+      await api(broker, 'PUT', '/policies/%2F/ha', {pattern: '^(emails|invoices)$', definition})
+      const isSynchronised = ({synchronised_slave_nodes: nodes}: {synchronised_slave_nodes?: string[]}) => nodes?.length
+      await until('mirror both', async () => (await list('/queues')).filter(isSynchronised).length === 2)
+      const isGlobal = ({global_prefetch_count: count}: {global_prefetch_count?: number}) => count
+      await until('see the prefetch', async () => (await list('/channels')).some(isGlobal))
+    })
+
+    it('finds what stops a node or breaks one of them, and which', async () => {
+      const ofMirrors = [
+        ['mirroring-policies', ['ha'], []],
+        ['mirrored-queues', ['emails', 'invoices'], ['mailer']],
+        ['global-prefetch-on-mirrored-queues', ['emails'], ['mailer']],
+      ]
+      const found = await check('4.3')
+      expect(found).toMatchObject({
+        exitCode: 69,
+        serious: [
+          ['transient-queues', ['tmp'], ['thumbnailer']],
+          ...(isOld ? ofMirrors : []),
+          ['small-frames', [], ['old-client']],
+          ['refused-arguments', ['old'], ['old-client']],
+        ],
+      })
+      expect(found.rules).toContain('global-prefetch')
+      if (isOld) expect(found.rules).toContain('ending-policies')
+      const next = await check()
+      expect(next.serious.map(([rule]) => rule)).toEqual(isOld ? [] : ['small-frames'])
+    })
+
+    it('finds the same in an export, without the applications', async () => {
+      const {body} = await api(broker, 'GET', '/definitions')
+      const file = join(broker.folder, 'export.json')
+      writeFileSync(file, JSON.stringify(body))
+      expect(await check('4.3', '--file', file)).toMatchObject({
+        exitCode: 69,
+        serious: [
+          ['transient-queues', ['tmp'], []],
+          ...(isOld
+            ? [
+                ['mirroring-policies', ['ha'], []],
+                ['mirrored-queues', ['emails', 'invoices'], []],
+              ]
+            : []),
+          ['refused-arguments', ['old'], []],
+        ],
+      })
+    })
+
+    it('does not take for clean what the user may not see', async () => {
+      await api(broker, 'PUT', '/users/watcher', {password: 's3cret', tags: 'monitoring'})
+      const env = {RMQCTL_USERNAME: 'watcher', RMQCTL_PASSWORD: 's3cret'}
+      const {stdout} = await ours(broker, ['check_upgrade', '4.3'], {...ownName, env})
+      expect(stdout).toMatch(/^unknown {2}user 'watcher' may not see virtual hosts that it has no access to/m)
+      if (!isOld) expect(stdout).toMatch(/^stops {4}some queues that this user may not see are neither durable nor/m)
+    })
+  })
+})
+
+describe.runIf(isNewest)('a node of 4.3', () => {
+  const configure = (change: (text: string) => string) => {
+    const file = join(broker.folder, broker.node.replace(/@.*/, ''), 'rabbitmq.conf')
+    writeFileSync(file, change(readFileSync(file, 'utf8')))
+  }
+  const output = () => readFileSync(join(broker.folder, 'output.log'), 'utf8')
+  const locator = {arguments: {'x-queue-master-locator': 'client-local'}}
+
+  it('has nothing to upgrade', async () => {
+    const outcome = await ours(broker, ['check_upgrade'], ownName)
+    expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/\n\nThere is nothing to upgrade\.\n$/)})
+  })
+
+  it('does not start with a queue that is neither durable nor exclusive, unless it permits them', async () => {
+    await declare('located', locator)
+    await declare('tmp', {durable: false})
+    configure((text) =>
+      text.replace(permit('transient_nonexcl_queues'), 'deprecated_features.permit.transient_nonexcl_queues = false'),
+    )
+    await broker.rabbitmqctl('shutdown')
+    const revived = cluster.revive(broker)
+    await until('refuse to start', async () =>
+      /failed_to_deny_deprecated_features.*transient_nonexcl_queues/s.test(output()),
+    )
+    configure((text) =>
+      text
+        .replace('transient_nonexcl_queues = false', 'transient_nonexcl_queues = true')
+        .replace(permit('queue_master_locator'), ''),
+    )
+    await cluster.revive(broker)
+    await revived
+  })
+
+  it('keeps a queue with x-queue-master-locator, but creates none', async () => {
+    expect(await declare('located', locator)).toMatchObject({status: 204})
+    await api(broker, 'DELETE', '/queues/%2F/located')
+    expect(await declare('located', locator)).toMatchObject({status: 400})
+  })
+
+  it('closes connections that ask for frames below 8192 bytes', async () => {
+    await expect(amqp.connect(`${broker.amqpUrl}?frameMax=4096`)).rejects.toThrow()
+    await (await amqp.connect(`${broker.amqpUrl}?frameMax=8192`)).close()
+  })
+})

@@ -1,0 +1,74 @@
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+
+import {type Broker, type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {releases} from '../helpers/broker/releases.js'
+import {Front, passOn} from '../helpers/front.js'
+import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {ours, ownName} from '../helpers/live/tools.js'
+
+const folder = mkdtempSync(join(tmpdir(), 'fleet-'))
+const config = join(folder, 'config.toml')
+const names = releases.map((release) => `prod-${release.replaceAll('.', '_')}`)
+const brokers: StartedBroker[] = []
+const fronts: Front[] = []
+/** Such as `prod-4_3 got user:password`. */
+const logins = new Set<string>()
+
+const profile = (name: string, url: string) =>
+  `[${name}]\nurl = "${url}"\nusername = "${name}"\npassword = "s3cret-${name}"\n`
+
+/** Gives a broker a user and a queue with the name of its profile, and notes who logs in. */
+async function prepare(broker: Broker, name: string) {
+  await sendTo(broker, 'PUT', `/users/${name}`, {password: `s3cret-${name}`, tags: 'administrator'})
+  await makeVhost(broker, '/', ['guest', name])
+  await sendTo(broker, 'PUT', `/queues/%2F/of-${name}`, {durable: true})
+  const front = new Front(broker.url)
+  fronts.push(front)
+  const url = await front.http((request, response) => {
+    const {authorization} = request.headers
+    if (authorization) logins.add(`${name} got ${atob(authorization.replace('Basic ', ''))}`)
+    return passOn(request, response, front)
+  })
+  return profile(name, url)
+}
+
+beforeAll(async () => {
+  for (const release of releases) brokers.push(await startBroker({release}))
+  const living = await Promise.all(brokers.map((broker, at) => prepare(broker, `${names[at]}`)))
+  const [front] = fronts as [Front]
+  const failing = [profile('prod-dead', await front.refusing()), profile('prod-silent', await front.tcp())]
+  writeFileSync(config, [...living, ...failing].join(''), {mode: 0o600})
+})
+afterAll(async () => {
+  await Promise.all([...fronts.map((front) => front.close()), ...brokers.map((broker) => broker.stop())])
+  rmSync(folder, {recursive: true})
+})
+
+/** Runs a command on all five, and expects that just two of them fail. */
+async function runOnAll(...words: string[]) {
+  const args = ['--config', config, '--profile', 'prod-*', '--timeout', '10', '--formatter', 'json', ...words]
+  const {exitCode, stdout, stderr} = await ours(brokers[0] as Broker, args, ownName)
+  expect(stderr).toMatch(/^prod-dead: .*\nprod-silent: .*\nError: 2 of 5 clusters failed: prod-dead.* prod-silent\.\n$/)
+  expect(exitCode).toBe(3)
+  expect([...logins].sort()).toEqual(names.map((name) => `${name} got ${name}:s3cret-${name}`))
+  return JSON.parse(stdout)
+}
+
+describe('three releases, a dead cluster and a silent one, each of which gets only its own login', () => {
+  it('make one list', async () => {
+    expect(await runOnAll('list_queues', 'name')).toEqual(names.map((name) => ({profile: name, name: `of-${name}`})))
+  })
+
+  it('are examined by one doctor', async () => {
+    const results = await runOnAll('doctor')
+    expect(results.slice(0, 3)).toMatchObject(names.map((name) => ({profile: name, exit: 0, result: {findings: []}})))
+  })
+
+  it('are checked for one upgrade', async () => {
+    const results = await runOnAll('check_upgrade', '4.3')
+    expect(results.slice(0, 3)).toMatchObject(brokers.map(({release}) => ({exit: 0, result: {from: release}})))
+  })
+})

@@ -1,0 +1,145 @@
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {ours, ownName} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const release = inject('release')
+const vhost = 'messages/1'
+const v = encodeURIComponent(vhost)
+const folder = mkdtempSync(join(tmpdir(), 'messages-'))
+
+beforeAll(async () => {
+  await api(broker, 'PUT', `/vhosts/${v}`, {})
+  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+})
+afterAll(async () => {
+  await api(broker, 'DELETE', `/vhosts/${v}`)
+  rmSync(folder, {recursive: true})
+})
+
+const rmqctl = (args: string[], stdin?: string) =>
+  ours(broker, ['-q', '-p', vhost, ...args], {...ownName, ...(stdin !== undefined && {stdin})})
+const declare = (name: string, type = 'classic') => rmqctl(['declare_queue', '--type', type, name])
+const linesOf = (text: string) =>
+  text
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line))
+
+/** Messages with every property and with payloads of all bytes. */
+const variety = Array.from({length: 1000}, (_, at) => {
+  const bytes = Buffer.from(Array.from({length: at % 40}, (_, i) => (at * 7 + i * 31) % 256))
+  return {
+    exchange: '',
+    routing_key: 'first',
+    payload: bytes.toString('base64'),
+    payload_encoding: 'base64',
+    properties: {
+      ...{
+        content_type: 'text/ä',
+        content_encoding: 'x',
+        delivery_mode: 1 + (at % 2),
+        priority: at % 10,
+        correlation_id: `${at}`,
+      },
+      ...{
+        reply_to: 'r',
+        expiration: '6000000',
+        message_id: 'm',
+        timestamp: 1_700_000_000 + at,
+        type: 't',
+        user_id: 'guest',
+      },
+      ...{
+        app_id: 'a',
+        cluster_id: 'c',
+        headers: {at, half: at + 0.5, text: 'ä"', yes: true, list: [1, 'a'], table: {b: at}},
+      },
+    },
+  }
+})
+
+describe('publish_message and get_messages', () => {
+  it('bring 1,000 messages from one queue to another without a difference', {timeout: 300_000}, async () => {
+    await Promise.all([declare('first'), declare('second')])
+    const all = variety.map((message) => JSON.stringify(message)).join('\n')
+    expect(await rmqctl(['publish_message', '--from', '-'], all)).toMatchObject({
+      exitCode: 0,
+      stdout: '1000 messages published\n',
+    })
+    const get = ['get_messages', '--count', '1000', '--formatter', 'json_stream']
+    // A client cannot tell whether 0.5 is a decimal, but the test can.
+    const before = await rmqctl([...get, '--remove', '--allow-data-loss', 'first'])
+    await rmqctl(['publish_message', '--from', '-', '--routing-key', 'second'], before.stdout)
+    const [one, other] = [before, await rmqctl([...get, 'second'])].map(({stdout}) => linesOf(stdout))
+    expect(one).toHaveLength(1000)
+    expect(other?.map((message) => ({...message, routing_key: 'first', queue: 'first'}))).toEqual(one)
+    const bytes = ({payload, payload_encoding}: {payload: string; payload_encoding: string}) =>
+      Buffer.from(payload, payload_encoding === 'base64' ? 'base64' : 'utf8').toString('base64')
+    expect(one?.map(bytes)).toEqual(variety.map(({payload}) => payload))
+  })
+
+  it('keep the messages where they are, unless they are to be removed', async () => {
+    await declare('kept')
+    expect(await rmqctl(['publish_message', '--each-line', '-', '--routing-key', 'kept'], 'a\nb ä\n')).toMatchObject({
+      stdout: '2 messages published\n',
+    })
+    expect((await rmqctl(['get_messages', '--raw', '--count', '9', 'kept'])).stdout).toBe('a\nb ä')
+    expect((await rmqctl(['get_messages', '--raw', '--remove', 'kept'])).stdout).toBe('a')
+    expect((await rmqctl(['get_messages', '--raw', '--count', '9', 'kept'])).stdout).toBe('b ä')
+  })
+
+  it('exit with 69 if no queue takes the message, and with 65 if the exchange does not exist', async () => {
+    expect((await rmqctl(['publish_message', 'x', '--routing-key', 'nowhere'])).exitCode).toBe(69)
+    expect((await rmqctl(['publish_message', 'x', '--exchange', 'nowhere'])).exitCode).toBe(65)
+  })
+
+  it('say that the virtual host does not exist, or that the user has no permission', async () => {
+    const outcome = await ours(broker, ['publish_message', '-q', '-p', 'nosuch', '--routing-key', 'q', 'x'], ownName)
+    expect(outcome).toEqual({exitCode: 65, stdout: '', stderr: "Virtual host 'nosuch' does not exist\n"})
+    await api(broker, 'PUT', '/users/reader', {password: 's3cret', tags: 'management'})
+    await api(broker, 'PUT', `/permissions/${v}/reader`, {configure: '', write: '', read: '.*'})
+    const login = ['--username', 'reader', '--password', 's3cret']
+    const refused = await rmqctl(['publish_message', ...login, '--routing-key', 'q', 'x'])
+    await api(broker, 'DELETE', '/users/reader')
+    expect(refused).toMatchObject({exitCode: 77, stderr: expect.stringMatching(/access to exchange/)})
+  })
+
+  it('print nothing for an empty queue, and exit with 65 for none and with 69 for a stream', async () => {
+    await Promise.all([declare('empty'), declare('stream', 'stream')])
+    expect(await rmqctl(['get_messages', 'empty'])).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect((await rmqctl(['get_messages', 'nowhere'])).exitCode).toBe(65)
+    expect((await rmqctl(['get_messages', 'stream'])).exitCode).toBe(69)
+  })
+
+  it('refuse a payload that was cut off', async () => {
+    await declare('cut')
+    await rmqctl(['publish_message', 'long text', '--routing-key', 'cut'])
+    const {stdout} = await rmqctl(['get_messages', '--truncate', '3', '--formatter', 'json_stream', 'cut'])
+    writeFileSync(join(folder, 'cut.jsonl'), stdout)
+    expect(await rmqctl(['publish_message', '--from', join(folder, 'cut.jsonl')])).toMatchObject({
+      exitCode: 65,
+      stderr: 'Error: line 1 of --from has only a part of its payload: get it again without --truncate.\n',
+    })
+  })
+
+  it('warn before looks at a message of a quorum queue would lose it', async () => {
+    await declare('looked at', 'quorum')
+    await rmqctl(['publish_message', 'precious', '--routing-key', 'looked at'])
+    const warnings: string[] = []
+    for (let look = 0; look < 20; look++) {
+      const {stdout, stderr} = await rmqctl(['get_messages', '--raw', 'looked at'])
+      expect(stdout).toBe('precious')
+      warnings.push(stderr)
+    }
+    expect((await rmqctl(['get_messages', '--raw', '--remove', 'looked at'])).stdout).toBe('precious')
+    const isCounting = release === '4.0.5'
+    expect(warnings[0]).toBe('')
+    expect(warnings.at(-1)).toEqual(isCounting ? expect.stringContaining('After 0 more') : '')
+  })
+})

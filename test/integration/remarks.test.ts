@@ -1,0 +1,48 @@
+import {readFileSync} from 'node:fs'
+
+import {describe, expect, inject, it} from 'vitest'
+
+import type {Manifest} from '../../src/command_line/manifest.js'
+import {connect} from '../helpers/broker/index.js'
+import {linkTo, ours, ownName, startedOurs} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const {commands}: Manifest = JSON.parse(readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'))
+
+/** These commands wait, or change something without an argument. */
+const others = /^(await_|force_gc$|reset_stats_db$|upgrade:|batch$|wait$|check_port|enable_|trace_)/
+
+/** All commands that use the API and need no argument. */
+const callable = Object.values(commands).filter(
+  ({id, args, reason, isOwn}) =>
+    !reason && !isOwn && !others.test(id) && !Object.values(args).some(({required}) => required),
+)
+
+describe('called by the name of an original', () => {
+  it('a command that succeeds prints nothing on stderr', async () => {
+    let succeeded = 0
+    for (const {id, columns} of callable) {
+      const [name = '', topic] = id.split(':').reverse()
+      const link = linkTo(topic ? `rabbitmq-${topic}` : 'rabbitmqctl')
+      for (const args of [[name], ...(columns ? [[name, ...columns]] : [])]) {
+        const {exitCode, stderr} = await ours(broker, args, {link})
+        if (exitCode !== 0) continue
+        expect({args, stderr}).toEqual({args, stderr: ''})
+        succeeded++
+      }
+    }
+    expect(succeeded).toBeGreaterThan(50)
+  })
+
+  it('a command that fails prints the reason', async () => {
+    const {exitCode, stderr} = await ours(broker, ['delete_vhost', 'remarks nosuch'])
+    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('does not exist')})
+  })
+
+  it('status prints its warnings only if called as rmqctl', async () => {
+    const env = {RMQCTL_TRACE_HTTP: ''}
+    expect((await startedOurs(broker, ['status'], {env})).stderr).toBe('')
+    expect((await ours(broker, ['status'], {env, ...ownName})).stderr).toMatch(/^Warning: /)
+    expect((await ours(broker, ['status'], {env})).stderr).toBe('')
+  })
+})

@@ -1,0 +1,132 @@
+import {execFileSync} from 'node:child_process'
+import {createHash} from 'node:crypto'
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {afterAll, afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {sendTo} from '../helpers/live/send.js'
+import {ours, ownName} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const folder = mkdtempSync(join(tmpdir(), 'secrets-'))
+afterAll(() => rmSync(folder, {recursive: true}))
+
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+
+beforeEach(async () => {
+  await send('PUT', '/vhosts/secrets')
+  await send('PUT', '/permissions/secrets/guest', {configure: '.*', write: '.*', read: '.*'})
+})
+afterEach(async () => {
+  await api(broker, 'DELETE', '/vhosts/secrets')
+  await api(broker, 'DELETE', '/users/secret-user')
+})
+
+const env = {
+  RMQCTL_TEST_QUOTE: 's3cret"x\'y',
+  RMQCTL_TEST_LONG: 's3cret and more '.repeat(20).trim(),
+  RMQCTL_TEST_KEY: 's3cret-key',
+}
+
+/** Runs a command with a file. The harness searches all output for `s3cret`. */
+function run(text: string, ...words: string[]) {
+  const file = join(folder, 'wanted.yaml')
+  writeFileSync(file, text)
+  return ours(broker, [...words, file], {...ownName, env})
+}
+
+const upstream = (value: string) =>
+  `rmqctl: {vhost: secrets}\nparameters: [{component: federation-upstream, name: a, value: ${value}}]`
+
+describe('an error of apply never quotes', () => {
+  for (const [what, text, reason] of [
+    ['a URI without a scheme', upstream('{uri: "u:s3cret@mq.example"}'), 'not a valid URI'],
+    ['a passphrase in a URI', upstream('{uri: "amqps://u:pw@mq.example?password=s3cret&port=1"}'), 'not a valid URI'],
+    ['a reference to a text with quotes', upstream('{uri: "amqp://h", expires: "${env:RMQCTL_TEST_QUOTE}"}'), 'number'],
+    ['a reference to a long text', upstream('{uri: "amqp://h", expires: "${env:RMQCTL_TEST_LONG}"}'), 'number'],
+  ] as const) {
+    it(what, async () => {
+      const {exitCode, stdout} = await run(text, 'apply')
+      expect({exitCode, stdout}).toEqual({exitCode: 2, stdout: expect.stringContaining(reason)})
+    })
+  }
+})
+
+const named = `
+rmqctl: {vhost: secrets}
+exchanges: [{name: 'e-\${env:RMQCTL_TEST_KEY}'}]
+queues: [{name: 'q \${env:RMQCTL_TEST_KEY}', type: classic}]
+bindings: [{source: 'e-\${env:RMQCTL_TEST_KEY}', destination: 'q \${env:RMQCTL_TEST_KEY}', routing_key: '\${env:RMQCTL_TEST_KEY}'}]
+global_parameters: [{name: secret_map, value: {key: '\${env:RMQCTL_TEST_QUOTE}'}}]`
+
+describe('a text from a reference is shown as the reference', () => {
+  for (const words of [
+    ...['string', 'json', 'csv', 'yaml', 'erlang'].map((formatter) => ['diff', '--formatter', formatter]),
+    ['explain', 'apply'],
+  ])
+    it(`by ${words.join(' ')}, also in names and routing keys`, async () => {
+      const {exitCode, stdout} = await run(named, ...words)
+      expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('q ${env:RMQCTL_TEST_KEY}')})
+    })
+
+  it('and as a variable by --print-curl, whose command lines work', async () => {
+    const {exitCode, stdout} = await run(named, 'apply', '--print-curl')
+    expect(exitCode).toBe(0)
+    const values = {
+      RMQCTL_TEST_KEY: env.RMQCTL_TEST_KEY,
+      RMQCTL_TEST_QUOTE: JSON.stringify(env.RMQCTL_TEST_QUOTE).slice(1, -1),
+    }
+    const needed = [...stdout.matchAll(/^# (\w+): \$\{env:(\w+)\}/gm)].map(([, variable, name]) => [
+      variable,
+      values[name as keyof typeof values],
+    ])
+    expect(needed).toHaveLength(2)
+    execFileSync('sh', ['-ec', stdout], {env: {...process.env, ...Object.fromEntries(needed)}})
+    const queues = await send('GET', '/queues/secrets?columns=name')
+    expect(queues).toEqual([{name: `q ${env.RMQCTL_TEST_KEY}`}])
+    expect((await send('GET', '/global-parameters/secret_map')).value).toEqual({key: env.RMQCTL_TEST_QUOTE})
+    await send('DELETE', '/global-parameters/secret_map')
+  })
+})
+
+describe('dump', () => {
+  it('writes references for all secrets of a URI, with which apply finds no difference', async () => {
+    const uri = 'amqps://u:s3cret-1@mq.example?keyfile=/k.pem&password=s3cret-2'
+    await send('PUT', '/parameters/federation-upstream/secrets/up', {value: {uri}})
+    const file = join(folder, 'dump.yaml')
+    expect((await ours(broker, ['dump', '-p', 'secrets', '--force', file], ownName)).exitCode).toBe(0)
+    const text = readFileSync(file, 'utf8')
+    expect(text).not.toContain('s3cret')
+    const more = {UP_URI_PASSWORD: 's3cret-1', UP_URI_PASSWORD_2: 's3cret-2'}
+    const {stdout} = await ours(broker, ['diff', file], {...ownName, env: more})
+    expect(stdout).toMatch(/^There is nothing to change/)
+  })
+})
+
+describe('a user in an export', () => {
+  it('has no reference for a password, which would become the password', async () => {
+    const user = "users: [{name: secret-user, password: '${env:BILLING}', tags: []}]"
+    for (const command of ['validate', 'diff', 'apply']) {
+      const {exitCode, stderr} = await run(`rabbit_version: 3.13.7\n${user}`, command)
+      expect({exitCode, stderr}).toEqual({
+        exitCode: 65,
+        stderr: expect.stringMatching(/:2: user "secret-user": password has a reference, but in an export nothing is/),
+      })
+    }
+    const uri = 'amqp://u:${env:RMQCTL_TEST_KEY}@h'
+    expect(await run(`rabbit_version: 3.13.7\n${upstream(`{uri: '${uri}'}`)}`, 'apply')).toMatchObject({exitCode: 65})
+  })
+
+  it('can still log in, if the export is older than 3.6 and does not name the kind of hash', async () => {
+    const salt = Buffer.from([1, 2, 3, 4])
+    const hash = Buffer.concat([salt, createHash('md5').update(salt).update('s3cret').digest()]).toString('base64')
+    const user = `users: [{name: secret-user, password_hash: '${hash}', tags: management}]`
+    expect(await run(`rabbit_version: 3.5.7\n${user}`, 'apply')).toMatchObject({exitCode: 0})
+    const login = {url: broker.url, username: 'secret-user', password: 's3cret'}
+    expect((await api(login, 'GET', '/whoami')).status).toBe(200)
+    expect((await run(`rabbit_version: 3.5.7\n${user}`, 'diff')).stdout).toMatch(/^There is nothing to change/)
+  })
+})

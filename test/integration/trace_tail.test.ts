@@ -1,0 +1,117 @@
+import {once} from 'node:events'
+import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {drain} from '../helpers/live/filled_queue.js'
+import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const vhost = 'tail/ä "1"'
+const v = encodeURIComponent(vhost)
+
+beforeAll(async () => {
+  await api(broker, 'PUT', `/vhosts/${v}`, {})
+  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await rmqctl('declare_queue', 'invoices')
+  await rmqctl('declare_binding', '--routing-key', 'invoice.#', 'amq.topic', 'invoices')
+})
+afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
+
+const rmqctl = (...args: string[]) => ours(broker, ['-q', '-p', vhost, ...args], ownName)
+const queueNames = async () =>
+  (await api(broker, 'GET', `/queues/${v}?columns=name&disable_stats=true`)).body.map(({name}: {name: string}) => name)
+const isTracing = async () => (await api(broker, 'GET', `/vhosts/${v}`)).body.tracing
+
+/** Starts trace_tail, waits until it follows, lets something happen, and waits until it ends. */
+async function tail(args: string[], act: () => Promise<unknown>, signal?: NodeJS.Signals) {
+  const before = (await queueNames()).length
+  const child = spawnOurs(broker, ['trace_tail', '-q', '-p', vhost, ...args], ownName)
+  let stdout = ''
+  child.stdout.setEncoding('utf8').on('data', (text) => {
+    stdout += text
+  })
+  const closed = once(child, 'close')
+  const bindings = async () => (await api(broker, 'GET', `/bindings/${v}`)).body
+  await vi.waitFor(async () => expect(await queueNames()).toHaveLength(before + 1), {timeout: 30_000})
+  const isOurs = ({source, destination}: Record<string, string>) => source !== '' && destination?.startsWith('rmqctl-')
+  await vi.waitFor(async () => expect((await bindings()).some(isOurs)).toBe(true), {timeout: 30_000})
+  await act()
+  if (signal) {
+    await vi.waitFor(() => expect(stdout).not.toBe(''), {timeout: 30_000})
+    child.kill(signal)
+  }
+  const [exitCode, endedBy] = await closed
+  return {exitCode, endedBy, stdout}
+}
+
+const publish = (text: string, key = 'invoice.created') =>
+  rmqctl('publish_message', '--exchange', 'amq.topic', '--routing-key', key, text)
+
+describe('trace_tail', {timeout: 120_000}, () => {
+  it('exits with 69 if tracing is off, and names trace_on', async () => {
+    expect(await rmqctl('trace_tail')).toMatchObject({exitCode: 69, stderr: expect.stringContaining('run trace_on')})
+    expect(await queueNames()).toEqual(['invoices'])
+  })
+
+  it('prints what is published and delivered, and turns tracing off again', async () => {
+    const outcome = await tail(['--enable', '--count', '2'], async () => {
+      expect(await isTracing()).toBe(true)
+      await publish('one\ntwo')
+      await drain(broker, vhost, 'invoices')
+    })
+    expect(outcome).toEqual({
+      exitCode: 0,
+      endedBy: null,
+      stdout: [
+        'published  amq.topic  invoice.created  -> invoices  "one\\ntwo"',
+        'delivered  amq.topic  invoice.created  <- invoices  "one\\ntwo"',
+        '',
+      ].join('\n'),
+    })
+    expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
+  })
+
+  it('prints one event, one exchange or one queue if asked to', async () => {
+    await rmqctl('trace_on')
+    const act = async () => {
+      await rmqctl('publish_message', '--routing-key', 'invoices', 'direct')
+      await publish('topic')
+      await drain(broker, vhost, 'invoices')
+    }
+    const linesOf = async (...args: string[]) => (await tail(args, act)).stdout.trimEnd().split('\n')
+    expect(await linesOf('--published', 'amq.topic', '--count', '1')).toEqual([
+      expect.stringMatching(/^published.*topic$/),
+    ])
+    expect(await linesOf('--delivered', '--count', '2')).toEqual([
+      expect.stringMatching(/^delivered.*direct$/),
+      expect.stringMatching(/^delivered.*topic$/),
+    ])
+    expect(await isTracing()).toBe(true)
+    expect((await rmqctl('trace_tail', '--published', 'wrnog')).exitCode).toBe(65)
+    expect((await rmqctl('trace_tail', '--delivered', 'wrnog')).exitCode).toBe(65)
+    await rmqctl('trace_off')
+  })
+
+  it('follows an exchange without tracing until Ctrl-C, and leaves nothing', async () => {
+    const act = () => publish('{"id":7}').then(() => publish('no', 'order.created'))
+    const args = ['--exchange', 'amq.topic:invoice.#', '--formatter', 'json']
+    const {endedBy, stdout} = await tail(args, act, 'SIGINT')
+    expect({endedBy, ...JSON.parse(stdout)}).toMatchObject({
+      endedBy: 'SIGINT',
+      event: 'published',
+      exchange: 'amq.topic',
+      routing_key: 'invoice.created',
+      payload: '{"id":7}',
+    })
+    expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
+  })
+
+  it('turns tracing off when the reader of a pipe ends', async () => {
+    const child = spawnOurs(broker, ['trace_tail', '-p', vhost, '--enable'], ownName)
+    child.stdout.destroy()
+    const [exitCode] = await once(child, 'close')
+    expect(exitCode).toBe(141)
+    expect([await isTracing(), await queueNames()]).toEqual([false, ['invoices']])
+  })
+})

@@ -1,0 +1,78 @@
+/** Each difference that all commands or all formatters share is compared once, here. */
+
+import {afterAll, beforeAll, describe, inject} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {compareOutcomes, compareRows, csvOfLists} from '../helpers/live/compare.js'
+
+const broker = connect(inject('broker'))
+const isOld = inject('release') === '3.10.8'
+
+const vhost = 'dif v/ä'
+const user = 'dif_user'
+const segment = encodeURIComponent(vhost)
+const inVhost = ['-p', vhost]
+
+beforeAll(async () => {
+  await api(broker, 'PUT', `/vhosts/${segment}`, {tags: 'one,two'})
+  await api(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: 'monitoring'})
+  await api(broker, 'PUT', `/vhost-limits/${segment}/max-queues`, {value: 100})
+})
+afterAll(async () => {
+  await api(broker, 'DELETE', `/vhosts/${segment}`)
+  await api(broker, 'DELETE', `/users/${user}`)
+})
+
+describe('side by side: known differences of every formatter', () => {
+  compareOutcomes(broker, [
+    {
+      args: ['change_password', 'dif_nobody', 's3cret', '--formatter', 'json'],
+      differs: {reason: 'the exit codes of rmqctl do not depend on the formatter', exitCode: 67},
+    },
+    {
+      args: ['list_vhost_limits', ...inVhost, '--formatter', 'csv'],
+      differs: {
+        reason: 'the original crashes',
+        exitCode: 0,
+        stdout: '"{""max-queues"":100}"\n',
+        stderr: /^$/,
+      },
+    },
+  ])
+  compareRows(broker, [
+    {
+      args: ['list_vhosts', 'name', 'tags', '--formatter', 'csv'],
+      differs: csvOfLists,
+    },
+  ])
+})
+
+describe('side by side: known differences of every command', () => {
+  compareOutcomes(broker, [
+    {
+      args: ['set_policy', ...inVhost, 'p', '^x', '[1]'],
+      differs: {reason: 'the original prints its crash', stderr: /must be a JSON object/},
+    },
+    ...(isOld
+      ? []
+      : [
+          {
+            args: ['set_policy', ...inVhost, 'p', '^x', '{"max-length":"ä"}'],
+            differs: {
+              reason: 'the API of 4.x answers 500 if the error has non-ASCII text',
+              stderr: /answered 500/,
+            },
+          },
+        ]),
+    {
+      args: ['enable_feature_flag', 'all', '--opt-in'],
+      differs: {
+        reason: 'options and usage lines are those of newer releases',
+        on: '3.10.8',
+        stdout: 'Enabling all feature flags ...\n',
+        stderr: /is not allowed when enabling all feature flags/,
+      },
+    },
+  ])
+})

@@ -1,0 +1,254 @@
+import {readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+
+import {afterAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {thrifty} from '../helpers/live/compare.js'
+import {hasPython} from '../helpers/python.js'
+import {type Case, expectSame, folder, original, own, titleOf} from './rabbitmqadmin_script.js'
+
+const broker = connect(inject('broker'))
+
+/** 4.0 and 4.3 cannot say what is wrong in a virtual host whose name has other characters than ASCII, nor export it. */
+const vhost = 'adm-a/b"c"'
+const v = encodeURIComponent(vhost)
+const others = ['adm-new', 'adm-other']
+const users = ['adm-user', 'adm ü "new"']
+
+const get = async (path: string) => (await api(broker, 'GET', path)).body
+const put = (path: string, body: object) => api(broker, 'PUT', path, body)
+
+async function clear() {
+  for (const name of [vhost, ...others]) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  for (const name of users) await api(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
+}
+
+async function prepare() {
+  await clear()
+  await put(`/vhosts/${v}`, {description: 'of the tests', tags: 'adm'})
+  await put('/vhosts/adm-other', {})
+  await put(`/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await put('/users/adm-user', {password: 's3cret', tags: 'monitoring'})
+  await put(`/permissions/${v}/adm-user`, {configure: '', write: '', read: '.*'})
+  await put(`/queues/${v}/orders`, {durable: true})
+  await put(`/queues/${v}/a%2Fb%20%C3%A4`, {durable: true})
+  await put(`/exchanges/${v}/events`, {type: 'topic', durable: true})
+  await api(broker, 'POST', `/bindings/${v}/e/events/q/orders`, {routing_key: 'a.b'})
+  await put(`/policies/${v}/limit`, {pattern: 'x', definition: {'max-length': 5}})
+  await put(`/operator-policies/${v}/limit`, {pattern: 'x', definition: {'max-length': 5}})
+  await put(`/parameters/federation-upstream/${v}/up`, {value: {uri: 'amqp://'}})
+  await put(`/vhost-limits/${v}/max-queues`, {value: 100})
+  for (const payload of ['one', 'two', 'three']) {
+    const message = {properties: {}, routing_key: 'orders', payload, payload_encoding: 'string'}
+    await api(broker, 'POST', `/exchanges/${v}/amq.default/publish`, message)
+  }
+}
+
+type Item = Record<string, unknown>
+
+/** Reads everything that a command may have changed. Hashes of passwords have a salt, so their user logs in instead. */
+async function state() {
+  const definitions = (await get('/definitions')) as Record<string, Item[]>
+  const isOwn = (item: Item) => [item.vhost, item.name, item.user].some((name) => String(name).startsWith('adm'))
+  const kept = Object.entries(definitions).filter(([, items]) => Array.isArray(items))
+  const loggedIn = await Promise.all(
+    users.map((username) => api({...broker, username, password: 'hunter2'}, 'GET', '/whoami')),
+  )
+  const queues = (await get('/queues?disable_stats=true&enable_queue_totals=true')) as Item[]
+  const vhosts = (await get('/vhosts')) as Item[]
+  return {
+    definitions: Object.fromEntries(
+      kept.map(([category, items]) => [
+        category,
+        items.filter(isOwn).map(({password_hash: hash, ...item}) => ({...item, ...(hash === '' && {hash})})),
+      ]),
+    ),
+    loggedIn: loggedIn.map(({status}) => status),
+    messages: queues.filter(isOwn).map(({name, messages}) => [name, messages]),
+    vhosts: vhosts.filter(isOwn).map(({name, description, tags, tracing}) => ({name, description, tags, tracing})),
+  }
+}
+
+const file = (name: string, text: string) => {
+  writeFileSync(join(folder, name), text)
+  return join(folder, name)
+}
+const words = (...args: string[]) => ({args: ['-V', vhost, ...args]})
+const definitions = JSON.stringify({queues: [{name: 'imported', durable: true, auto_delete: false, arguments: {}}]})
+
+const cases: Case[] = [
+  words('declare', 'queue', 'name=new'),
+  words('declare', 'queue', 'name=ä/b "c"', 'durable=false', 'auto_delete=true'),
+  words('declare', 'queue', 'name=new', 'arguments={"x-max-length":10,"x-note":"ä"}'),
+  words('declare', 'queue', 'name=new', 'queue_type=quorum'),
+  words('declare', 'queue', 'name=new', 'queue_type=quorum', 'arguments={"x-max-length":10}'),
+  words('declare', 'queue', 'name=new', 'queue_type=nonsense'),
+  words('declare', 'queue', 'name=new', 'durable=perhaps'),
+  words('declare', 'queue', 'name=orders'),
+  words('declare', 'queue', 'name=orders', 'durable=false'),
+  words('-q', 'declare', 'queue', 'name=new'),
+  words('declare', 'exchange', 'name=new', 'type=fanout'),
+  words('declare', 'exchange', 'name=new', 'type=direct', 'durable=false', 'auto_delete=true', 'internal=true'),
+  words('declare', 'exchange', 'name=new', 'type=topic', 'arguments={"alternate-exchange":"events"}'),
+  words('declare', 'exchange', 'name=events', 'type=fanout'),
+  words('declare', 'exchange', 'name=new', 'type=nonsense'),
+  words('declare', 'exchange', 'name=amq.new', 'type=topic'),
+  words('declare', 'binding', 'source=events', 'destination=orders'),
+  words('declare', 'binding', 'source=events', 'destination=a/b ä', 'routing_key=a.#', 'arguments={"x":1}'),
+  words('declare', 'binding', 'source=events', 'destination=amq.fanout', 'destination_type=exchange'),
+  words('declare', 'binding', 'source=events', 'destination=nowhere'),
+  words('declare', 'binding', 'source=nowhere', 'destination=orders'),
+  words('declare', 'policy', 'name=new', 'pattern=^a', 'definition={"max-length":3}'),
+  words('declare', 'policy', 'name=new', 'pattern=^a', 'definition={"max-length":3}', 'priority=7', 'apply-to=queues'),
+  words('declare', 'policy', 'name=limit', 'pattern=y', 'definition={"expires":60000}'),
+  words('declare', 'policy', 'name=new', 'pattern=(', 'definition={"max-length":3}'),
+  words('declare', 'policy', 'name=new', 'pattern=a', 'definition={"nonsense":3}'),
+  words('declare', 'operator_policy', 'name=new', 'pattern=^a', 'definition={"max-length":3}', 'priority=1'),
+  words('declare', 'parameter', 'component=federation-upstream', 'name=new', 'value={"uri":"amqp://mq"}'),
+  words('declare', 'parameter', 'component=nonsense', 'name=new', 'value=1'),
+  {args: ['declare', 'vhost_limit', `vhost=${vhost}`, 'name=max-connections', 'value=5']},
+  {args: ['declare', 'vhost_limit', `vhost=${vhost}`, 'name=nonsense', 'value=5']},
+  {args: ['declare', 'vhost', 'name=adm-new']},
+  {args: ['declare', 'vhost', 'name=adm-new', 'tracing=true']},
+  {args: ['declare', 'vhost', 'name=adm-other', 'tracing=true']},
+  {args: ['declare', 'vhost', 'name=adm-other']},
+  {args: ['declare', 'user', 'name=adm ü "new"', 'password=hunter2', 'tags=administrator']},
+  {args: ['declare', 'user', 'name=adm-user', 'password=hunter2', 'tags=']},
+  {args: ['declare', 'user', 'name=adm-user', 'password_hash=', 'tags=policymaker,management']},
+  {args: ['declare', 'permission', `vhost=${vhost}`, 'user=adm-user', 'configure=^a', 'write=.*', 'read=']},
+  {
+    args: ['declare', 'permission', `vhost=${vhost}`, 'user=adm-user', 'configure=(', 'write=.*', 'read='],
+    differs: {reason: 'the original prints text as lists of numbers', stderr: /^\*\*\* invalid_regexp: "\("/},
+  },
+  {args: ['declare', 'permission', `vhost=${vhost}`, 'user=nobody', 'configure=', 'write=.*', 'read=']},
+  {args: ['declare', 'permission', 'vhost=nowhere', 'user=guest', 'configure=', 'write=.*', 'read=']},
+
+  words('delete', 'queue', 'name=orders'),
+  words('delete', 'queue', 'name=a/b ä'),
+  words('delete', 'queue', 'name=nowhere'),
+  words('delete', 'exchange', 'name=events'),
+  words('delete', 'exchange', 'name=nowhere'),
+  words('delete', 'exchange', 'name=amq.direct'),
+  words('delete', 'binding', 'source=events', 'destination_type=queue', 'destination=orders', 'properties_key=a.b'),
+  words('delete', 'binding', 'source=events', 'destination_type=queue', 'destination=orders'),
+  words('delete', 'policy', 'name=limit'),
+  words('delete', 'policy', 'name=nowhere'),
+  words('delete', 'operator_policy', 'name=limit'),
+  words('delete', 'parameter', 'component=federation-upstream', 'name=up'),
+  words('delete', 'parameter', 'component=federation-upstream', 'name=nowhere'),
+  {args: ['delete', 'vhost_limit', `vhost=${vhost}`, 'name=max-queues']},
+  {args: ['delete', 'vhost', 'name=adm-other']},
+  {args: ['delete', 'vhost', 'name=adm-new']},
+  {args: ['delete', 'user', 'name=adm-user']},
+  {args: ['delete', 'user', 'name=nobody']},
+  {args: ['delete', 'permission', `vhost=${vhost}`, 'user=adm-user']},
+  {args: ['delete', 'permission', `vhost=${vhost}`, 'user=nobody']},
+
+  words('purge', 'queue', 'name=orders'),
+  words('-q', 'purge', 'queue', 'name=a/b ä'),
+  words('purge', 'queue', 'name=nowhere'),
+  words('close', 'connection', 'name=nowhere'),
+
+  words('publish', 'routing_key=orders', 'payload=hi'),
+  words(
+    'publish',
+    'exchange=events',
+    'routing_key=a.b',
+    'payload=ä "b"',
+    'properties={"delivery_mode":2,"priority":3}',
+  ),
+  words('publish', 'exchange=events', 'routing_key=nowhere', 'payload=hi'),
+  words('publish', 'exchange=nowhere', 'routing_key=orders', 'payload=hi'),
+  words('publish', 'routing_key=orders', 'payload=aGk=', 'payload_encoding=base64'),
+  {...words('publish', 'routing_key=orders'), stdin: 'from\nstdin ä'},
+  {...words('publish', 'routing_key=orders', 'payload='), stdin: 'not read'},
+  words('get', 'queue=orders'),
+  words('get', 'queue=orders', 'count=5'),
+  words('get', 'queue=orders', 'count=2', 'ackmode=ack_requeue_false'),
+  words('-f', 'kvp', 'get', 'queue=orders', 'ackmode=reject_requeue_false'),
+  words('-f', 'tsv', 'get', 'queue=orders', 'ackmode=reject_requeue_true'),
+  words('-f', 'raw_json', 'get', 'queue=orders', 'encoding=base64'),
+  words('-f', 'long', '-d', '2', 'get', 'queue=orders'),
+  words('get', 'queue=a/b ä'),
+  words('-q', 'get', 'queue=a/b ä'),
+  words('get', 'queue=nowhere'),
+  words('get', 'queue=orders', 'count=many'),
+  {
+    ...words('get', 'queue=orders', 'ackmode=nonsense'),
+    differs: {
+      reason: 'older releases do not check the ackmode',
+      on: ['3.10.8', '4.0.5'],
+      stderr: /^\*\*\* Invalid ackmode value: nonsense\. /,
+    },
+  },
+  {
+    ...words('-f', 'nonsense', 'get', 'queue=orders', 'ackmode=ack_requeue_false'),
+    differs: {reason: 'the original prints a stack trace', stderr: /^\nERROR: Format nonsense not recognised\n/},
+  },
+  {
+    ...words('get', 'queue=a/b ä', `payload_file=${join(folder, 'none')}`),
+    differs: {reason: 'the original prints a stack trace', stderr: /^\*\*\* The queue is empty: no file was written\./},
+  },
+  words('get', 'queue=orders', `payload_file=${join(folder, 'payload')}`),
+  words('get', 'queue=orders', 'count=2', `payload_file=${join(folder, 'payload')}`),
+  {args: ['-V', vhost, 'import', file('definitions.json', definitions)]},
+  {args: ['-V', vhost, '-q', 'import', file('definitions.json', definitions)]},
+  {args: ['import', file('refused.json', '{"queues":[{"name":"x"}]}')]},
+  {
+    args: ['import', file('broken.json', '{"users":')],
+    differs: {reason: 'rmqctl reads the file before it sends it', stderr: /^\*\*\* The file \S+ is not valid JSON\./},
+  },
+]
+
+/** Cases that lose something with the original, or take it. */
+const loses = /nonsense .*ack_requeue_false/
+
+afterAll(clear)
+
+describe.skipIf(!hasPython)('rabbitmqadmin changes', () => {
+  const stage = thrifty({prepare, state})
+  it.each(cases.map((each) => [titleOf(each), each] as const))('%s', async (title, each) => {
+    // A message that was read once looks different the next time, although the state is the same.
+    const reset = each.args.includes('get') ? prepare : stage.prepare
+    await reset()
+    const [its, left] = [await original(broker, each), await stage.state()]
+    await reset()
+    const before = await state()
+    const [mine, ours] = [await own(broker, each), await stage.state()]
+    expectSame(each, mine, its)
+    expect(ours).toEqual(loses.test(title) ? before : left)
+  })
+
+  it('export', async () => {
+    await prepare()
+    const line = {args: ['-V', vhost, 'export', 'exported.json']}
+    const path = join(folder, 'exported.json')
+    const its = await original(broker, line)
+    const wanted = JSON.parse(readFileSync(path, 'utf8'))
+    rmSync(path)
+    const mine = await own(broker, {args: ['-V', vhost, 'export', path]})
+    expect(mine).toEqual({...its, stdout: its.stdout.replace('"exported.json"', `"${path}"`)})
+    expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual(wanted)
+  })
+
+  it('writes the same payload to a file', async () => {
+    const path = join(folder, 'payload')
+    await prepare()
+    const line = words('get', 'queue=orders', `payload_file=${path}`)
+    const read = async (run: typeof own) => {
+      rmSync(path, {force: true})
+      await run(broker, line)
+      return readFileSync(path, 'utf8')
+    }
+    expect([await read(original), await read(own)]).toEqual(['one', 'one'])
+  })
+
+  it('keeps the description and the tags of a virtual host', async () => {
+    await prepare()
+    await own(broker, {args: ['declare', 'vhost', `name=${vhost}`, 'tracing=true']})
+    const found = await get(`/vhosts/${v}`)
+    expect(found).toMatchObject({tracing: true, description: 'of the tests', tags: ['adm']})
+  })
+})

@@ -1,0 +1,115 @@
+import {afterAll, beforeAll, describe, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {openClients} from '../helpers/live/clients.js'
+import {hasPython} from '../helpers/python.js'
+import {type Case, compareOutcomes, expectSame, original, own} from './rabbitmqadmin_script.js'
+
+const broker = connect(inject('broker'))
+
+/** The original does not find a virtual host with a space in its name. */
+const vhost = 'adm-ä/b"c"'
+const v = encodeURIComponent(vhost)
+const policy = {
+  pattern: '^adm',
+  definition: {'max-length': 10, 'message-ttl': 60000},
+  'apply-to': 'queues',
+  priority: 3,
+}
+
+let clients: Awaited<ReturnType<typeof openClients>>
+beforeAll(async () => {
+  await api(broker, 'PUT', `/vhosts/${v}`, {})
+  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await api(broker, 'PUT', `/vhost-limits/${v}/max-queues`, {value: 100})
+  await api(broker, 'PUT', `/policies/${v}/adm%20policy`, policy)
+  await api(broker, 'PUT', `/operator-policies/${v}/adm%20limit`, {...policy, definition: {'max-length': 99}})
+  await api(broker, 'PUT', `/parameters/shovel/${v}/adm`, {
+    value: {'src-uri': 'amqp://', 'src-queue': 'a', 'dest-uri': 'amqp://', 'dest-queue': 'b'},
+  })
+  const queueArguments = {'x-max-length': 5, 'x-overflow': 'reject-publish'}
+  await api(broker, 'PUT', `/queues/${v}/adm%20%E6%97%A5%F0%9F%90%B0`, {durable: true, arguments: queueArguments})
+  await api(broker, 'PUT', `/queues/${v}/plain`, {durable: false, auto_delete: true})
+  await api(broker, 'PUT', `/exchanges/${v}/adm%20e`, {type: 'topic', durable: true})
+  await api(broker, 'POST', `/bindings/${v}/e/adm%20e/q/plain`, {routing_key: 'a.#', arguments: {x: [1, 2.5, 'ä']}})
+  clients = await openClients(broker)
+})
+afterAll(async () => {
+  await clients?.close()
+  await api(broker, 'DELETE', `/vhosts/${v}`)
+})
+
+/** Columns whose values do not change while the tests run. */
+const columns = {
+  connections: ['name', 'user', 'vhost', 'protocol', 'channel_max', 'client_properties.product', 'ssl'],
+  channels: ['name', 'user', 'number', 'prefetch_count', 'confirm', 'connection_details.name'],
+  consumers: ['consumer_tag', 'queue.name', 'ack_required', 'prefetch_count', 'arguments'],
+  exchanges: ['vhost', 'name', 'type', 'durable', 'internal'],
+  queues: ['name', 'durable', 'auto_delete', 'arguments.x-max-length', 'messages'],
+  bindings: ['source', 'destination', 'routing_key', 'arguments.x', 'nonsense'],
+  users: ['name', 'tags'],
+  vhosts: ['name', 'tracing'],
+  permissions: ['user', 'vhost', 'configure', 'write', 'read'],
+  nodes: ['name', 'running', 'enabled_plugins', 'exchange_types', 'db_dir'],
+  parameters: ['component', 'name', 'value'],
+  policies: ['name', 'pattern', 'definition', 'priority'],
+  operator_policies: ['name', 'definition'],
+  vhost_limits: ['vhost', 'value'],
+}
+const inVhost = ['consumers', 'exchanges', 'queues', 'bindings']
+const formats = ['table', 'tsv', 'long', 'kvp', 'bash', 'raw_json', 'pretty_json']
+
+/** Counters of `list nodes`, and ages. */
+const withoutNumbers = (text: string) => text.replace(/[\d.]+(e-\d+)?/g, '0').replace(/ +| ?-+/g, ' ')
+
+describe.skipIf(!hasPython)('rabbitmqadmin lists', () => {
+  compareOutcomes(
+    broker,
+    Object.entries(columns).flatMap(([noun, names]) =>
+      formats.map((format) => ({args: ['-f', format, 'list', noun, ...names]})),
+    ),
+  )
+})
+
+describe.skipIf(!hasPython)('rabbitmqadmin lists the usual columns', () => {
+  const nouns = Object.keys(columns).filter((noun) => !/nodes|vhosts/.test(noun))
+  compareOutcomes(broker, [
+    ...nouns.map((noun) => ({args: ['list', noun]})),
+    ...['nodes', 'vhosts'].map((noun) => ({args: ['list', noun], steady: withoutNumbers})),
+    {args: ['show', 'overview', 'rabbitmq_version', 'cluster_name', 'exchange_types', 'listeners']},
+    {args: ['-f', 'kvp', 'show', 'overview', 'management_version']},
+    {args: ['-f', 'raw_json', 'show', 'overview', 'management_version']},
+  ])
+})
+
+describe.skipIf(!hasPython)('rabbitmqadmin lists a virtual host', () => {
+  const some: Case[] = [
+    ...inVhost.map((noun) => ({args: ['-V', vhost, 'list', noun]})),
+    ...['exchanges', 'bindings'].flatMap((noun) =>
+      ['1', '2', '3'].map((depth) => ({args: ['-V', vhost, '-d', depth, 'list', noun]})),
+    ),
+    ...['permissions', 'parameters', 'policies', 'users'].map((noun) => ({args: ['-d', '2', 'list', noun]})),
+    {args: ['-V', vhost, '-S', 'type', 'list', 'exchanges', 'name', 'type']},
+    {args: ['-V', vhost, '-S', 'name', '-R', 'list', 'queues', 'name', 'messages']},
+    {args: ['-V', vhost, '--sort', 'messages', '--sort-reverse', 'list', 'queues']},
+    {args: ['-V', vhost, '-q', '-f', 'tsv', 'list', 'queues', 'name']},
+    {args: ['-qf', 'bash', 'list', 'vhosts']},
+    {args: [`-V${vhost}`, '--format=tsv', 'list', 'queues', 'messages_ready', 'name']},
+    {args: ['-V', 'nowhere', 'list', 'queues']},
+    {args: ['-V', '', '-S', 'name', 'list', 'queues', 'name']},
+    {args: ['list', 'queues', 'name,messages']},
+  ]
+  compareOutcomes(broker, some)
+
+  it('list queues name policy', async () => {
+    const line = {args: ['-V', vhost, 'list', 'queues', 'name', 'policy']}
+    const differs = {
+      reason: 'the original prints a stack trace where a value is null',
+      exitCode: 0,
+      stdout: /\| plain +\| +\|\n/,
+      stderr: /^$/,
+    }
+    expectSame({...line, differs}, await own(broker, line), await original(broker, line))
+  })
+})

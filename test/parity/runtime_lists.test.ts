@@ -1,0 +1,163 @@
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {connect} from '../helpers/broker/index.js'
+import {noClients, openClients, openDirect, openStream} from '../helpers/live/clients.js'
+import {compareOutcomes, compareRows, compareRowsOn, withoutLists} from '../helpers/live/compare.js'
+import {asSet, noteDifference, ours, ownName, theirs} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const isOld = inject('release').startsWith('3.')
+
+/** Up to 4.0 the original prints addresses in CSV as lists of numbers. 4.3 cannot print them. */
+const csvHasAddresses = inject('release') !== '4.3'
+
+const formatters = ['table', 'json', 'json_stream', 'csv', 'erlang', 'string']
+
+/** All columns that the API has, except those that change. `client_properties` is compared for clients that sort them. */
+const connectionColumns = [
+  'name port host peer_port peer_host ssl ssl_protocol ssl_key_exchange ssl_cipher ssl_hash peer_cert_subject',
+  'peer_cert_issuer peer_cert_validity state channels protocol auth_mechanism user vhost timeout frame_max channel_max',
+  'send_pend connected_at',
+].flatMap((line) => line.split(' '))
+
+const channelColumns = [
+  'name number user vhost transactional confirm consumer_count messages_unacknowledged messages_uncommitted',
+  'acks_uncommitted messages_unconfirmed prefetch_count',
+].flatMap((line) => line.split(' '))
+
+describe('side by side: no connections', () => {
+  beforeAll(() => noClients(broker))
+
+  compareRows(
+    broker,
+    formatters.flatMap((formatter) =>
+      ['list_connections', 'list_channels'].map((command) => ({args: [command, '--formatter', formatter]})),
+    ),
+  )
+})
+
+describe('side by side: connections and channels', () => {
+  let clients: Awaited<ReturnType<typeof openClients>>
+  beforeAll(async () => {
+    clients = await openClients(broker)
+  })
+  afterAll(() => clients?.close())
+
+  for (const formatter of formatters) {
+    for (const args of [
+      ...(csvHasAddresses || formatter !== 'csv' ? [['list_connections']] : []),
+      ['list_connections', ...withoutLists(formatter, connectionColumns)],
+      ['list_connections', 'state,user', ...withoutLists(formatter, ['peer_host'])],
+      ['list_channels', ...channelColumns],
+      ['list_channels', 'number,', 'name', ...(isOld ? ['global_prefetch_count'] : [])],
+    ]) {
+      it(`prints ${args.join(' ')} as ${formatter}`, async () => {
+        const {stdout} = await compareRowsOn(broker, {args: [...args, '--formatter', formatter]})
+        expect(stdout).not.toBe('')
+      })
+    }
+
+    it.runIf(csvHasAddresses || formatter !== 'csv')(
+      `prints client_properties whose types JSON can tell apart as ${formatter}`,
+      async () => {
+        const args = ['list_connections', 'user', 'client_properties', '--formatter', formatter]
+        const sorting = (text: string) =>
+          asSet(text, formatter)
+            .filter((row) => row.includes('guest') && !row.includes('amqplib'))
+            .join('\n')
+        const {stdout} = await compareRowsOn(broker, {args, steady: sorting})
+        expect(sorting(stdout).match(/guest/g)?.length).toBe(2)
+      },
+    )
+  }
+
+  compareRows(
+    broker,
+    ['-q', '-s', '-qs', '--no-table-headers', '--pad-to-header'].flatMap((option) => [
+      {args: ['list_connections', option, 'user', 'ssl', 'channels']},
+      {args: [option, 'list_channels', 'name', 'confirm', 'user']},
+    ]),
+  )
+
+  it('list_channels prints the same default columns, except for pids', async () => {
+    const steady = (text: string) => text.replace(/^<[^>]+>\t/gm, '\t')
+    await compareRowsOn(broker, {args: ['list_channels'], steady})
+    const {stderr} = await ours(broker, ['list_channels'], ownName)
+    expect(stderr).toBe('Warning: the management API has no pid (nearest: name); printed empty.\n')
+  })
+
+  it('list_channels prints the same JSON, except for pids', () =>
+    compareRowsOn(broker, {
+      args: ['list_channels', '--formatter', 'json'],
+      steady: (text) => text.replace(/"[^"]*#PID[^"]+"/g, '""'),
+    }))
+
+  for (const [command, column] of [
+    ['list_connections', 'pid'],
+    ['list_channels', 'connection'],
+  ] as const) {
+    it(`${command}: the column ${column} has the name of the connection instead of its pid`, async () => {
+      const steady = (text: string) => text.replace(/\t(<[^>]+>|[^\s]+->[^\s]+)$/gm, '\t')
+      await compareRowsOn(broker, {args: [command, 'name', column], steady})
+      const {stdout} = await ours(broker, ['-s', command, column])
+      expect(stdout).toMatch(/^(\S+->\S+\n)+$/)
+    })
+  }
+
+  it('sorts the rows by names and numbers', async () => {
+    const {stdout} = await ours(broker, ['-s', 'list_channels', 'name', 'number'])
+    const ofSecond =
+      stdout
+        .split('\n')
+        .filter((row) => row.includes(' (10)'))[0]
+        ?.split(' (')[0] ?? ''
+    const numbers = stdout.split('\n').flatMap((row) => (row.startsWith(ofSecond) ? [Number(row.split('\t')[1])] : []))
+    expect(numbers).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])
+  })
+
+  it('prints numbers of bytes and packets in every row', async () => {
+    const columns = ['recv_oct', 'recv_cnt', 'send_oct', 'send_cnt']
+    const {stdout} = await ours(broker, ['-s', 'list_connections', ...columns])
+    expect(stdout).toMatch(/^(\d+\t\d+\t\d+\t\d+\n)+$/)
+  })
+
+  it('sorts client_properties by name', async () => {
+    noteDifference('the API sorts the client properties')
+    const args = ['-s', 'list_connections', 'client_properties']
+    const [original, own] = await Promise.all([theirs(broker, args), ours(broker, args)])
+    expect(original.stdout).toMatch(/^\[\{"product","amqplib"\}.*\{"capabilities",/m)
+    expect(own.stdout).toMatch(/^\[\{"capabilities",.*\{"product","amqplib"\}/m)
+  })
+
+  it('shows a user with few permissions only own connections', async () => {
+    const env = {RMQCTL_USERNAME: clients.user, RMQCTL_PASSWORD: 's3cret'}
+    for (const [command, count] of [
+      ['list_connections', 1],
+      ['list_channels', 10],
+    ] as const) {
+      const {stdout} = await ours(broker, ['-s', command, 'user'], {env})
+      expect(stdout).toBe(`${clients.user}\n`.repeat(count))
+    }
+  })
+
+  it('lists no connections of streams or of the broker itself, but lists their channels', async () => {
+    const stream = await openStream(broker)
+    const closeDirect = await openDirect(broker)
+    try {
+      await compareRowsOn(broker, {args: ['list_connections', 'name', 'protocol', 'user']})
+      await compareRowsOn(broker, {args: ['list_channels', 'name', 'user', 'vhost', 'number']})
+    } finally {
+      stream.destroy()
+      await closeDirect()
+    }
+  })
+
+  compareOutcomes(
+    broker,
+    [
+      ['list_connections', 'nosuch'],
+      ['list_connections', 'name,zzz', 'user'],
+      ['list_channels', 'peer_host'],
+    ].map((args) => ({args})),
+  )
+})

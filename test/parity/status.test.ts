@@ -1,0 +1,242 @@
+import {stripVTControlCharacters} from 'node:util'
+
+import {beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect, startBroker} from '../helpers/broker/index.js'
+import {noClients, until} from '../helpers/live/clients.js'
+import {type Case, compareOutcomes, type Difference} from '../helpers/live/compare.js'
+import {linkTo, ours, theirs} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const release = inject('release')
+const isOld = release === '3.10.8'
+
+/** Lines and members that the API lacks. */
+const beyond = isOld
+  ? /^(OS|Crypto library|Enabled plugin file|Raft data directory): .*$/
+  : release.startsWith('4.0')
+    ? /^(OS|Crypto library): .*$/
+    : /^(OS): .*$/
+const ofObject = ['os', 'vm_memory_high_watermark_setting', 'file_descriptors', 'release_series_support_status']
+const ofOlder = release.startsWith('4.3') ? [] : ['crypto_lib_version']
+const ofOldest = isOld ? ['enabled_plugin_file', 'raft_data_directory'] : []
+
+/** Sorts lines that the original prints in no order, and removes values that change or that only one tool has. */
+function steady(text: string): string {
+  const lines = stripVTControlCharacters(text)
+    // 4.0.5 prints a leftover line for debugging.
+    .replace('...\n[]\n', '...\n')
+    .replace(/^\[\]\n/, '')
+    .split('\n')
+    .map((line) =>
+      line
+        .replace(/^(Uptime.*|Erlang processes|Scheduler run queue|Total memory used|Free disk space): .*/, '$1: …')
+        .replace(/^(Memory high watermark setting): .*(, computed to.*)/, '$1: …$2')
+        .replace(/^(Total): .*(, limit.*)/, '$1: …$2')
+        .replace(/^([a-z_]+): [\d.e-]+ (\w+) \(.*%\)$/, '$1: … $2')
+        .replace(beyond, '$1: …'),
+    )
+  const sorted = (pattern: RegExp) => lines.filter((line) => pattern.test(line)).sort()
+  const [plugins, categories] = [/^ \* [a-z0-9_]+$/, /^[a-z_]+: … /].map(sorted) as [string[], string[]]
+  return lines
+    .map((line) => {
+      if (/^ \* [a-z0-9_]+$/.test(line)) return plugins.shift()
+      return /^[a-z_]+: … /.test(line) ? categories.shift() : line
+    })
+    .join('\n')
+}
+
+/** The sections for which the API has every line. */
+const inFull = new Set(
+  ['Config files', 'Log file(s)', 'Alarms', 'Tags', 'Free Disk Space', 'Totals', 'Listeners'].concat(
+    isOld ? [] : ['Plugins', 'Data directory'],
+  ),
+)
+const heading =
+  /^(?:Runtime|Plugins|Data directory|Config files|Log file\(s\)|Alarms|Tags|Memory|File Descriptors|Free Disk Space|Totals|Listeners)$/gm
+
+type Section = [name: string, body: string]
+
+/** Splits the output by headings. The part before the first heading is the banner. */
+function sectionsOf(text: string): Section[] {
+  const names = ['', ...(text.match(heading) ?? [])]
+  const bodies = text.split(heading)
+  return names.map((name, i) => [name, bodies[i] ?? ''])
+}
+
+// The node reports some data late: its start, and connections that another file has just closed.
+beforeAll(async () => {
+  await noClients(broker)
+  await until('have statistics', async () => {
+    const [{uptime, sockets_used}] = (await api(broker, 'GET', '/nodes')).body
+    if (uptime === undefined || !isOld) return uptime !== undefined
+    return (await theirs(broker, ['status', '-q'])).stdout.includes(`Sockets: ${sockets_used}, `)
+  })
+})
+
+describe('status', () => {
+  compareOutcomes(broker, [
+    {args: ['status'], steady},
+    {args: ['status', 'surplus']},
+    {args: ['status', '--unit', 'bogus']},
+    {args: ['status', '--dry-run']},
+  ])
+
+  for (const [tool, ...options] of [
+    ['rabbitmqctl', '-q'],
+    ['rabbitmqctl', '-s'],
+    ['rabbitmqctl', '--formatter', 'table'],
+    ['rabbitmqctl', '-n', broker.node],
+    ...['bytes', 'KB', 'mb', 'TB', ...(isOld ? [] : ['gib'])].map((unit) => ['rabbitmqctl', '--unit', unit]),
+    ['rabbitmq-diagnostics'],
+  ] as [string, ...string[]][]) {
+    it(`${tool} status ${options.join(' ')} prints the same sections, if the API has all their data`, async () => {
+      const args = ['status', ...options]
+      const [one, other] = await Promise.all([ours(broker, args, {link: linkTo(tool)}), theirs(broker, args, {tool})])
+      const [mine, its] = [one, other].map(({stdout}) => sectionsOf(steady(stdout))) as [Section[], Section[]]
+      const whole = (sections: Section[]) => sections.filter(([name]) => name === '' || inFull.has(name))
+      expect(whole(mine)).toEqual(whole(its))
+      expect(whole(mine).length).toBeGreaterThan(isOld ? 6 : 9)
+      expect(mine.map(([name]) => name)).toEqual(its.map(([name]) => name))
+      expect(one.exitCode).toBe(other.exitCode)
+    })
+  }
+
+  it('status --formatter json prints the keys of the original, and the values that the API has', async () => {
+    const args = ['status', '--formatter', 'json']
+    const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
+    const [mine, its] = [one, other].map(({stdout}) => JSON.parse(stdout.split('\n').at(-2) ?? '')) as [
+      Record<string, unknown>,
+      Record<string, unknown>,
+    ]
+    expect(Object.keys(mine)).toEqual(expect.arrayContaining(Object.keys(its)))
+    const moving = ['memory', 'disk_free', 'uptime', 'run_queue', 'processes', ...ofObject, ...ofOlder, ...ofOldest]
+    for (const [key, value] of Object.entries(its).filter(([key]) => !moving.includes(key))) {
+      const sort = (list: unknown) => (key === 'active_plugins' ? (list as string[]).toSorted() : list)
+      expect([key, sort(mine[key])]).toEqual([key, sort(value)])
+    }
+    const kinds = (object: unknown) =>
+      Object.fromEntries(Object.entries(object as object).map(([k, v]) => [k, typeof v]))
+    for (const key of ['memory', 'processes']) expect(kinds(mine[key])).toEqual(kinds(its[key]))
+    if (isOld) {
+      expect(Object.keys(mine)).toEqual(Object.keys(its))
+      const {total_used, ...files} = its.file_descriptors as Record<string, number>
+      expect(mine.file_descriptors).toMatchObject(files)
+      expect(total_used).toBeTypeOf('number')
+    }
+  })
+
+  /** Splits an Erlang term into its members by name, each as text. */
+  const membersOf = (text: string) =>
+    new Map(
+      text
+        .replace(/^\[/, ' ')
+        .replace(/\]\n$/, ',\n')
+        .split(/,\n(?= \{|$)/)
+        .filter(Boolean)
+        .map((member) => [/^ \{(\w+)/.exec(member)?.[1] ?? member, member]),
+    )
+
+  it('status --formatter erlang prints the members that the API has', async () => {
+    const args = ['status', '-q', '--formatter', 'erlang']
+    const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
+    const [mine, its] = [membersOf(one.stdout), membersOf(other.stdout)]
+    const lacking = [...its.keys()].filter((name) => !mine.has(name))
+    expect([...mine.keys()].filter((name) => !its.has(name))).toEqual([])
+    expect(lacking.sort()).toEqual(['crypto_lib_info', 'os', 'vm_memory_high_watermark', ...ofOldest].sort())
+    const withoutNumbers = (text = '') => text.replace(/\s/g, '').replace(/\d+/g, 'N').split(',')
+    const withoutOrder = (text = '') =>
+      text
+        .replace(/\s+/g, ' ')
+        .split(/, ?(?=\{)|[[\],]/)
+        .map((word) => word.trim())
+        .sort()
+    const forms: Record<string, (text?: string) => unknown> = {
+      ...Object.fromEntries(
+        ['memory', 'processes', 'run_queue', 'uptime', 'disk_free'].map((name) => [name, withoutNumbers]),
+      ),
+      ...Object.fromEntries(
+        ['running_applications', 'active_plugins', 'log_files'].map((name) => [name, withoutOrder]),
+      ),
+      // The API has no host names and options.
+      listeners: (text = '') => text.match(/'[^']+',\w+(?=,)/g),
+      // The API has no number of files that RabbitMQ itself has opened.
+      file_descriptors: (text = '') => text.match(/\{(total_limit|sockets_\w+),\d+\}/g)?.sort(),
+    }
+    for (const [name, text] of mine) {
+      const {[name]: form = (text?: string) => text} = forms
+      expect([name, form(text)]).toEqual([name, form(its.get(name))])
+    }
+    expect(mine.size).toBeGreaterThan(20)
+  })
+})
+
+describe('a node with alarms', () => {
+  it('shows the alarms and the number of connections in status', async () => {
+    const alarmed = await startBroker({
+      release,
+      config: ['vm_memory_high_watermark.absolute = 1MB', 'disk_free_limit.absolute = 900000GB'],
+    })
+    try {
+      await expect
+        .poll(async () => (await ours(alarmed, ['-q', 'status'])).stdout, {timeout: 30_000, interval: 500})
+        .toMatch(/Alarms\n\nFree disk space alarm on node .*\nMemory alarm on node .*\n\n/)
+      const [one, other] = await Promise.all([ours(alarmed, ['status']), theirs(alarmed, ['status'])])
+      const alarms = ({stdout}: {stdout: string}) =>
+        steady(stdout)
+          .match(/^.* alarm on node .*$/gm)
+          ?.sort()
+      expect(alarms(one)).toEqual(alarms(other))
+      expect(steady(one.stdout).match(/.*computed to.*/)?.[0]).toBe(steady(other.stdout).match(/.*computed to.*/)?.[0])
+    } finally {
+      await alarmed.stop()
+    }
+  })
+})
+
+/** The maps of later releases have no order. */
+const asBag = (text: string) =>
+  text
+    .replace(/[\s{}#\]]/g, '')
+    .split(',')
+    .sort()
+    .join('\n')
+
+describe('environment', () => {
+  const lacking: Difference = {
+    reason: 'the API of 3.10.8 lacks the application environment',
+    on: '3.10.8',
+    exitCode: 69,
+    stdout: /^(Application environment of node .* \.\.\.\n)?$/,
+    stderr: /does not have a node's application environment/,
+  }
+  compareOutcomes(broker, [
+    ...(isOld ? [[]] : [[], ['-q'], ['-s'], ['--formatter', 'erlang']]).map(
+      (options): Case => ({
+        args: ['environment', ...options],
+        steady: isOld ? (text) => text : asBag,
+        differs: lacking,
+      }),
+    ),
+    {args: ['environment', 'surplus']},
+    {args: ['environment', '--dry-run']},
+  ])
+
+  it.skipIf(isOld)('prints the members of the original as JSON', async () => {
+    const args = ['environment', '--formatter', 'json']
+    const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
+    // 4.0.5 prints characters as numbers.
+    const plain = (_: string, value: unknown) =>
+      Array.isArray(value) &&
+      value.length > 0 &&
+      value.every((item) => Number.isInteger(item) && item > 0 && item < 256)
+        ? String.fromCodePoint(...value)
+        : value
+    const read = (text: string) => {
+      const read: unknown = JSON.parse(text.split('\n').at(-2) ?? '', plain)
+      return read
+    }
+    expect(read(one.stdout)).toEqual(read(other.stdout))
+  })
+})

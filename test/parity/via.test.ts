@@ -1,0 +1,162 @@
+import {chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import * as amqp from 'amqplib'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {shellWords} from '../../src/command_line/shell.js'
+import {api} from '../helpers/broker/api.js'
+import {connect, startBroker} from '../helpers/broker/index.js'
+import {asSet, linkTo, ours, theirs} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const folder = mkdtempSync(join(tmpdir(), 'rmqctl-way-'))
+const log = join(folder, 'log')
+const isOld = inject('release') === '3.10.8'
+const user = 'via_user'
+
+/** Writes a program for --via that runs the node's own tools and logs their command lines. */
+function wayTo({tools: {prefix, bin, env}}: typeof broker, name = 'way'): string {
+  const path = join(folder, name)
+  const settings = Object.entries(env).map(([key, value]) => `${key}=${value}`)
+  writeFileSync(
+    path,
+    `#!/bin/sh\necho "$*" >> ${log}\ntool=$1\nshift\nexec env -i ${shellWords(settings)} ${shellWords([...prefix])} ${bin}/"$tool" "$@"\n`,
+  )
+  chmodSync(path, 0o755)
+  return path
+}
+
+const way = wayTo(broker)
+const env = {RMQCTL_VIA: way}
+const nowhere = {...env, RMQCTL_URL: 'http://127.0.0.1:9'}
+
+/** Runs rmqctl, and returns its outcome with the command lines that the node's own tool got. */
+async function asked(args: string[], options: Parameters<typeof ours>[2] = {env}) {
+  writeFileSync(log, '')
+  const outcome = await ours(broker, args, options)
+  return {...outcome, told: readFileSync(log, 'utf8').split('\n').filter(Boolean)}
+}
+
+let connection: Awaited<ReturnType<typeof amqp.connect>>
+beforeAll(async () => {
+  connection = await amqp.connect(broker.amqpUrl)
+  connection.on('error', () => {})
+  await connection.createChannel()
+})
+afterAll(async () => {
+  await connection.close().catch(() => {})
+  await api(broker, 'DELETE', `/users/${user}`)
+  rmSync(folder, {recursive: true})
+})
+
+describe('with --via', () => {
+  for (const [tool, ...args] of [
+    // From 4.x on the API has the environment.
+    ...(isOld ? [['rabbitmqctl', 'environment', '-q']] : []),
+    ['rabbitmqctl', 'list_connections', 'name', 'pid'],
+    ['rabbitmqctl', 'list_channels', 'pid', 'connection'],
+    ['rabbitmqctl', 'list_channels'],
+    ['rabbitmq-plugins', 'list'],
+    ['rabbitmq-plugins', 'list', '-E', '-m'],
+    ['rabbitmq-plugins', 'is_enabled', 'rabbitmq_shovel', '--offline'],
+  ] as [string, ...string[]][]) {
+    it(`${tool} ${args.join(' ')} prints what the original prints`, async () => {
+      const [one, other] = [await asked(args, {env, link: linkTo(tool)}), await theirs(broker, args, {tool})]
+      expect({...one, stdout: asSet(one.stdout), told: one.told.length}).toEqual({
+        exitCode: 0,
+        stdout: asSet(other.stdout),
+        stderr: '',
+        told: 1,
+      })
+    })
+  }
+
+  for (const command of ['status', 'report']) {
+    it(`${command} prints all its sections`, async () => {
+      const {exitCode, stdout, told} = await asked([command])
+      expect({exitCode, told}).toEqual({exitCode: 0, told: [`rabbitmqctl ${command}`]})
+      expect(stdout).toMatch(/^OS: /m)
+    })
+  }
+
+  it('uses the API for everything that it has', async () => {
+    for (const args of [
+      ['list_queues'],
+      ['list_connections', 'name'],
+      ['list_channels', 'pid', 'node'],
+      ['list_users'],
+    ])
+      expect(await asked(args)).toMatchObject({exitCode: 0, stderr: '', told: []})
+  })
+
+  it('close_connection accepts a pid of the broker', async () => {
+    const client = await amqp.connect(broker.amqpUrl)
+    client.on('error', () => {})
+    const closed = new Promise<Error>((resolve) => client.on('close', resolve))
+    const {localPort} = (client.connection as unknown as {stream: {localPort: number}}).stream
+    const {stdout} = await asked(['-s', 'list_connections', 'peer_port', 'pid'])
+    const pid = new RegExp(`^${localPort}\t(.*)$`, 'm').exec(stdout)?.[1] ?? ''
+    expect(pid).toMatch(/^</)
+    expect(await asked(['close_connection', pid, 'why not'])).toMatchObject({
+      ...{exitCode: 0, stdout: `Closing connection ${pid}, reason: why not...\n`, stderr: ''},
+      told: [`rabbitmqctl close_connection ${pid} why not`],
+    })
+    expect((await closed).message).toContain('why not')
+  })
+})
+
+describe('with --via, if the management API does not answer', () => {
+  it('runs commands that read on the node', async () => {
+    const {exitCode, stdout, stderr, told} = await asked(['list_feature_flags', '-q'], {env: nowhere})
+    expect({exitCode, stderr, told}).toEqual({
+      exitCode: 0,
+      stderr: '',
+      told: ['rabbitmqctl list_feature_flags --quiet'],
+    })
+    expect(stdout).toMatch(/^quorum_queue\tenabled$/m)
+  })
+
+  it('runs changes on the node, without passwords on its command line', async () => {
+    // Later releases of the original do not read passwords from a pipe.
+    if (isOld) {
+      const {exitCode, told} = await asked(['add_user', user, 's3cret'], {env: nowhere})
+      expect({exitCode, told}).toEqual({exitCode: 0, told: [`rabbitmqctl add_user ${user}`]})
+      expect((await theirs(broker, ['authenticate_user', user, 's3cret'])).exitCode).toBe(0)
+    } else await api(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: ''})
+    expect((await asked(['set_user_tags', user, 'monitoring'], {env: nowhere})).exitCode).toBe(0)
+    expect((await api(broker, 'GET', `/users/${user}`)).body.tags).toEqual(['monitoring'])
+  })
+
+  it('prints the text of the original and exits with its code', async () => {
+    const args = ['delete_user', 'via nosuch']
+    const {told, ...own} = await asked(args, {env: nowhere})
+    expect(told).toHaveLength(1)
+    expect(own).toEqual(await theirs(broker, args))
+  })
+})
+
+it('reads at once what was just changed, and reaches a node under maintenance', async () => {
+  const own = await startBroker({release: inject('release')})
+  const env = {RMQCTL_VIA: wayTo(own, 'other')}
+  const options = {env, link: linkTo('rabbitmq-plugins')}
+  const upgrade = {env, link: linkTo('rabbitmq-upgrade')}
+  try {
+    const plugins = async () => (await ours(own, ['list', '-E', '-m', '-q'], options)).stdout.split('\n')
+    for (const [verb, isThere] of [
+      ['enable', true],
+      ['disable', false],
+    ] as const) {
+      expect((await ours(own, [verb, 'rabbitmq_top'], options)).exitCode).toBe(0)
+      expect((await plugins()).includes('rabbitmq_top')).toBe(isThere)
+    }
+    // A node under maintenance closes its API port.
+    expect((await ours(own, ['drain'], upgrade)).exitCode).toBe(0)
+    expect(await ours(own, ['list_feature_flags'])).toMatchObject({exitCode: 69})
+    expect(await ours(own, ['list_feature_flags'], {env})).toMatchObject({exitCode: 0, stderr: ''})
+    expect((await ours(own, ['revive'], upgrade)).exitCode).toBe(0)
+    expect(await ours(own, ['list_feature_flags'])).toMatchObject({exitCode: 0})
+  } finally {
+    await own.stop()
+  }
+})

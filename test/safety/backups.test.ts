@@ -1,0 +1,457 @@
+import {spawn} from 'node:child_process'
+import {once} from 'node:events'
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
+import amqp, {type Options} from 'amqplib'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {Gate} from '../helpers/gate.js'
+import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
+import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
+import {Tripwire} from './tripwire.js'
+
+/** Not the shared one: if a client is killed while it reads messages, the broker keeps a connection that other tests would see. */
+let broker: StartedBroker
+const vhost = 'backups/ä 1'
+const v = encodeURIComponent(vhost)
+const folder = mkdtempSync(join(tmpdir(), 'backups-'))
+const file = join(folder, 'backup.jsonl')
+
+beforeAll(async () => {
+  broker = await startBroker({release: inject('release')})
+  await api(broker, 'PUT', `/vhosts/${v}`, {})
+  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+})
+afterAll(async () => {
+  await broker?.stop()
+  rmSync(folder, {recursive: true})
+})
+
+const rmqctl = (...args: string[]) => ours(broker, ['-q', '-p', vhost, ...args], ownName)
+
+async function declare(name: string, type = 'classic') {
+  await api(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
+  await rmqctl('declare_queue', '--type', type, name)
+}
+
+const backup = ['get_messages', '-q', '-p', vhost, '--remove', '--formatter', 'json_stream', '--count']
+
+/** Runs rmqctl in a shell, where `"$@"` is its command line. */
+async function inShell(
+  script: string,
+  args: string[],
+  {url = broker.url, signal}: {url?: string; signal?: NodeJS.Signals} = {},
+) {
+  const words = ['-c', script, 'bash', process.execPath, ownName.link, ...args]
+  const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url, TMPDIR: folder, file}
+  const child = spawn('bash', words, {env, stdio: ['ignore', 'pipe', 'pipe']})
+  const closed = once(child, 'close')
+  const outcome = {stdout: '', stderr: ''}
+  for (const name of ['stdout', 'stderr'] as const)
+    child[name].setEncoding('utf8').on('data', (text) => {
+      outcome[name] += text
+    })
+  if (signal) {
+    await sleep(250 + Math.random() * 300)
+    child.kill(signal)
+  }
+  const [exitCode] = await closed
+  return {...outcome, exitCode}
+}
+
+/** The payloads of all whole lines. */
+const payloadsIn = (path: string): string[] =>
+  readFileSync(path, 'utf8')
+    .split('\n')
+    .filter((line) => line.endsWith('}'))
+    .map((line) => JSON.parse(line).payload)
+
+const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
+const byNumber = (one: string, other: string) => Number(one) - Number(other)
+const distinct = (payloads: string[]) => [...new Set(payloads)].sort(byNumber)
+
+describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {timeout: 120_000}, (type) => {
+  it('saves all messages in order', async () => {
+    await declare('all', type)
+    await fill(broker, vhost, 'all', 1000)
+    expect(await inShell('"$@" > "$file"', [...backup, '2000', 'all'])).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(payloadsIn(file)).toEqual(numbers(1000))
+    expect(await drain(broker, vhost, 'all')).toEqual([])
+  })
+
+  it('removes nothing if the disk is full', async () => {
+    await declare('full', type)
+    await fill(broker, vhost, 'full', 300)
+    const {exitCode, stderr} = await inShell('"$@" > /dev/full', [...backup, '300', 'full'])
+    expect({exitCode, stderr}).toEqual({
+      exitCode: 74,
+      stderr:
+        "No message was taken: all are still in 'full', also if the output has more.\nError: the output cannot be written: no space is left on the device.\n",
+    })
+    expect((await drain(broker, vhost, 'full')).sort(byNumber)).toEqual(numbers(300))
+  })
+
+  it('removes only what is in the file if the disk fills up', async () => {
+    await declare('filling', type)
+    await fill(broker, vhost, 'filling', 1000)
+    const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '1000', 'filling'])
+    const taken = Number(/^(\d+) messages? w\w+ taken/.exec(stderr)?.[1])
+    expect(exitCode).toBe(74)
+    expect(taken).toBeGreaterThan(0)
+    const left = await drain(broker, vhost, 'filling')
+    expect(left).toHaveLength(1000 - taken)
+    expect(distinct([...payloadsIn(file).slice(0, taken), ...left])).toEqual(numbers(1000))
+    const restored = await rmqctl('publish_message', '--from', file)
+    expect(restored.exitCode).toBe(65)
+    expect(restored.stderr).toContain('is cut off')
+    expect(await drain(broker, vhost, 'filling')).toEqual([])
+  })
+
+  it('loses nothing if the reader of a pipe ends early', async () => {
+    await declare('piped', type)
+    await fill(broker, vhost, 'piped', 1000)
+    const {stdout, stderr} = await inShell('"$@" | head -1', [...backup, '1000', 'piped'])
+    const kept = /They are also in (\S+),/.exec(stderr)?.[1]
+    const left = await drain(broker, vhost, 'piped')
+    expect(distinct([JSON.parse(stdout).payload, ...(kept ? payloadsIn(kept) : []), ...left])).toEqual(numbers(1000))
+  })
+
+  it.each(['SIGKILL', 'SIGTERM', 'SIGINT'] as const)('loses nothing after %s at any time', async (signal) => {
+    for (let time = 0; time < 3; time++) {
+      await declare('killed', type)
+      await fill(broker, vhost, 'killed', 1000)
+      const {stderr} = await inShell('exec "$@" > "$file"', [...backup, '1000', 'killed'], {signal})
+      const left = await takeAll('killed')
+      const saved = payloadsIn(file)
+      expect(distinct([...saved, ...left])).toEqual(numbers(1000))
+      // At most one portion is in both, and a signal that can be caught leaves no doubt.
+      expect(saved.length + left.length).toBeLessThanOrEqual(1100)
+      const taken = /^(\d+) messages? w\w+ taken/m.exec(stderr)?.[1]
+      if (taken) expect(left).toHaveLength(1000 - Number(taken))
+    }
+  })
+
+  it('says what may be in both places if an answer is lost', async () => {
+    await declare('lost', type)
+    await fill(broker, vhost, 'lost', 100)
+    const gate = new Gate(Number(new URL(broker.url).port))
+    await gate.open()
+    let requests = 0
+    // Each portion has two: one reads, the other removes.
+    gate.watch = (request, cut) => {
+      if (request.endsWith('/get') && ++requests === 8) cut()
+    }
+    const {exitCode, stderr} = await inShell('"$@" > "$file"', [...backup, '100', 'lost'], {url: gate.url})
+    gate.close()
+    const left = await drain(broker, vhost, 'lost')
+    expect(exitCode).toBe(69)
+    expect(stderr).toContain("The last 8 messages of the output may still be in 'lost' too")
+    expect(payloadsIn(file)).toHaveLength(15)
+    expect(distinct([...payloadsIn(file), ...left])).toEqual(numbers(100))
+  })
+
+  it('saves each message of a queue that somebody else reads at the same time', async () => {
+    await declare('shared', type)
+    await fill(broker, vhost, 'shared', 1000)
+    const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
+    const channel = await connection.createChannel()
+    const theirs: string[] = []
+    let isOver = false
+    const reading = (async () => {
+      while (!isOver) {
+        const message = await channel.get('shared', {noAck: true})
+        if (message) theirs.push(message.content.toString())
+      }
+    })()
+    const {exitCode} = await inShell('"$@" > "$file"', [...backup, '900', 'shared'])
+    isOver = true
+    await reading
+    await connection.close()
+    const left = await drain(broker, vhost, 'shared')
+    expect(exitCode).toBe(0)
+    expect(theirs.length).toBeGreaterThan(0)
+    expect(distinct([...payloadsIn(file), ...theirs, ...left])).toEqual(numbers(1000))
+  })
+})
+
+/** Publishes one message with amqplib, and returns what a client then gets. */
+async function withClient<T>(use: (channel: amqp.ConfirmChannel) => Promise<T>): Promise<T> {
+  const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
+  const channel = await connection.createConfirmChannel()
+  try {
+    return await use(channel)
+  } finally {
+    await channel.waitForConfirms()
+    await connection.close()
+  }
+}
+
+const send = (exchange: string, key: string, options: Options.Publish, payload = 'x') =>
+  withClient(async (channel) => void channel.publish(exchange, key, Buffer.from(payload), options))
+
+/** Takes messages until there are none. A request that was sent before may still take some of them. */
+const takeAll = (queue: string) =>
+  withClient(async (channel) => {
+    const payloads: string[] = []
+    for (
+      let message = await channel.get(queue, {noAck: true});
+      message;
+      message = await channel.get(queue, {noAck: true})
+    )
+      payloads.push(message.content.toString())
+    return payloads
+  })
+
+const receive = (queue: string) =>
+  withClient(async (channel) => {
+    const message = await channel.get(queue, {noAck: true})
+    if (!message) return undefined
+    const {exchange, routingKey} = message.fields
+    return {exchange, routingKey, properties: message.properties, payload: message.content.toString()}
+  })
+
+const typed = (type: string, value: unknown) => ({'!': type, value})
+
+describe('a message that comes back', {timeout: 60_000}, () => {
+  it('is what it was', async () => {
+    await declare('exact')
+    const options = {
+      persistent: true,
+      contentType: 'text/ä',
+      contentEncoding: 'x',
+      priority: 3,
+      correlationId: 'c',
+      replyTo: 'r',
+      expiration: '6000000',
+      messageId: 'm',
+      timestamp: 1_700_000_000,
+      type: 't',
+      userId: 'guest',
+      appId: 'a',
+      headers: {
+        text: 'ä"\n',
+        yes: true,
+        number: -5,
+        large: typed('int64', 5_000_000_000_000),
+        half: 1000.5,
+        list: [1, 'a', {b: []}],
+        table: {deep: {deeper: 'x'}, empty: {}},
+      },
+    }
+    await send('', 'exact', options)
+    const before = await receive('exact')
+    await send('', 'exact', options)
+    await inShell('"$@" > "$file"', [...backup, '1', 'exact'])
+    expect(await rmqctl('publish_message', '--from', file)).toMatchObject({stdout: 'Message published\n'})
+    expect(await receive('exact')).toEqual(before)
+  })
+
+  it.each([
+    ['null', {eta: null}, "its header 'eta' is null, or the text undefined"],
+    ['null in a list, as Celery sends it', {timelimit: [null, null]}, "its header 'timelimit' is null"],
+    ['bytes', {raw: Buffer.from([255, 0])}, "its header 'raw' has bytes that are no text"],
+    ['a timestamp', {at: typed('timestamp', 1_700_000_000)}, "its header 'at' may be a timestamp"],
+    ['a decimal', {price: typed('decimal', {places: 2, digits: 314})}, "its header 'price' may be a decimal"],
+    ['a timestamp in a table', {a: {b: [typed('timestamp', 1_700_000_000)]}}, "its header 'a' may be a timestamp"],
+  ])('stays in the queue if it has %s, which could not come back', async (_, headers, reason) => {
+    await declare('typed')
+    await send('', 'typed', {headers: {fine: 1}})
+    await send('', 'typed', {headers})
+    const {exitCode, stderr} = await inShell('"$@" > "$file"', [...backup, '9', 'typed'])
+    expect(exitCode).toBe(65)
+    expect(stderr).toContain(reason)
+    expect(payloadsIn(file)).toHaveLength(1)
+    expect((await receive('typed'))?.properties.headers).toEqual(headers)
+  })
+
+  it('can leave out headers that cannot be published', async () => {
+    await declare('lossy')
+    await send('', 'lossy', {headers: {id: '7', eta: null, timelimit: [null, null]}})
+    await inShell('"$@" > "$file"', [...backup, '1', '--allow-data-loss', 'lossy'])
+    expect(await rmqctl('publish_message', '--from', file)).toMatchObject({
+      exitCode: 65,
+      stderr: expect.stringContaining("line 1 of --from has a header 'eta' that is null"),
+    })
+    expect(await receive('lossy')).toBeUndefined()
+    await rmqctl('publish_message', '--allow-data-loss', '--from', file)
+    expect((await receive('lossy'))?.properties.headers).toEqual({id: '7'})
+  })
+
+  it('stays in the queue if it is larger than what the API can publish', async () => {
+    await declare('large')
+    await send('', 'large', {}, 'x'.repeat(8_000_000))
+    const large = await inShell('"$@" > "$file"', [...backup, '1', 'large'])
+    expect(large).toMatchObject({exitCode: 65, stderr: expect.stringContaining('larger than the 8 MB')})
+    expect((await receive('large'))?.payload).toHaveLength(8_000_000)
+  })
+
+  it('stays in the queue if only another user can publish it', async () => {
+    await declare('signed')
+    await api(broker, 'PUT', '/users/signer', {password: 's3cret', tags: ''})
+    await api(broker, 'PUT', `/permissions/${v}/signer`, {configure: '', write: '.*', read: ''})
+    const credentials = amqp.credentials.plain('signer', 's3cret')
+    const connection = await amqp.connect(`${broker.amqpUrl}/${v}`, {credentials})
+    const channel = await connection.createConfirmChannel()
+    channel.sendToQueue('signed', Buffer.from('x'), {userId: 'signer'})
+    await channel.waitForConfirms()
+    await connection.close()
+    await api(broker, 'DELETE', '/users/signer')
+    const {exitCode, stderr} = await inShell('"$@" > "$file"', [...backup, '1', 'signed'])
+    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining("its user_id is 'signer'")})
+    expect((await receive('signed'))?.properties.userId).toBe('signer')
+  })
+
+  it('goes to its queue only, with its routing key', async () => {
+    await Promise.all(['invoices', 'audit', 'copies'].map((name) => declare(name)))
+    await rmqctl('declare_exchange', '--type', 'topic', 'events')
+    for (const name of ['invoices', 'audit'])
+      await rmqctl('declare_binding', '--routing-key', 'invoice.#', 'events', name)
+    await send('events', 'invoice.created', {CC: 'copies', headers: {a: 1}} as Options.Publish)
+    await rmqctl('purge_queue', 'copies')
+    await inShell('"$@" > "$file"', [...backup, '1', 'invoices'])
+    await rmqctl('publish_message', '--from', file)
+    expect(await receive('invoices')).toMatchObject({
+      routingKey: 'invoice.created',
+      properties: {headers: {a: 1, CC: ['copies']}},
+    })
+    expect([await drain(broker, vhost, 'audit'), await drain(broker, vhost, 'copies')]).toEqual([['x'], []])
+    const {body} = await api(broker, 'GET', `/exchanges/${v}`)
+    expect(body.map(({name}: {name: string}) => name).filter((name: string) => name.startsWith('rmqctl'))).toEqual([])
+  })
+
+  it('leaves no exchange behind if the command is interrupted, or after the next one if it was killed', async () => {
+    const own = async () =>
+      (await api(broker, 'GET', `/exchanges/${v}?columns=name`)).body.filter(({name}: {name: string}) =>
+        name.startsWith('rmqctl-restore-'),
+      )
+    await Promise.all(['many', 'others'].map((name) => declare(name)))
+    await rmqctl('declare_exchange', '--type', 'fanout', 'both')
+    for (const name of ['many', 'others']) await rmqctl('declare_binding', 'both', name)
+    for (let at = 0; at < 3; at++) await send('both', '', {}, `${at}`)
+    await inShell('"$@" > "$file"', [...backup, '3', 'many'])
+    // Each line again and again, so that there is time to end the command.
+    const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean)
+    const endless = join(folder, 'endless.jsonl')
+    writeFileSync(endless, Array<string>(100).fill(lines.join('\n')).join('\n'))
+    const restore = ['publish_message', '-p', vhost, '--from']
+    // The broker has done the fifth publish, and nothing else is on its way.
+    const end = async (signal: NodeJS.Signals, sent = 0) => {
+      const wire = new Tripwire()
+      const child = spawnOurs(await wire.before(broker), [...restore, endless], ownName)
+      return (await wire.trip(child, signal, (request) => request.endsWith('/publish') && ++sent === 5)).outcome
+    }
+    const {stderr} = await end('SIGINT')
+    expect(stderr).toMatch(/^Interrupted: \d+ messages were published, [^\n]*\n$/)
+    expect(await own()).toEqual([])
+    expect([0, 1]).toContain((await drain(broker, vhost, 'many')).length - Number(/\d+/.exec(stderr)))
+    await end('SIGKILL')
+    expect(await own()).toHaveLength(1)
+    await rmqctl('purge_queue', 'many')
+    expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(0)
+    expect(await own()).toEqual([])
+    expect(await drain(broker, vhost, 'many')).toEqual(numbers(3))
+  })
+
+  it('goes through its exchange if that leads to no other queue', async () => {
+    await declare('alone')
+    await rmqctl('declare_exchange', '--type', 'topic', 'single')
+    await rmqctl('declare_binding', '--routing-key', '#', 'single', 'alone')
+    await send('single', 'a.b', {})
+    await inShell('"$@" > "$file"', [...backup, '1', 'alone'])
+    await rmqctl('publish_message', '--from', file)
+    expect(await receive('alone')).toMatchObject({exchange: 'single', routingKey: 'a.b'})
+  })
+
+  it('is published only if all lines of the file are right', async () => {
+    await declare('checked')
+    await fill(broker, vhost, 'checked', 3)
+    await inShell('"$@" > "$file"', [...backup, '3', 'checked'])
+    writeFileSync(file, `${readFileSync(file, 'utf8')}{}\n`)
+    expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(65)
+    expect(await drain(broker, vhost, 'checked')).toEqual([])
+  })
+
+  it('says how far it is if a queue takes no more', async () => {
+    await api(broker, 'DELETE', `/queues/${v}/narrow`)
+    await rmqctl('declare_queue', '--argument', 'x-max-length=5', '--argument', 'x-overflow=reject-publish', 'narrow')
+    await fill(broker, vhost, 'narrow', 5)
+    await inShell('"$@" > "$file"', [...backup, '5', 'narrow'])
+    await fill(broker, vhost, 'narrow', 3)
+    const {exitCode, stderr} = await rmqctl('publish_message', '--from', file)
+    expect({exitCode, stderr}).toEqual({
+      exitCode: 3,
+      // Each message is followed by an empty line.
+      stderr: expect.stringMatching(/^Error: [23] messages were published, up to line [35], then: the broker refused/),
+    })
+    expect(await drain(broker, vhost, 'narrow')).toHaveLength(3 + Number(/\d/.exec(stderr)?.[0]))
+  })
+
+  it('makes a full queue drop nothing, unless that is allowed', async () => {
+    await api(broker, 'DELETE', `/queues/${v}/short`)
+    await rmqctl('declare_queue', '--argument', 'x-max-length=5', 'short')
+    await fill(broker, vhost, 'short', 5)
+    await inShell('"$@" > "$file"', [...backup, '5', 'short'])
+    await fill(broker, vhost, 'short', 3)
+    expect(await rmqctl('publish_message', '--from', file)).toEqual({
+      exitCode: 3,
+      stdout: '',
+      stderr:
+        "Error: 2 messages were published, up to line 3, then: 'short' keeps at most 5 messages and would drop 1 of 6. To publish the message all the same, add --allow-data-loss.\n",
+    })
+    expect(await drain(broker, vhost, 'short')).toEqual(['0', '1', '2', '0', '1'])
+    await fill(broker, vhost, 'short', 5)
+    expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(2)
+    expect((await rmqctl('publish_message', '--allow-data-loss', '--from', file)).exitCode).toBe(0)
+    expect(await drain(broker, vhost, 'short')).toEqual(numbers(5))
+  })
+
+  it('of a dead letter can be sent back to the queue that rejected it', async () => {
+    await declare('dead')
+    await api(broker, 'DELETE', `/queues/${v}/work`)
+    await rmqctl(
+      'declare_queue',
+      '--argument',
+      'x-dead-letter-exchange=',
+      '--argument',
+      'x-dead-letter-routing-key=dead',
+      'work',
+    )
+    await fill(broker, vhost, 'work', 3)
+    await rejectAll(broker, vhost, 'work', 3)
+    await expect
+      .poll(async () => (await inShell('"$@" > "$file"', [...backup, '3', 'dead'])) && payloadsIn(file))
+      .toHaveLength(3)
+    await rmqctl('publish_message', '--from', file)
+    expect((await rmqctl('requeue_messages', 'dead')).stdout).toContain("3 messages went back to 'work'")
+    expect(await drain(broker, vhost, 'work')).toEqual(numbers(3))
+  })
+})
+
+it('publish_message --each-line keeps all bytes of a line', async () => {
+  await declare('lines')
+  writeFileSync(file, Buffer.from('caf\xe9\nc\rd\n\r\nlast\r\n\x00', 'latin1'))
+  await rmqctl('publish_message', '--routing-key', 'lines', '--each-line', '--file', file)
+  const {stdout} = await inShell('"$@" | od -An -c | tr -d " \\n"', [
+    'get_messages',
+    '-p',
+    vhost,
+    '--count',
+    '9',
+    '--raw',
+    'lines',
+  ])
+  expect(stdout).toBe('caf351\\nc\\rd\\n\\nlast\\n\\0')
+})
+
+it('get_messages removes nothing in a batch, or with --truncate', async () => {
+  await declare('whole')
+  await fill(broker, vhost, 'whole', 1)
+  writeFileSync(file, 'get_messages --remove whole\n')
+  expect((await rmqctl('batch', file)).stderr).toContain('messages cannot be removed in a batch')
+  expect((await rmqctl('get_messages', '--remove', '--truncate', '1', 'whole')).exitCode).toBe(64)
+  expect(await drain(broker, vhost, 'whole')).toEqual(['0'])
+})

@@ -1,0 +1,164 @@
+import {once} from 'node:events'
+import {setTimeout as sleep} from 'node:timers/promises'
+import amqp from 'amqplib'
+import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
+
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
+import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
+import {findLibraries, PythonWorker} from './python_worker.js'
+import {Worker} from './worker.js'
+
+const release = inject('release')
+const isOld = release === '3.10.8'
+let cluster: Cluster
+let broker: Broker
+beforeAll(async () => {
+  cluster = await startCluster({release, size: 1})
+  broker = cluster.nodes[0]
+})
+afterAll(() => cluster?.stop())
+
+const e = encodeURIComponent
+/** With RMQCTL_TEST_FULL, there are forty queues with 105,000 messages. */
+const [count, times] = process.env.RMQCTL_TEST_FULL ? [3000, 5] : [200, 2]
+const numbers = Array.from({length: count}, (_, at) => `${at}`)
+
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+
+const kinds: Record<string, {durable?: boolean; auto_delete?: boolean; arguments?: object}> = {
+  'ä/b "c"': {},
+  plain: {},
+  letters: {arguments: {'x-dead-letter-exchange': 'events', 'x-message-ttl': 3_600_000}},
+  priorities: {arguments: {'x-max-priority': 5}},
+  lazy: {arguments: {'x-queue-mode': 'lazy'}},
+  transient: {durable: false},
+  passing: {auto_delete: true},
+  quorum: {arguments: {'x-queue-type': 'quorum'}},
+}
+const staying = new Set(['transient', 'passing'])
+
+async function build(vhost: string) {
+  const v = e(vhost)
+  await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
+  await makeVhost(broker, vhost, ['guest', 'worker'])
+  await send('PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
+  // Quorum queues ignore a policy with queue-mode, and would follow the other one, which keeps a single message.
+  const policy = (priority: number, definition: object) => ({pattern: '.*', 'apply-to': 'queues', priority, definition})
+  await send('PUT', `/policies/${v}/usual`, policy(5, {'queue-mode': 'lazy', 'max-length': 100_000}))
+  await send('PUT', `/policies/${v}/strict`, policy(1, {'max-length': 1}))
+  const names = Object.entries(kinds).flatMap(([kind, more]) =>
+    Array.from({length: times}, (_, at) => ({kind, name: at === 0 ? kind : `${kind} ${at}`, more})),
+  )
+  for (const {name, more} of names) {
+    await send('PUT', `/queues/${v}/${e(name)}`, {durable: true, ...more})
+    await send('POST', `/bindings/${v}/e/events/q/${e(name)}`, {routing_key: `${name}.#`})
+  }
+  for (const {name, kind} of names) if (kind !== 'quorum') await fill(broker, vhost, name, count)
+  return names
+}
+
+const bindingsOf = async (vhost: string) => (await send('GET', `/bindings/${e(vhost)}`)).map(JSON.stringify).sort()
+
+const convert = (vhost: string, ...more: string[]) =>
+  startedOurs(broker, ['convert_queues', '-p', vhost, ...more], ownName)
+
+async function expectConverted(vhost: string, names: Awaited<ReturnType<typeof build>>) {
+  const found = await send('GET', `/queues/${e(vhost)}?columns=name,type`)
+  for (const {kind, name} of names) {
+    const type = found.find((queue: {name: string}) => queue.name === name)?.type
+    expect([name, type]).toEqual([name, staying.has(kind) ? 'classic' : 'quorum'])
+    const all = kind === 'quorum' ? numbers : await drain(broker, vhost, name)
+    expect([name, all.length, numbers.filter((each) => !all.includes(each))]).toEqual([name, count, []])
+  }
+}
+
+describe('convert_queues', {timeout: 600_000}, () => {
+  it('keeps all messages and bindings, and clients go on', async () => {
+    const vhost = 'upgraded'
+    const names = await build(vhost)
+    await send('PUT', '/user-limits/worker/max-connections', {value: 7})
+    const libraries = findLibraries()
+    const clients = [
+      new Worker(broker.amqpPort, vhost, true),
+      ...libraries.map((library) => new PythonWorker(broker.amqpPort, vhost, library)),
+    ]
+    await Promise.all(clients.map((client) => client.start()))
+    const before = await bindingsOf(vhost)
+    // The statistics show new clients after some seconds.
+    await sleep(6000)
+    const checked = await startedOurs(broker, ['check_upgrade', '4.3'], ownName)
+    if (release !== '4.3') expect(checked.stdout).toMatch(/^stops +queues "transient", /m)
+    const first = await convert(vhost)
+    expect(first.stderr).toContain('stay classic, since they are not durable.')
+    expect(first).toMatchObject({exitCode: 2, stderr: expect.stringContaining('it needs --disconnect.')})
+    expect(first.stdout).toContain('keeps out clients of worker meanwhile')
+    if (isOld)
+      expect(first.stderr).toMatch(/"jobs" stays classic: worker \(.*\) would have to declare it with x-queue-type/)
+    // 4.0.5 does not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
+    const isSuspect = release === '4.0.5' && libraries.includes('kombu')
+    if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) has a prefetch/)
+    const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
+    expect(done.exitCode, done.stdout + done.stderr).toBe(0)
+    for (const client of clients) {
+      const handled = client.done.length
+      await expect.poll(() => client.done.length, {timeout: 60_000}).toBeGreaterThan(handled + 5)
+      await client.stop()
+      expect(client.reconnects).toBeGreaterThan(0)
+      const arrived = new Set([...client.done, ...(await drain(broker, vhost, client.queue))])
+      expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
+      expect((await send('GET', `/queues/${e(vhost)}/${client.queue}`)).type).toBe(isOld ? 'classic' : 'quorum')
+    }
+    expect(await bindingsOf(vhost)).toEqual(before)
+    expect((await send('GET', '/user-limits/worker'))[0].value).toEqual({'max-connections': 7})
+    if (!isOld) expect((await send('GET', `/vhosts/${e(vhost)}`)).default_queue_type).toBe('quorum')
+    await expectConverted(vhost, names)
+  })
+
+  it('keeps the dead letters of a queue whose policy is for classic queues alone', {skip: isOld}, async () => {
+    await makeVhost(broker, 'typed')
+    for (const name of ['jobs', 'failed']) await send('PUT', `/queues/typed/${name}`, {durable: true})
+    const definition = {'dead-letter-exchange': '', 'dead-letter-routing-key': 'failed'}
+    await send('PUT', '/policies/typed/letters', {pattern: '^jobs$', 'apply-to': 'classic_queues', definition})
+    expect(await convert('typed', 'jobs')).toMatchObject({exitCode: 0})
+    await fill(broker, 'typed', 'jobs', 1)
+    await rejectAll(broker, 'typed', 'jobs', 1)
+    await expect.poll(() => drain(broker, 'typed', 'failed'), {timeout: 30_000, interval: 500}).toEqual(['0'])
+  })
+
+  it('advises to use another user if clients have the same one', async () => {
+    await makeVhost(broker, 'shared')
+    await send('PUT', '/queues/shared/jobs', {durable: true})
+    const client = await amqp.connect(`${broker.amqpUrl}/shared`)
+    onTestFinished(() => client.close())
+    await (await client.createChannel()).consume('jobs', () => {})
+    // The statistics show new clients after some seconds.
+    await sleep(6000)
+    // Otherwise 3.10.8 leaves the queue as it is.
+    const {stdout, stderr} = await convert('shared', '--ignore-clients')
+    expect(stdout).toContain('clients of guest cannot be kept out and may lose messages')
+    expect(stdout).toContain('use another user')
+    expect(stdout).not.toContain('keeps out')
+    expect(stderr).toContain('it needs --disconnect and --allow-data-loss')
+  })
+
+  it('loses nothing if it is killed, and goes on', async () => {
+    const vhost = 'killed'
+    const names = await build(vhost)
+    const before = await bindingsOf(vhost)
+    for (const after of [1500, 8000]) {
+      const child = spawnOurs(broker, ['convert_queues', '-p', vhost], ownName)
+      child.stdout.resume()
+      child.stderr.resume()
+      await sleep(after + Math.random() * 3000)
+      child.kill('SIGKILL')
+      if (child.exitCode === null) await once(child, 'close')
+    }
+    const {exitCode, stderr} = await convert(vhost)
+    expect(exitCode, stderr).toBe(0)
+    if (!isOld) expect((await send('GET', `/vhosts/${e(vhost)}`)).default_queue_type).toBe('quorum')
+    expect(await bindingsOf(vhost)).toEqual(before)
+    await expectConverted(vhost, names)
+  })
+})

@@ -1,0 +1,192 @@
+import {writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
+import {promisify} from 'node:util'
+import amqp from 'amqplib'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {drain, fill} from '../helpers/live/filled_queue.js'
+import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
+import {isRenewal, Tripwire} from './tripwire.js'
+
+let broker: StartedBroker
+beforeAll(async () => {
+  broker = await startBroker({release: inject('release')})
+})
+afterAll(() => broker?.stop())
+
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const words = ['convert_queues', '-p', 'shop']
+const convert = () => ours(broker, words, ownName)
+const numbers = Array.from({length: 50}, (_, at) => `${at}`)
+
+/** All objects by their names, and the bindings. */
+const readState = () =>
+  Promise.all([
+    ...['/queues/shop', '/exchanges/shop', '/policies/shop', '/parameters', '/global-parameters'].map((path) =>
+      send('GET', `${path}?columns=name&disable_stats=true`),
+    ),
+    send('GET', '/bindings/shop'),
+  ])
+
+/** The statistics may still show a publisher, which would have to be kept out. */
+const untilNobodyIsSeen = () =>
+  expect
+    .poll(() => send('GET', '/vhosts/shop/channels'), {timeout: 30_000})
+    .not.toContainEqual(expect.objectContaining({user: broker.username}))
+
+/** Makes one classic queue with messages and a binding. */
+async function build(own = {}) {
+  await makeVhost(broker, 'shop')
+  await send('PUT', '/queues/shop/jobs', {durable: true, arguments: own})
+  await send('POST', '/bindings/shop/e/amq.topic/q/jobs', {routing_key: 'job.#'})
+  await fill(broker, 'shop', 'jobs', numbers.length)
+  await untilNobodyIsSeen()
+  return readState()
+}
+
+/** Publishes through the binding. @returns how many messages the broker has accepted */
+async function publishLate(count = 1) {
+  const connection = await amqp.connect(`${broker.amqpUrl}/shop`)
+  const channel = await connection.createConfirmChannel()
+  const publish = promisify(channel.publish.bind(channel))
+  let accepted = 0
+  for (let at = 0; at < count; at++)
+    await publish('amq.topic', 'job.late', Buffer.from('late'), {persistent: true}).then(
+      () => accepted++,
+      () => {},
+    )
+  await connection.close()
+  await untilNobodyIsSeen()
+  return accepted
+}
+
+async function listLeases() {
+  const all: {name: string}[] = await send('GET', '/queues/shop?columns=name&disable_stats=true')
+  return all.filter(({name}) => name.startsWith('rmqctl-replacing-'))
+}
+
+/** Saves the seconds after which the broker would do the same. */
+async function endLeases() {
+  for (const {name} of await listLeases()) await api(broker, 'DELETE', `/queues/shop/${name}`)
+}
+
+describe('convert_queues', {timeout: 1_200_000}, () => {
+  it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
+    const wire = new Tripwire()
+    const wired = await wire.before(broker)
+    const requests: string[] = []
+    for (;;) {
+      const before = await build()
+      const request = await wire.killAt(requests.length + 1, spawnOurs(wired, words, ownName))
+      if (request === undefined) break
+      requests.push(request)
+      await publishLate()
+      await endLeases()
+      const {exitCode, stdout, stderr} = await convert()
+      expect(exitCode, `${request}: ${stderr}${stdout}`).toBe(0)
+      expect(await readState(), request).toEqual(before)
+      expect((await send('GET', '/queues/shop/jobs')).type, request).toBe('quorum')
+      // Only what is published while two queues have the binding comes twice.
+      const all = await drain(broker, 'shop', 'jobs')
+      expect(all.join(), request).toMatch(new RegExp(`^${numbers}(,late){1,2}$`))
+    }
+    expect(requests.length).toBeGreaterThan(20)
+  })
+
+  for (const [when, isMeant] of [
+    ['is about to move the messages', () => (request: string) => request.startsWith('PUT /api/policies/')],
+    [
+      'shows that it lives',
+      (seen = 0) =>
+        (request: string) =>
+          isRenewal(request) && ++seen === 2,
+    ],
+  ] as const)
+    it(`changes nothing more if it was suspended when it ${when}, and another run has done the work`, async () => {
+      const before = await build()
+      const wire = new Tripwire()
+      const child = spawnOurs(await wire.before(broker), words, ownName)
+      const {outcome} = await wire.trip(child, 'SIGSTOP', isMeant())
+      expect(await convert()).toMatchObject({exitCode: 0})
+      child.kill('SIGCONT')
+      const {stdout, stderr} = await outcome
+      await endLeases()
+      expect(await readState()).toEqual(before)
+      expect(await drain(broker, 'shop', 'jobs')).toEqual(numbers)
+      expect(stdout + stderr).toContain('another one may have taken over')
+    })
+
+  it('is found by doctor while it is suspended, and goes on if nobody has taken over', async () => {
+    const before = await build()
+    const wire = new Tripwire()
+    const child = spawnOurs(await wire.before(broker), words, ownName)
+    const {outcome} = await wire.trip(child, 'SIGSTOP', (request) => request.startsWith('DELETE /api/queues/shop/jobs'))
+    while ((await listLeases()).length > 0) await sleep(500)
+    expect(await ours(broker, ['doctor'], ownName)).toMatchObject({
+      exitCode: 69,
+      stdout: expect.stringMatching(/^stuck +vhost "shop" is half changed, .* replaced "jobs"/m),
+    })
+    child.kill('SIGCONT')
+    expect(await outcome).toMatchObject({exitCode: 0})
+    expect(await readState()).toEqual(before)
+    expect(await drain(broker, 'shop', 'jobs')).toEqual(numbers)
+  })
+})
+
+describe('messages that come between two runs', () => {
+  /** Kills a command when the temporary queue has the binding. */
+  async function interrupt(args: string[]) {
+    const wire = new Tripwire()
+    const child = spawnOurs(await wire.before(broker), args, ownName)
+    const {request, outcome} = await wire.trip(child, 'SIGKILL', (each) => each.startsWith('DELETE /api/bindings/'))
+    expect(request, (await outcome).stderr).toBeDefined()
+    await endLeases()
+  }
+
+  it('keep a queue from being replaced by one that has no room for them', async () => {
+    const before = await build()
+    const file = join(broker.folder, 'short.json')
+    writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: {'x-max-length': 55}}]}))
+    await interrupt(['apply', '--replace', file])
+    await publishLate(10)
+    expect(await ours(broker, ['apply', '--replace', file], ownName)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining("the new 'jobs' keeps at most 55 messages and would drop 5 of 60"),
+    })
+    expect(await readState()).toEqual(before)
+    expect(await drain(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(10).fill('late')])
+  })
+
+  it('are named by doctor if the new queue refuses them', async () => {
+    await build()
+    const file = join(broker.folder, 'refusing.json')
+    const own = {'x-max-length': 55, 'x-overflow': 'reject-publish'}
+    writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: own}]}))
+    await interrupt(['apply', '--replace', file])
+    await publishLate(10)
+    expect((await ours(broker, ['apply', '--replace', file], ownName)).stderr).toContain('5 are still in')
+    const examine = async () => (await ours(broker, ['doctor'], ownName)).stdout
+    await expect
+      .poll(examine, {timeout: 30_000, interval: 1000})
+      .toMatch(/^stuck +queue "jobs" .* still holds 5 messages/m)
+    const advice = String(/move_messages .*/.exec(await examine())).split(' ')
+    const first = await drain(broker, 'shop', 'jobs')
+    expect(await ours(broker, advice, ownName)).toMatchObject({exitCode: 0})
+    expect([...first, ...(await drain(broker, 'shop', 'jobs'))]).toEqual([...numbers, ...Array(10).fill('late')])
+  })
+
+  it('push out no others if the queue would have refused them', async () => {
+    await build({'x-overflow': 'reject-publish'})
+    await send('PUT', '/operator-policies/shop/short', {pattern: '.*', definition: {'max-length': 55}})
+    await interrupt(words)
+    const accepted = await publishLate(20)
+    expect(accepted).toBeLessThan(20)
+    await send('DELETE', '/operator-policies/shop/short')
+    expect(await convert()).toMatchObject({exitCode: 0})
+    expect(await drain(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(accepted).fill('late')])
+  })
+})

@@ -1,0 +1,340 @@
+import {once} from 'node:events'
+import {copyFileSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {connect} from 'node:net'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
+import amqp, {type ConfirmChannel} from 'amqplib'
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import {freePorts} from '../helpers/broker/ports.js'
+import {drain, fill} from '../helpers/live/filled_queue.js'
+import {Guide} from '../helpers/live/guide.js'
+import {mqttConnect} from '../helpers/live/mqtt_client.js'
+import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {ours, ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
+import {pages} from '../helpers/pages.js'
+import {Tripwire} from './tripwire.js'
+
+const folder = mkdtempSync(join(tmpdir(), 'migrate-'))
+const config = join(folder, 'config.toml')
+const vhost = 'ä shop'
+const v = encodeURIComponent(vhost)
+const all = {configure: '.*', write: '.*', read: '.*'}
+let clusters: Cluster[] = []
+let blue: Broker
+let green: Broker
+const [{amqp: mqtt} = {amqp: 0}] = await freePorts(1)
+
+beforeAll(async () => {
+  clusters = await Promise.all([
+    startCluster({
+      ...{release: inject('release'), size: 1, plugins: ['rabbitmq_mqtt']},
+      config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqtt}`],
+    }),
+    startCluster({release: '4.3', size: 1}),
+  ])
+  ;[blue, green] = clusters.map(({nodes}) => nodes[0]) as [Broker, Broker]
+  const profile = (name: string, {url, username, password}: Broker) =>
+    `[${name}]\nurl = ${JSON.stringify(url)}\nusername = "${username}"\npassword = "${password}"\n`
+  writeFileSync(config, profile('blue', blue) + profile('green', green), {mode: 0o600})
+})
+afterAll(async () => {
+  await Promise.all(clusters.map((cluster) => cluster.stop()))
+  rmSync(folder, {recursive: true})
+})
+
+// A migration that one test leaves open would keep the next from finishing.
+beforeEach(async () => {
+  for (const broker of [green, blue])
+    for (const {name} of await sendTo(broker, 'GET', '/vhosts?columns=name'))
+      if (name !== '/') await sendTo(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+})
+
+/** Three queues behind a topic exchange on the old cluster. */
+async function build() {
+  await sendTo(blue, 'PUT', `/vhosts/${v}`, {})
+  await sendTo(blue, 'PUT', '/users/app', {password: 's3cret', tags: ''})
+  for (const user of ['guest', 'app']) await sendTo(blue, 'PUT', `/permissions/${v}/${user}`, all)
+  await sendTo(blue, 'PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
+  for (const name of ['orders', 'invoices', 'ä/b "c"']) {
+    await sendTo(blue, 'PUT', `/queues/${v}/${encodeURIComponent(name)}`, {durable: true})
+    await sendTo(blue, 'POST', `/bindings/${v}/e/events/q/${encodeURIComponent(name)}`, {routing_key: `${name}.#`})
+  }
+}
+
+async function migrate(...words: string[]) {
+  const args = ['--config', config, 'migrate', ...words, '--from', 'blue', '--to', 'green']
+  const {exitCode, stdout, stderr} = await ours(green, args, ownName)
+  return {exitCode, text: stdout + stderr}
+}
+
+/** A program that connects to one of both clusters, and does something there until it is stopped. */
+class App {
+  #stop: (() => Promise<void>) | undefined
+
+  constructor(
+    private readonly name: string,
+    private readonly work: (channel: ConfirmChannel, isOver: () => boolean) => Promise<unknown>,
+  ) {}
+
+  async startOn({amqpPort}: Broker) {
+    const connection = await amqp.connect(`amqp://app:s3cret@127.0.0.1:${amqpPort}/${v}`, {
+      clientProperties: {connection_name: this.name},
+    })
+    const channel = await connection.createConfirmChannel()
+    await channel.prefetch(10)
+    let isOver = false
+    const working = this.work(channel, () => isOver)
+    onTestFinished(this.stop)
+    this.#stop = async () => {
+      this.#stop = undefined
+      isOver = true
+      await working
+      await channel.waitForConfirms()
+      await connection.close()
+    }
+  }
+
+  async moveTo(broker: Broker, ...queues: string[]) {
+    await this.#stop?.()
+    if (queues.length > 0)
+      expect(await migrate('switch', '-p', vhost, ...queues, ...(broker === blue ? ['--back'] : []))).toMatchObject({
+        exitCode: 0,
+      })
+    await this.startOn(broker)
+  }
+
+  stop = async () => this.#stop?.()
+}
+
+describe('migrate', {timeout: 600_000}, () => {
+  it('is as its page says', async () => {
+    await sendTo(blue, 'PUT', '/vhosts/orders', {})
+    await sendTo(blue, 'PUT', '/permissions/orders/guest', all)
+    await sendTo(blue, 'PUT', '/queues/orders/invoices', {durable: true})
+    const guide = new Guide(green, pages['docs/migrate.md'] ?? '')
+    copyFileSync(config, join(guide.folder, '.config/rmqctl/config.toml'))
+    for (const step of guide.steps) {
+      const {exitCode, output} = await guide.follow(step)
+      expect([step.script, exitCode, exitCode === step.exitCode || output]).toEqual([step.script, step.exitCode, true])
+    }
+    guide.remove()
+  })
+
+  it('moves applications one by one, and loses nothing', async () => {
+    await build()
+    const sent: string[] = []
+    const arrived: {id: string; key: string; note: unknown}[] = []
+    const shop = new App('shop', async (channel, isOver) => {
+      while (!isOver()) {
+        const id = `${sent.length}`
+        await new Promise<void>((resolve) => {
+          const options = {persistent: true, messageId: id, headers: {note: id}}
+          channel.publish('events', `orders.${id}`, Buffer.from(id), options, () => resolve())
+        })
+        sent.push(id)
+        await sleep(1)
+      }
+    })
+    const worker = new App('worker', (channel) =>
+      channel.consume('orders', (message) => {
+        if (!message) return
+        const {messageId, headers} = message.properties
+        const key = message.fields.routingKey.replace('orders', 'invoices')
+        channel.publish('events', key, message.content, {persistent: true, messageId, headers}, () =>
+          channel.ack(message),
+        )
+      }),
+    )
+    const office = new App('office', (channel) =>
+      channel.consume('invoices', (message) => {
+        if (!message) return
+        const {messageId, headers} = message.properties
+        arrived.push({id: messageId, key: message.fields.routingKey, note: headers?.note})
+        channel.ack(message)
+      }),
+    )
+    for (const app of [office, worker, shop]) await app.startOn(blue)
+    await sleep(1000)
+    expect(await migrate('start', '--queue-type', 'quorum')).toMatchObject({exitCode: 0})
+    // The publisher may go first, since its messages find the way back.
+    await shop.moveTo(green)
+    await sleep(1000)
+    await worker.moveTo(green, 'orders')
+    await sleep(1000)
+    await worker.moveTo(blue, 'orders')
+    await sleep(1000)
+    expect(await migrate('finish')).toMatchObject({exitCode: 2, text: expect.stringContaining('nothing was removed')})
+    await office.moveTo(green, 'invoices')
+    await worker.moveTo(green, 'orders')
+    await sleep(1000)
+    await expect.poll(() => sent.length, {timeout: 120_000}).toBeGreaterThan(1000)
+    await shop.stop()
+    const isComplete = () => new Set(arrived.map(({id}) => id)).size === sent.length
+    for (const end = Date.now() + 30_000; !isComplete() && Date.now() < end; ) await sleep(100)
+    const status = await migrate('status', '--formatter', 'json')
+    expect(status.text).toContain('2 of 3 queues have their home on the new cluster.')
+    for (const app of [worker, office]) await app.stop()
+
+    const ids = new Set(arrived.map(({id}) => id))
+    expect(sent.filter((id) => !ids.has(id))).toEqual([])
+    // Each turn may double what is on its way.
+    expect(arrived.length - ids.size).toBeLessThan(400)
+    expect(arrived.every(({id, key, note}) => key === `invoices.${id}` && note === id)).toBe(true)
+
+    expect(await migrate('switch', '-p', vhost, '--all')).toMatchObject({exitCode: 0})
+    const device = connect(mqtt, '127.0.0.1').on('error', () => {})
+    onTestFinished(() => void device.destroy())
+    device.write(mqttConnect('meter'))
+    await once(device, 'data')
+    await expect
+      .poll(() => migrate('finish'), {timeout: 20_000})
+      .toMatchObject({
+        exitCode: 2,
+        text: expect.stringContaining('is still connected to blue'),
+      })
+    device.destroy()
+    const isGone = async () => !JSON.stringify(await sendTo(blue, 'GET', '/connections')).includes('MQTT')
+    await expect.poll(isGone, {timeout: 20_000}).toBe(true)
+    const end = await migrate('finish')
+    expect([end.exitCode, end.text]).toEqual([0, expect.not.stringMatching(/^ {2}[-+~±]/m)])
+    for (const broker of [blue, green])
+      for (const path of ['/parameters', '/exchanges', '/policies', '/global-parameters'])
+        expect(JSON.stringify(await sendTo(broker, 'GET', path))).not.toContain('rmqctl-')
+    expect((await sendTo(green, 'GET', `/queues/${v}/orders`)).type).toBe('quorum')
+  })
+
+  it('keeps messages that the other cluster refuses for a while', async () => {
+    await sendTo(blue, 'PUT', '/vhosts/full', {})
+    await sendTo(blue, 'PUT', '/permissions/full/guest', all)
+    for (const name of ['jobs', 'anew'])
+      await sendTo(blue, 'PUT', `/queues/full/${name}`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
+    const wrong = await migrate('start', '-p', 'full', '--from-amqp', 'amqp://127.0.0.1:1')
+    expect(wrong).toMatchObject({exitCode: 69, text: expect.stringContaining('cannot carry messages')})
+    const start = () => migrate('start', '-p', 'full', '--from-amqp', `amqp://127.0.0.1:${blue.amqpPort}`)
+    expect(await start()).toMatchObject({exitCode: 0})
+    const limit = {pattern: '^jobs$', definition: {'max-length': 10, overflow: 'reject-publish'}}
+    await sendTo(green, 'PUT', '/policies/full/narrow', limit)
+    await fill(blue, 'full', 'jobs', 50)
+    expect(await migrate('switch', '-p', 'full', 'jobs')).toMatchObject({exitCode: 0})
+    // An application deletes its queue, and declares it again.
+    await sendTo(blue, 'DELETE', '/queues/full/anew')
+    await sendTo(blue, 'PUT', '/queues/full/anew', {durable: true})
+    await fill(green, 'full', 'anew', 50)
+    // The shovel has tried it more than 20 times by then.
+    await sleep(50_000)
+    await sendTo(green, 'DELETE', '/policies/full/narrow')
+    expect(await start()).toMatchObject({exitCode: 0})
+    const numbers = Array.from({length: 50}, (_, at) => `${at}`)
+    for (const [broker, name] of [
+      [green, 'jobs'],
+      [blue, 'anew'],
+    ] as [Broker, string][]) {
+      const arrived = new Set<string>()
+      for (const end = Date.now() + 20_000; arrived.size < 50 && Date.now() < end; await sleep(200))
+        for (const each of await drain(broker, 'full', name)) arrived.add(each)
+      expect([name, numbers.filter((each) => !arrived.has(each))]).toEqual([name, []])
+    }
+    await migrate('switch', '-p', 'full', '--all')
+    expect(await migrate('finish', '-p', 'full')).toMatchObject({exitCode: 0})
+    for (const broker of [blue, green])
+      expect(JSON.stringify(await sendTo(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
+  })
+
+  it('connects no queue that a shovel would harm, and copies no user of another virtual host', async () => {
+    await makeVhost(blue, 'special')
+    await sendTo(blue, 'PUT', '/users/stranger', {password: 's3cret', tags: 'administrator'})
+    const letters = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work'}
+    for (const [name, own] of Object.entries({
+      work: {},
+      delay: {...letters, 'x-message-ttl': 100, 'x-expires': 600_000},
+      full: {...letters, 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx'},
+    }))
+      await sendTo(blue, 'PUT', `/queues/special/${name}`, {durable: true, arguments: own})
+    const {exitCode, text} = await migrate('start', '-p', 'special')
+    expect(text).toContain("'delay' in vhost 'special' is not connected, since it only delays messages")
+    expect(text).toContain("'full' in vhost 'special' was not connected: it has overflow reject-publish-dlx")
+    expect(text).toContain('user "guest" is on the new cluster already: it keeps its password there')
+    expect(exitCode).toBe(3)
+    expect(await sendTo(green, 'GET', '/parameters/shovel/special')).toMatchObject([{name: 'rmqctl-migrate-work'}])
+    expect((await api(green, 'GET', '/users/stranger')).status).toBe(404)
+    await fill(green, 'special', 'delay', 1)
+    await expect.poll(() => drain(blue, 'special', 'work'), {timeout: 60_000, interval: 500}).toEqual(['0'])
+  })
+
+  it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
+    const wire = new Tripwire()
+    const [from, to] = [await wire.before(blue), await wire.before(green)]
+    const login = ({url, username, password}: Broker) => url.replace('//', `//${username}:${password}@`)
+    const numbers = Array.from({length: 20}, (_, at) => `${at}`)
+    const countOn = async (broker: Broker) =>
+      (await sendTo(broker, 'GET', '/queues/steps?disable_stats=true&enable_queue_totals=true'))[0].messages
+    const requests: string[] = []
+    for (let number = 1, known = -1; known < requests.length; number++) {
+      known = requests.length
+      const runKilled = async (...words: string[]) => {
+        const args = ['migrate', ...words, '-p', 'steps', '--from', login(from), '--to', login(to)]
+        const request = await wire.killAt(number, spawnOurs(green, args, ownName))
+        if (request === undefined) return
+        requests.push(request)
+        const {exitCode, text} = await migrate(...words, '-p', 'steps')
+        expect(exitCode, `${request}: ${text}`).toBe(0)
+      }
+      await api(green, 'DELETE', '/vhosts/steps')
+      await makeVhost(blue, 'steps')
+      await sendTo(blue, 'PUT', '/queues/steps/jobs', {durable: true})
+      await runKilled('start', '--make-user')
+      expect(JSON.stringify(await sendTo(green, 'GET', '/parameters/shovel/steps'))).not.toContain(blue.username)
+      await fill(green, 'steps', 'jobs', numbers.length, {userId: green.username})
+      await expect.poll(() => countOn(green), {timeout: 60_000}).toBe(0)
+      await runKilled('switch', 'jobs')
+      await expect.poll(() => countOn(blue), {timeout: 60_000}).toBe(0)
+      await runKilled('finish')
+      expect(await drain(green, 'steps', 'jobs')).toEqual(numbers)
+      for (const broker of [blue, green])
+        expect(JSON.stringify(await sendTo(broker, 'GET', '/definitions'))).not.toContain('rmqctl-migrate')
+    }
+    expect(requests.length).toBeGreaterThan(15)
+  })
+
+  it('loses nothing if rmqctl or a broker is killed', async () => {
+    await makeVhost(blue, 'crash')
+    await sendTo(blue, 'PUT', '/queues/crash/jobs', {durable: true})
+    await fill(blue, 'crash', 'jobs', 20_000)
+    const words = (name: string, ...more: string[]) =>
+      ['--config', config, 'migrate', name, ...more, '--from', 'blue', '--to', 'green', '-p', 'crash'] as const
+    /** Kills a command three times at any moment, and then lets it finish. */
+    const runKilled = async (name: string, ...more: string[]) => {
+      for (let kill = 0; kill < 3; kill++) {
+        const child = spawnOurs(green, [...words(name, ...more)], ownName)
+        child.stdout.resume()
+        child.stderr.resume()
+        await sleep(150 + Math.random() * 600)
+        child.kill('SIGKILL')
+        if (child.exitCode === null && child.signalCode === null) await once(child, 'close')
+      }
+      const outcome = await startedOurs(green, [...words(name, ...more)], ownName)
+      expect(outcome.exitCode, `${name}: ${outcome.stderr}`).toBe(0)
+    }
+    await runKilled('start', '--queue-type', 'quorum')
+    await runKilled('switch', '--all')
+    for (const [broker, cluster] of [
+      [blue, clusters[0]],
+      [green, clusters[1]],
+    ] as [Broker, Cluster][]) {
+      await sleep(1000)
+      process.kill(Number((await broker.rabbitmqctl('eval', 'os:getpid().')).stdout.replaceAll('"', '')), 'SIGKILL')
+      await cluster.revive(broker)
+    }
+    const isEmpty = async () => (await sendTo(blue, 'GET', '/queues/crash/jobs')).messages === 0
+    for (const end = Date.now() + 120_000; !(await isEmpty()) && Date.now() < end; ) await sleep(1000)
+    await runKilled('finish')
+    const arrived = new Set(await drain(green, 'crash', 'jobs'))
+    expect(Array.from({length: 20_000}, (_, at) => `${at}`).filter((each) => !arrived.has(each))).toEqual([])
+    for (const broker of [blue, green])
+      expect(JSON.stringify(await sendTo(broker, 'GET', '/exchanges'))).not.toContain('rmqctl-')
+  })
+})

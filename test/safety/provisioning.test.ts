@@ -1,0 +1,476 @@
+import {mkdtempSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import amqp from 'amqplib'
+import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {Gate} from '../helpers/gate.js'
+import {sendTo} from '../helpers/live/send.js'
+import {exportedByTheirs, ours, ownName, startedOurs} from '../helpers/live/tools.js'
+
+const release = inject('release')
+const folder = mkdtempSync(join(tmpdir(), 'provisioning-'))
+afterAll(() => rmSync(folder, {recursive: true}))
+
+let broker: StartedBroker
+beforeAll(async () => {
+  broker = await startBroker({release})
+})
+afterAll(() => broker?.stop())
+
+const vhost = 'shop/ä "1"'
+const v = encodeURIComponent(vhost)
+const user = 'clerk ü'
+
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+
+/** One of everything. */
+async function populate() {
+  const type = {default_queue_type: 'quorum', defaultqueuetype: 'quorum'}
+  await send('PUT', `/vhosts/${v}`, {description: 'Shop', tags: 'a,b', ...type})
+  await send('PUT', `/users/${encodeURIComponent(user)}`, {password: 's3cret', tags: 'management,monitoring'})
+  await send('PUT', '/users/ghost', {password_hash: '', tags: ''})
+  await send('PUT', `/user-limits/${encodeURIComponent(user)}/max-channels`, {value: 5})
+  await send('PUT', `/permissions/${v}/${encodeURIComponent(user)}`, {configure: '^b', write: '.*', read: ''})
+  await send('PUT', `/topic-permissions/${v}/${encodeURIComponent(user)}`, {
+    exchange: 'amq.topic',
+    write: '^a',
+    read: '.*',
+  })
+  await send('PUT', `/vhost-limits/${v}/max-queues`, {value: 100})
+  const upstream = {uri: 'amqp://u:pw-of-upstream@127.0.0.1:1', expires: 5}
+  await send('PUT', `/parameters/federation-upstream/${v}/up`, {value: upstream})
+  await send('PUT', `/operator-policies/${v}/cap`, {pattern: 'y', definition: {'max-length': 3}, 'apply-to': 'queues'})
+  await send('PUT', `/policies/${v}/ttl`, {
+    pattern: '^b',
+    definition: {'message-ttl': 60000},
+    priority: 2,
+    'apply-to': 'queues',
+  })
+  await send('PUT', '/global-parameters/shop_map', {value: {b: {c: 'ä'}, a: 2.5}})
+  await send('PUT', `/exchanges/${v}/events`, {
+    type: 'topic',
+    durable: true,
+    arguments: {'alternate-exchange': 'amq.fanout'},
+  })
+  await send('PUT', `/queues/${v}/${encodeURIComponent('q/ä "2"')}`, {
+    durable: true,
+    arguments: {'x-queue-type': 'classic'},
+  })
+  await send('PUT', `/queues/${v}/quorum`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
+  await send('PUT', `/queues/${v}/stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
+  await send('PUT', `/queues/${v}/plain`, {durable: true, arguments: {'x-queue-type': 'classic', 'x-max-length': 10}})
+  await send('POST', `/bindings/${v}/e/events/q/plain`, {routing_key: 'a.#', arguments: {x: 1}})
+  await send('POST', `/bindings/${v}/e/events/q/plain`, {routing_key: 'b/%2f', arguments: {}})
+  await send('POST', `/bindings/${v}/e/amq.topic/q/quorum`, {routing_key: '', arguments: {}})
+}
+
+afterEach(async () => {
+  const {body: vhosts} = await api(broker, 'GET', '/vhosts?columns=name')
+  for (const {name} of vhosts) if (name !== '/') await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  const {body: users} = await api(broker, 'GET', '/users?columns=name')
+  for (const {name} of users) if (name !== 'guest') await api(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
+  await api(broker, 'DELETE', '/global-parameters/shop_map')
+})
+
+let files = 0
+/** A definitions file with this content, which may be text. */
+function fileOf(content: unknown, extension = typeof content === 'string' ? 'yaml' : 'json'): string {
+  const path = join(folder, `${++files}.${extension}`)
+  writeFileSync(path, typeof content === 'string' ? content : JSON.stringify(content))
+  return path
+}
+
+const rmqctl = (...args: string[]) => ours(broker, args, ownName)
+
+/** What `diff` or `apply` says as JSON. */
+async function planOf(...args: string[]) {
+  const {stdout, stderr, exitCode} = await rmqctl(...args, '--formatter', 'json')
+  return {exitCode, stderr, ...(stdout === '' ? {} : JSON.parse(stdout))}
+}
+
+const textOf = (value: unknown): string =>
+  JSON.stringify(value, (_, item) =>
+    item && typeof item === 'object' && !Array.isArray(item) ? Object.fromEntries(Object.entries(item).sort()) : item,
+  )
+
+/** Everything that is declared, each list in one order. */
+async function state() {
+  const {users, vhosts, rabbit_version: _, ...rest} = await send('GET', '/definitions')
+  const lists = Object.entries({users, vhosts, ...rest}).filter(([, items]) => Array.isArray(items))
+  return Object.fromEntries(lists.map(([name, items]) => [name, (items as unknown[]).map(textOf).sort()]))
+}
+
+const publish = (queue: string, payload = 'x') =>
+  send('POST', `/exchanges/${v}/amq.default/publish`, {
+    routing_key: queue,
+    payload,
+    payload_encoding: 'string',
+    properties: {},
+  })
+
+const depthOf = async (queue: string) => {
+  const all = await send('GET', `/queues/${v}?disable_stats=true&enable_queue_totals=true`)
+  return all.find(({name}: {name: string}) => name === queue)?.messages
+}
+
+const inFile = (queues: unknown[], more = {}) => fileOf({rmqctl: {vhost}, queues, ...more})
+
+describe('an export of the broker', () => {
+  it('has no differences, whether the API or rabbitmqctl wrote it', async () => {
+    await populate()
+    const exports = {api: await send('GET', '/definitions'), theirs: await exportedByTheirs(broker)}
+    for (const [name, definitions] of Object.entries(exports)) {
+      const plan = await planOf('diff', '--prune', '--prune-users', '--prune-vhosts', fileOf(definitions))
+      expect({name, changes: plan.changes, exitCode: plan.exitCode}).toEqual({name, changes: [], exitCode: 0})
+    }
+  })
+
+  it('may have an exchange that was imported without auto_delete, of which 3.10 says `undefined`', async () => {
+    await send('PUT', `/vhosts/${v}`, {})
+    const odd = {vhost, name: 'odd', type: 'direct', durable: true, internal: false, arguments: {}}
+    // What other releases make of it does not matter here.
+    await api(broker, 'POST', '/definitions', {exchanges: [odd]})
+    const definitions = await send('GET', '/definitions')
+    expect(await planOf('diff', '--prune', fileOf(definitions))).toMatchObject({changes: [], exitCode: 0, stderr: ''})
+  })
+
+  it('leaves out the bindings of exclusive queues that are gone', async () => {
+    await populate()
+    const client = await amqp.connect(`${broker.amqpUrl}/${v}`)
+    const channel = await client.createChannel()
+    for (const name of ['reply ä', '']) {
+      const {queue} = await channel.assertQueue(name, {exclusive: true})
+      await channel.bindQueue(queue, 'events', 'reply')
+    }
+    const file = fileOf(await exportedByTheirs(broker))
+    expect(await planOf('diff', file)).toMatchObject({changes: [], exitCode: 0})
+    await client.close()
+    const {changes, stderr, exitCode} = await planOf('apply', file)
+    expect({changes, stderr, exitCode}).toEqual({changes: [], stderr: '', exitCode: 0})
+    expect((await rmqctl('apply', file)).stdout).toContain('2 bindings of the export left out')
+  })
+
+  it('may have an exchange whose name cannot be part of a path', async () => {
+    await populate()
+    const client = await amqp.connect(`${broker.amqpUrl}/${v}`)
+    const channel = await client.createChannel()
+    await channel.assertExchange('..', 'fanout')
+    await channel.bindExchange('events', '..', 'a')
+    const plan = await planOf('diff', '--prune', fileOf(await exportedByTheirs(broker)))
+    await channel.deleteExchange('..')
+    await client.close()
+    expect(plan).toMatchObject({changes: [], exitCode: 0})
+  })
+
+  it('is also understood as RabbitMQ 3.7 wrote it: tags as text, virtual hosts with a name alone', async () => {
+    await populate()
+    const {users, vhosts, rabbitmq_version: _, ...rest} = await send('GET', '/definitions')
+    const old = {
+      rabbit_version: '3.7.28',
+      ...rest,
+      users: users.map(({limits: _, tags, ...more}: {limits: object; tags: string | string[]}) => ({
+        ...more,
+        tags: String(tags),
+      })),
+      vhosts: vhosts.map(({name}: {name: string}) => ({name})),
+    }
+    expect(await planOf('diff', fileOf(old))).toMatchObject({changes: [], exitCode: 0})
+    await send('DELETE', `/vhosts/${v}`)
+    await send('DELETE', `/users/${encodeURIComponent(user)}`)
+    expect((await planOf('apply', fileOf(old))).exitCode).toBe(0)
+    expect((await send('GET', `/users/${encodeURIComponent(user)}`)).tags.toString()).toBe('management,monitoring')
+    expect(await planOf('diff', fileOf(old))).toMatchObject({changes: [], exitCode: 0})
+  })
+
+  it('restores everything on an empty broker', async () => {
+    await populate()
+    const before = await state()
+    const file = fileOf(await send('GET', '/definitions'))
+    await send('DELETE', `/vhosts/${v}`)
+    for (const name of [user, 'ghost']) await send('DELETE', `/users/${encodeURIComponent(name)}`)
+    const applied = await planOf('apply', file)
+    expect(applied.changes.filter(({result}: {result: string}) => result !== 'done')).toEqual([])
+    expect(await state()).toEqual(before)
+    expect(applied.exitCode).toBe(0)
+  })
+})
+
+describe('apply', () => {
+  it('finds nothing to do the second time', async () => {
+    await send('PUT', `/vhosts/${v}`, {})
+    const file = fileOf(`
+rmqctl: {vhost: 'shop/ä "1"'}
+users: [{name: clerk ü, password: geheim, tags: [management]}]
+exchanges: [{name: events, type: topic}]
+queues: [{name: plain, type: classic}, {name: big, type: quorum, arguments: {x-max-length: 5}}]
+bindings: [{source: events, destination: big, routing_key: 'a.#', arguments: {y: 2, x: 1.0}}]
+policies: [{name: ttl, pattern: ^p, definition: {message-ttl: 5}}]
+parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}}]
+`)
+    expect((await rmqctl('apply', file)).exitCode).toBe(0)
+    const {stdout, stderr, exitCode} = await rmqctl('apply', file, '--trace-http')
+    expect(stdout).toMatch(/^There is nothing to change; 7 unchanged/)
+    expect(stderr).not.toMatch(/\b(PUT|POST|DELETE) /)
+    expect(exitCode).toBe(0)
+  })
+
+  it('takes classic queues for the default where a virtual host names none', async () => {
+    await send('PUT', `/vhosts/${v}`, {})
+    const file = fileOf({vhosts: [{name: vhost, default_queue_type: 'classic', description: 'Shop'}]})
+    expect((await planOf('apply', file)).changes).toMatchObject([{fields: [{path: 'description'}], result: 'done'}])
+  })
+
+  it('undoes manual changes, which diff prints with both values', async () => {
+    await populate()
+    const file = fileOf(await send('GET', '/definitions'))
+    const changed = {pattern: '^b', definition: {'message-ttl': 5}, priority: 2, 'apply-to': 'queues'}
+    await send('PUT', `/policies/${v}/ttl`, changed)
+    const {stdout, exitCode} = await rmqctl('diff', '--exit-code', file)
+    expect(stdout).toContain('definition.message-ttl: 5 → 60000')
+    expect(exitCode).toBe(2)
+    expect((await rmqctl('apply', file)).exitCode).toBe(0)
+    expect((await send('GET', `/policies/${v}/ttl`)).definition).toEqual({'message-ttl': 60000})
+  })
+
+  it('tells bindings apart by their arguments', async () => {
+    await populate()
+    const source = {source: 'amq.headers', destination: 'plain'}
+    const bindings = ['all', 'any'].map((match) => ({...source, arguments: {'x-match': match, level: 1}}))
+    const {stdout} = await rmqctl('diff', inFile([], {queues: undefined, bindings}))
+    expect(stdout).toMatch(/\+ binding +amq\.headers → plain +x-match: all, level: 1\n/)
+    expect(stdout).toMatch(/\+ binding +amq\.headers → plain +x-match: any, level: 1\n/)
+  })
+
+  it('replaces a queue only if --replace allows it, and keeps its messages and bindings', async () => {
+    await populate()
+    await publish('plain')
+    const file = inFile([{name: 'plain', type: 'classic', arguments: {'x-max-length': 20}}])
+    const before = await state()
+    for (const options of [[], ['--allow-data-loss']]) {
+      const {exitCode, changes} = await planOf('apply', ...options, file)
+      expect({exitCode, messages: changes[0].messages}).toEqual({exitCode: 2, messages: 1})
+    }
+    expect(await state()).toEqual(before)
+    expect(await depthOf('plain')).toBe(1)
+    expect((await planOf('apply', '--replace', file)).changes).toMatchObject([{action: 'replace', result: 'done'}])
+    expect(await depthOf('plain')).toBe(1)
+    expect((await state()).bindings).toEqual(before.bindings)
+    expect((await send('GET', `/queues/${v}/plain`)).arguments).toMatchObject({'x-max-length': 20})
+  })
+
+  for (const type of ['quorum', 'stream']) {
+    it(`never deletes a ${type} queue without --allow-data-loss, even if it looks empty`, async () => {
+      await populate()
+      const file = inFile([], {rmqctl: {vhost, absent: {queues: [{name: type}]}}})
+      expect((await planOf('apply', '--prune', '--replace', file)).exitCode).toBe(2)
+      expect((await api(broker, 'GET', `/queues/${v}/${type}`)).status).toBe(200)
+      expect((await planOf('apply', '--allow-data-loss', file)).exitCode).toBe(0)
+      expect((await api(broker, 'GET', `/queues/${v}/${type}`)).status).toBe(404)
+    })
+  }
+
+  it('prunes only within its scope', async () => {
+    await populate()
+    await send('PUT', '/vhosts/other', {})
+    await send('PUT', '/queues/other/q', {durable: true, arguments: {}})
+    await send('PUT', `/queues/${v}/temporary`, {
+      durable: true,
+      auto_delete: true,
+      arguments: {'x-queue-type': 'classic'},
+    })
+    const plan = await planOf(
+      'apply',
+      '--prune',
+      '--allow-data-loss',
+      inFile([{name: 'plain', type: 'classic', arguments: {'x-max-length': 10}}]),
+    )
+    expect(plan.changes.map(({action, name}: Record<string, string>) => `${action} ${name}`).sort()).toEqual([
+      'delete q/ä "2"',
+      'delete quorum',
+      'delete stream',
+    ])
+    const left = (await send('GET', '/queues?columns=name')).map(({name}: {name: string}) => name)
+    expect(left.sort()).toEqual(['plain', 'q', 'temporary'])
+    expect((await send('GET', `/policies/${v}`)).length).toBe(1)
+  })
+
+  it('keeps the password and the permissions of the user that it logs in as', async () => {
+    const before = await state()
+    const file = fileOf({
+      users: [{name: 'guest'}],
+      permissions: [{user: 'guest', vhost: '/', configure: '.*', write: '.*', read: '.*'}],
+    })
+    expect((await planOf('apply', '--prune', '--prune-users', file)).changes).toEqual([])
+    expect(await state()).toEqual(before)
+  })
+
+  it('writes an undo file with mode 0600 that restores the old state', async () => {
+    await populate()
+    const before = await state()
+    const undo = join(folder, `undo-${release}.yaml`)
+    const file = fileOf(`
+rmqctl: {vhost: 'shop/ä "1"', absent: {exchanges: [{name: events}], users: [{name: ghost}]}}
+users: [{name: clerk ü, password: neu, tags: []}]
+queues: [{name: plain, type: classic}, {name: new}]
+policies: [{name: ttl, pattern: '^c', definition: {max-length: 1}}]
+`)
+    expect(
+      (await planOf('apply', '--prune', '--replace', '--allow-data-loss', '--undo-file', undo, file)).exitCode,
+    ).toBe(0)
+    expect(statSync(undo).mode & 0o777).toBe(0o600)
+    expect(await state()).not.toEqual(before)
+    const {exitCode, stderr} = await planOf('apply', '--replace', '--allow-data-loss', undo)
+    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
+    expect(await state()).toEqual(before)
+  })
+
+  it('changes nothing if the plan differs from the reviewed one', async () => {
+    await populate()
+    const file = inFile([{name: 'new', type: 'classic'}])
+    const reviewed = fileOf((await rmqctl('diff', '--formatter', 'json', file)).stdout, 'json')
+    const other = inFile([{name: 'newer', type: 'classic'}])
+    expect((await planOf('apply', '--expect', reviewed, other)).exitCode).toBe(2)
+    expect((await planOf('apply', '--expect', reviewed, file)).exitCode).toBe(0)
+  })
+
+  it('exits with 78 if the files are for another cluster', async () => {
+    const file = fileOf({rmqctl: {cluster: 'mq-prod'}, queues: []})
+    expect((await rmqctl('apply', file)).exitCode).toBe(78)
+  })
+
+  it('creates a queue if the user may do only that, and refuses other files before any change', async () => {
+    await populate()
+    await send('PUT', '/users/builder', {password: 'b', tags: 'management'})
+    await send('PUT', `/permissions/${v}/builder`, {configure: '.*', write: '.*', read: '.*'})
+    const as = ['--username', 'builder', '--password', 'b']
+    const queues = [{name: 'built', type: 'classic'}]
+    expect((await planOf('apply', ...as, inFile(queues))).exitCode).toBe(0)
+    const policies = [{name: 'p', pattern: 'x', definition: {'max-length': 1}}]
+    const refused = await planOf('apply', ...as, inFile([...queues, {name: 'more'}], {policies}))
+    expect(refused.exitCode).toBe(77)
+    expect((await api(broker, 'GET', `/queues/${v}/more`)).status).toBe(404)
+  })
+})
+
+describe('apply that is disturbed', () => {
+  const big = () =>
+    fileOf({
+      vhosts: [{name: vhost}],
+      users: [{name: user, password: 'x'}],
+      permissions: ['guest', user].map((each) => ({vhost, user: each, configure: '.*', write: '.*', read: '.*'})),
+      exchanges: [{vhost, name: 'e'}],
+      policies: [{vhost, name: 'p', pattern: 'q', definition: {'max-length': 5}}],
+      queues: Array.from({length: 30}, (_, at) => ({vhost, name: `q${at}`, type: 'classic'})),
+      bindings: Array.from({length: 30}, (_, at) => ({vhost, source: 'e', destination: `q${at}`, routing_key: 'k'})),
+    })
+
+  it('says what was done when the broker goes away in the middle, and goes on from there', async () => {
+    const file = big()
+    const gate = new Gate(broker.managementPort)
+    await gate.open()
+    gate.watch = (request) => {
+      if (request.startsWith('PUT /api/policies')) gate.close()
+    }
+    const env = {RMQCTL_URL: gate.url, RMQCTL_RETRIES: '0'}
+    const {stdout, exitCode} = await ours(broker, ['apply', '--formatter', 'json', file], {...ownName, env})
+    gate.close()
+    const results = JSON.parse(stdout).changes.map(({kind, result}: Record<string, string>) => `${kind} ${result}`)
+    expect([...new Set(results)].sort()).toEqual([
+      'binding skipped',
+      'exchange done',
+      'permission done',
+      'policy failed',
+      'queue skipped',
+      'user done',
+      'vhost done',
+    ])
+    expect(exitCode).toBe(3)
+    expect((await planOf('apply', file)).exitCode).toBe(0)
+    expect((await planOf('diff', '--prune', file)).changes).toEqual([])
+  })
+
+  it('comes to the same when two of them run at once', async () => {
+    const file = big()
+    const both = await Promise.all([1, 2].map(() => startedOurs(broker, ['apply', file], ownName)))
+    for (const {exitCode, stderr} of both) expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
+    expect((await planOf('diff', '--prune', file)).changes).toEqual([])
+  })
+})
+
+describe('secrets', () => {
+  it('appear in no plan, with any formatter', async () => {
+    await populate()
+    writeFileSync(join(folder, 'token'), 'geheim-in-file\n')
+    const file = fileOf(`
+rmqctl: {vhost: 'shop/ä "1"'}
+users: [{name: clerk ü, password: '\${env:RMQCTL_TEST_PW}'}]
+parameters:
+  - {component: federation-upstream, name: up, value: {uri: 'amqp://u:\${file:token}@127.0.0.1:2'}}
+queues: [{name: plain, type: classic, arguments: {x-max-length: '\${env:RMQCTL_TEST_MAX}'}}]
+`)
+    const env = {RMQCTL_TEST_PW: 'geheim-in-env', RMQCTL_TEST_MAX: '271828'}
+    for (const formatter of ['string', 'json', 'yaml', 'erlang', 'csv', 'table']) {
+      const {stdout, stderr, exitCode} = await ours(broker, ['diff', '--formatter', formatter, file], {...ownName, env})
+      expect(exitCode).toBe(0)
+      expect(stdout).toContain('up')
+      expect(stdout + stderr).not.toMatch(/geheim|271828|pw-of-upstream/)
+    }
+    const {exitCode, stdout} = await ours(broker, ['apply', '--replace', file], {...ownName, env})
+    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.not.stringMatching(/geheim|271828/)})
+    expect((await send('GET', `/queues/${v}/plain`)).arguments['x-max-length']).toBe(271828)
+    expect((await send('GET', `/parameters/federation-upstream/${v}/up`)).value.uri).toBe(
+      'amqp://u:geheim-in-file@127.0.0.1:2',
+    )
+  })
+})
+
+describe('dump', () => {
+  it('sorts by virtual host and name, keeps the type of classic queues, and says what it leaves out', async () => {
+    await send('PUT', `/vhosts/${v}`, {})
+    for (const name of ['z', 'a', 'm'])
+      await send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: {'x-queue-type': 'classic'}})
+    await send('PUT', `/exchanges/${v}/brief`, {type: 'topic', auto_delete: true})
+    await send('POST', `/bindings/${v}/e/brief/q/a`, {routing_key: 'k'})
+    const {stdout, stderr} = await rmqctl('dump', '-p', vhost)
+    expect(stdout).toContain(
+      ['a', 'm', 'z'].map((name) => `  - {name: ${name}, arguments: {x-queue-type: classic}}\n`).join(''),
+    )
+    expect(stderr).toContain('the file lacks what deletes itself, and the bindings to it')
+    expect(stderr).toContain('exchange "brief"')
+  })
+
+  it('leaves out the bindings of queues that the broker has named', async () => {
+    await send('PUT', `/vhosts/${v}`, {})
+    await send('PUT', `/permissions/${v}/${broker.username}`, {configure: '.*', write: '.*', read: '.*'})
+    const client = await amqp.connect(`${broker.amqpUrl}/${v}`)
+    try {
+      const channel = await client.createChannel()
+      const {queue} = await channel.assertQueue('', {durable: true, exclusive: false})
+      await channel.bindQueue(queue, 'amq.topic', 'orders.#')
+      expect((await rmqctl('dump', '-p', vhost)).stdout).not.toContain('bindings')
+    } finally {
+      await client.close()
+    }
+  })
+
+  it('writes a file without differences, also when it is applied to a new virtual host', async () => {
+    await populate()
+    const file = join(folder, 'dump.yaml')
+    expect((await rmqctl('dump', file)).exitCode).toBe(0)
+    const text = readFileSync(file, 'utf8')
+    expect(text).not.toMatch(/pw-of-upstream|s3cret|amq\.direct|auto_delete/)
+    const env = {CLERK_PASSWORD: 's3cret', GUEST_PASSWORD: broker.password, UP_URI_PASSWORD: 'pw-of-upstream'}
+    const same = await ours(broker, ['diff', '--exit-code', '--prune', file], {...ownName, env})
+    expect(same).toMatchObject({stdout: expect.stringMatching(/^There is nothing to change/), exitCode: 0})
+    const own = join(folder, 'own.yaml')
+    await rmqctl('dump', '-p', vhost, own)
+    await send('PUT', '/vhosts/copy', {})
+    expect(await ours(broker, ['apply', '-p', 'copy', own], {...ownName, env})).toMatchObject({exitCode: 0})
+    const names = async (of: string) =>
+      (await send('GET', `/queues/${of}?columns=name`)).map(({name}: {name: string}) => name).sort()
+    expect(await names('copy')).toEqual(await names(v))
+  })
+})

@@ -1,0 +1,199 @@
+import {setTimeout as sleep} from 'node:timers/promises'
+import amqp from 'amqplib'
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {sendTo} from '../helpers/live/send.js'
+import {ours, ownName, startedOurs} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const vhost = 'selected'
+const all = {configure: '.*', write: '.*', read: '.*'}
+const url = `${broker.amqpUrl}/${vhost}`
+
+const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const segment = encodeURIComponent
+const names = async (kind = 'queues') =>
+  ((await send('GET', `/${kind}/${vhost}?columns=name&disable_stats=true`)) as {name: string}[])
+    .map(({name}) => name)
+    .sort()
+const publish = (queue: string) =>
+  send('POST', `/exchanges/${vhost}/amq.default/publish`, {
+    ...{properties: {delivery_mode: 2}, routing_key: queue, payload: 'x', payload_encoding: 'string'},
+  })
+const run = (...words: string[]) => ours(broker, words, ownName)
+
+beforeAll(async () => {
+  await send('PUT', `/vhosts/${vhost}`, {})
+  await send('PUT', `/permissions/${vhost}/${broker.username}`, all)
+})
+afterAll(() => api(broker, 'DELETE', `/vhosts/${vhost}`))
+
+describe('of thousands of queues', () => {
+  const numbers = Array.from({length: 1200}, (_, number) => String(number).padStart(4, '0'))
+  const temporary = numbers.map((number) => `tmp ä/b "c" ${number}`)
+  const kept = numbers.map((number) => `keep ${number}`)
+  const used = 'tmp used from the beginning'
+  const late = 'tmp ä/b "c" 1199'
+  const words = ['delete_queue', '-p', vhost, '--match', '^tmp ', '--where', 'consumers=0']
+
+  beforeEach(async () => {
+    const queues = [...temporary, ...kept, used].map((name) => ({
+      ...{name, durable: true, auto_delete: false, arguments: {}},
+    }))
+    await send('POST', `/definitions/${vhost}`, {queues})
+  })
+
+  it('lists those that match, and deletes none without --yes', async () => {
+    const {exitCode, stdout, stderr} = await run(...words, '--where', 'name~ 000[0-4]$')
+    expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: 'Nothing was deleted. Add --yes to delete them.\n'})
+    expect(stdout).toMatch(/^Looking for queues in vhost selected \.\.\.\n5 queues match:\n/)
+    expect(stdout).toContain('\ntmp ä/b "c" 0004 ')
+    expect(await names()).toHaveLength(2401)
+  })
+
+  it('deletes them in seconds, but none that has a consumer, or gets one in the middle', async () => {
+    const client = await amqp.connect(url)
+    const channel = await client.createChannel()
+    await channel.consume(used, () => {})
+    const began = Date.now()
+    const running = startedOurs(broker, [...words, '--yes'], ownName)
+    const first = segment(temporary[0] ?? '')
+    while ((await api(broker, 'GET', `/queues/${vhost}/${first}?columns=name`)).status === 200) await sleep(10)
+    await channel.consume(late, () => {})
+    expect((await names()).length).toBeGreaterThan(1300)
+    const {exitCode, stdout} = await running
+    const tookMs = Date.now() - began
+    expect(await names()).toEqual([...kept, used, late].sort())
+    expect({exitCode, stdout}).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('1,199 queues were deleted.'),
+    })
+    expect(stdout).toMatch(/\(it (no longer matches|has a consumer by now)\):\n(?: .*\n)*? {2}tmp ä\/b "c" 1199$/m)
+    expect(tookMs).toBeLessThan(60_000)
+    await client.close()
+  })
+})
+
+describe('a condition on messages', () => {
+  beforeAll(async () => {
+    for (const type of ['classic', 'quorum'])
+      for (const name of ['empty', 'filled'])
+        await send('PUT', `/queues/${vhost}/m-${name}-${type}`, {durable: true, arguments: {'x-queue-type': type}})
+    await send('PUT', `/queues/${vhost}/m-stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
+  })
+  const words = ['delete_queue', '-p', vhost, '--match', '^m-', '--where', 'messages=0', '--yes']
+  const left = async () => (await names()).filter((name) => name.startsWith('m-'))
+
+  it('does not rely on the old counts of quorum queues and streams', async () => {
+    for (const queue of ['m-filled-quorum', 'm-stream', 'm-filled-classic']) await publish(queue)
+    const {exitCode, stderr} = await run(...words)
+    expect({exitCode, stderr}).toEqual({exitCode: 2, stderr: expect.stringContaining('Add --allow-data-loss')})
+    expect(await left()).toHaveLength(5)
+  })
+
+  it('deletes classic queues that are empty at this moment', async () => {
+    expect(await run(...words, '--where', 'type=classic')).toMatchObject({exitCode: 0})
+    expect(await left()).toEqual(['m-empty-quorum', 'm-filled-classic', 'm-filled-quorum', 'm-stream'])
+  })
+
+  it('takes the others with --allow-data-loss', async () => {
+    expect(await run(...words, '--where', 'name~empty', '--allow-data-loss')).toMatchObject({exitCode: 0})
+    expect(await left()).toEqual(['m-filled-classic', 'm-filled-quorum', 'm-stream'])
+  })
+})
+
+it('purges what matches, and says which queues cannot be purged', async () => {
+  await send('PUT', `/queues/${vhost}/p-classic`, {durable: true})
+  await send('PUT', `/queues/${vhost}/p-stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
+  await publish('p-classic')
+  const {exitCode, stdout} = await run('purge_queue', '-p', vhost, '--match', '^p-', '--yes')
+  expect({exitCode, stdout}).toEqual({
+    exitCode: 3,
+    stdout: expect.stringContaining('Not purged (a stream cannot be purged):\n  p-stream\n'),
+  })
+  expect(await run('check_queue', '-p', vhost, 'p-classic', 'messages=0')).toMatchObject({exitCode: 0})
+})
+
+it('finds a tag among the others of a user', async () => {
+  await send('PUT', '/users/tagged-boss', {password: 's3cret', tags: 'monitoring,administrator'})
+  await send('PUT', '/users/tagged-clerk', {password: 's3cret', tags: 'monitoring'})
+  const remove = (where: string) =>
+    ours(broker, ['delete_user', '--match', '^tagged-', '--where', where, '--yes'], ownName)
+  const left = async () => JSON.stringify(await send('GET', '/users')).match(/tagged-\w+/g)
+  await remove('tags!=administrator')
+  expect(await left()).toEqual(['tagged-boss'])
+  await remove('tags=administrator')
+  expect(await left()).toBeNull()
+})
+
+it('sees the consumers of others, also with few rights', async () => {
+  const lesser = {RMQCTL_USERNAME: 'selecting', RMQCTL_PASSWORD: 's3cret'}
+  await send('PUT', '/users/selecting', {password: 's3cret', tags: 'management'})
+  await send('PUT', `/permissions/${vhost}/selecting`, all)
+  await send('PUT', `/queues/${vhost}/busy`, {durable: true})
+  const client = await amqp.connect(url)
+  const channel = await client.createChannel()
+  await channel.prefetch(1)
+  await channel.consume('busy', () => {})
+  await Promise.all([publish('busy'), publish('busy')])
+  const consumers = async () => (await send('GET', `/queues/${vhost}/busy`)).consumers
+  await expect.poll(consumers, {timeout: 20_000}).toBe(1)
+  const words = ['purge_queue', '-p', vhost, '--match', '^busy$', '--where', 'consumers=0', '--yes']
+  const {stdout} = await ours(broker, words, {...ownName, env: lesser})
+  expect(stdout).toContain('No queues match.')
+  expect(await run('check_queue', '-p', vhost, 'busy', 'messages=2')).toMatchObject({exitCode: 0})
+  await client.close()
+  await send('DELETE', '/users/selecting')
+})
+
+describe('a pattern that matches everything', () => {
+  it('leaves the exchanges of the broker', async () => {
+    const before = await names('exchanges')
+    await send('PUT', `/exchanges/${vhost}/${segment('ä/b "c"')}`, {type: 'fanout', durable: true})
+    expect(await run('delete_exchange', '-p', vhost, '--match', '.*', '--yes')).toMatchObject({exitCode: 0})
+    expect(await names('exchanges')).toEqual(before)
+  })
+
+  it('deletes policies', async () => {
+    for (const name of ['one', 'ä/b "c"'])
+      await send('PUT', `/policies/${vhost}/${segment(name)}`, {pattern: '^none$', definition: {'max-length': 9}})
+    expect(await run('clear_policy', '-p', vhost, '--match', '.*', '--yes')).toMatchObject({exitCode: 0})
+    expect(await names('policies')).toEqual([])
+  })
+
+  it('cannot delete the own user, or the virtual host /', async () => {
+    const {exitCode, stdout} = await run('delete_user', '--match', `^${broker.username}$`, '--yes')
+    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('No users match.')})
+    expect(await run('delete_vhost', '--match', '^/$', '--yes')).toMatchObject({exitCode: 0})
+    await send('GET', '/vhosts/%2F')
+    await send('GET', `/users/${broker.username}`)
+  })
+
+  it('deletes users and virtual hosts that match', async () => {
+    for (const name of ['selected-1', 'selected-2']) {
+      await send('PUT', `/users/${name}`, {password: 's3cret', tags: ''})
+      await send('PUT', `/vhosts/${name}`, {})
+    }
+    for (const command of ['delete_user', 'delete_vhost'])
+      expect(await run(command, '--match', '^selected-', '--yes')).toMatchObject({exitCode: 0})
+    for (const path of ['users', 'vhosts'])
+      for (const name of ['selected-1', 'selected-2'])
+        expect(await api(broker, 'GET', `/${path}/${name}`)).toMatchObject({status: 404})
+  })
+})
+
+it('closes the connections of one application', async () => {
+  const open = (name: string) => amqp.connect(url, {clientProperties: {connection_name: name}})
+  const [closed, stays] = await Promise.all([open('batch-job'), open('web')])
+  closed.on('error', () => {})
+  const isClosed = new Promise((resolve) => closed.once('close', resolve))
+  const words = ['close_connection', '--where', 'user_provided_name=batch-job', '--yes', 'maintenance']
+  // A new connection is listed after some seconds.
+  for (let text = ''; !text.includes('1 connection was closed.'); await sleep(500)) text = (await run(...words)).stdout
+  await isClosed
+  const channel = await stays.createChannel()
+  await channel.close()
+  await stays.close()
+})

@@ -1,0 +1,125 @@
+import {readFileSync} from 'node:fs'
+import {createServer, type Server} from 'node:http'
+import type {AddressInfo} from 'node:net'
+
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {clear, own} from '../helpers/live/state.js'
+import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const vhost = `${own}_hidden`
+const secret = 'hunter2-ä'
+
+const as = (username: string, ...args: string[]) =>
+  ours(broker, args, {env: {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: secret}, ...ownName})
+
+beforeAll(async () => {
+  await clear(broker)
+  await api(broker, 'PUT', `/vhosts/${vhost}`, {})
+  for (const tag of ['', 'management', 'monitoring', 'administrator']) {
+    await api(broker, 'PUT', `/users/${own}_${tag}`, {password: secret, tags: tag})
+  }
+})
+afterAll(() => clear(broker))
+
+describe('a user of the broker', () => {
+  it('refuses a wrong password', async () => {
+    const {exitCode, stdout, stderr} = await as('guest', '-q', 'list_users')
+    expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: ''})
+    expect(stderr).toMatch(
+      /^Error: http:\/\/127.0.0.1:\d+ refused the user "guest" or its password \(401\): check RMQCTL_PASSWORD\.$/m,
+    )
+    expect(stderr).not.toContain(secret)
+  })
+
+  it('names the missing tag to a user without tags', async () => {
+    const {exitCode, stderr} = await as(`${own}_`, 'list_vhosts')
+    expect(exitCode).toBe(77)
+    expect(stderr).toMatch(/has no tag.*set_user_tags/)
+  })
+
+  for (const tag of ['management', 'monitoring']) {
+    for (const args of [
+      ['list_users'],
+      ['add_user', `${own}_new`, 's3cret'],
+      ['add_vhost', `${own}_new`],
+      ['delete_vhost', vhost],
+    ]) {
+      it(`refuses ${args[0]} to a user with the tag ${tag}`, async () => {
+        const {exitCode, stderr} = await as(`${own}_${tag}`, ...args)
+        expect(exitCode).toBe(77)
+        expect(stderr).toMatch(new RegExp(`^Error: .* does not let the user "${own}_${tag}" .* \\(401\\)`))
+      })
+    }
+  }
+
+  it('does not tell a user without permissions whether a virtual host exists', async () => {
+    for (const name of [vhost, `${own}_missing`]) {
+      expect((await as(`${own}_management`, 'list_queues', '-p', name)).exitCode, name).toBe(77)
+    }
+  })
+
+  it('says that the list is filtered to a user who sees little', async () => {
+    const {exitCode, stdout, stderr} = await as(`${own}_management`, '-q', 'list_vhosts')
+    expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: '\n'})
+    expect(stderr).toBe(`Note: the list holds only what user '${own}_management' may see.\n`)
+  })
+
+  it('says that a virtual host is missing to a user who sees all', async () => {
+    const {exitCode, stdout, stderr} = await as(`${own}_monitoring`, '-q', 'list_queues', '-p', `${own}_missing`)
+    expect({exitCode, stdout, stderr}).toEqual({exitCode: 0, stdout: '', stderr: ''})
+  })
+
+  it('removes the permissions that the API gives the creator of a virtual host', async () => {
+    expect(await as(`${own}_administrator`, '-q', 'add_vhost', `${own}_created`)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
+    const {body} = await api(broker, 'GET', `/vhosts/${own}_created/permissions`)
+    expect(body).toEqual([])
+  })
+})
+
+describe('a secret', () => {
+  let server: Server
+  let url: string
+
+  beforeAll(async () => {
+    server = createServer(() => {})
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  })
+  afterAll(() => {
+    server.closeAllConnections()
+    server.close()
+  })
+
+  it('does not appear among the arguments of the process', async () => {
+    const child = spawnOurs(broker, ['--password', secret, '--username', 'u', '--url', url, 'add_user', 'x', secret])
+    await new Promise((resolve) => server.once('request', resolve))
+    expect(readFileSync(`/proc/${child.pid}/cmdline`, 'utf8')).not.toContain(secret)
+    child.kill()
+  })
+
+  it('does not appear in a trace', async () => {
+    const args = [
+      '--trace-http',
+      '--password',
+      secret,
+      '--username',
+      `${own}_administrator`,
+      'change_password',
+      `${own}_`,
+      secret,
+    ]
+    const {exitCode, stdout, stderr} = await ours(broker, args)
+    expect(exitCode).toBe(0)
+    expect(stderr).toMatch(
+      /^GET http:\/\/[^/]+\/api\/users\/chg_ 200 \d+ ms\nPUT http:\/\/[^/]+\/api\/users\/chg_ 204 \d+ ms\n$/,
+    )
+    expect(stdout + stderr).not.toContain(secret)
+  })
+})

@@ -1,0 +1,126 @@
+import {mkdtempSync, rmSync, symlinkSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {dirname, join} from 'node:path'
+import {fileURLToPath} from 'node:url'
+
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+
+import {type Outcomes, play, whyNoAnsible} from '../helpers/ansible.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {isCI} from '../helpers/broker/machine.js'
+import {askResidents, serveResidents} from '../helpers/broker/resident_server.js'
+import {asSet, linkTo} from '../helpers/live/tools.js'
+
+const tools = ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-upgrade']
+const residentTool = fileURLToPath(new URL('../helpers/broker/resident_tool.js', import.meta.url))
+
+/** A broker that the modules change, with the tools that they call. */
+interface Side {
+  broker: StartedBroker
+  residents: string
+  close: () => Promise<void>
+}
+
+async function start(): Promise<Side> {
+  const broker = await startBroker({release: inject('release')})
+  const {url, close} = await serveResidents(broker)
+  // A new node has all flags enabled, so the module would have nothing to change.
+  await broker.rabbitmqctl('eval', 'rabbit_feature_flags:mark_as_enabled_locally(drop_unroutable_metric, false).')
+  return {broker, residents: url, close}
+}
+
+/** The tasks of settings.yml. The last one repeats the one before it, so it changes nothing. */
+const settings = ['vhost', 'user', 'policy', 'parameter', 'global parameter', 'limits of a vhost', 'limits of a user']
+const tasks = [...settings, 'feature flag', 'plugin', 'plugin, at once again']
+
+const onBoth = (outcomes: [string, string][]) =>
+  Object.fromEntries(outcomes.map(([task, outcome]) => [task, {original: outcome, rmqctl: outcome}]))
+
+/** Commands that print everything that the modules have changed. */
+const lists = [
+  'rabbitmqctl list_vhosts name tracing',
+  'rabbitmqctl list_users',
+  'rabbitmqctl authenticate_user alice s3cret',
+  'rabbitmqctl list_permissions -p orders',
+  'rabbitmqctl list_permissions -p /',
+  'rabbitmqctl list_topic_permissions -p orders',
+  'rabbitmqctl list_policies -p orders',
+  'rabbitmqctl list_parameters -p orders',
+  'rabbitmqctl list_global_parameters',
+  'rabbitmqctl list_vhost_limits -p orders',
+  'rabbitmqctl list_user_limits --user alice',
+  'rabbitmqctl list_feature_flags',
+  'rabbitmq-plugins list -E -m',
+]
+
+async function stateOf({residents}: Side) {
+  const told: Record<string, string[]> = {}
+  for (const line of lists) {
+    const [tool = '', ...args] = line.split(' ')
+    const {stdout} = await askResidents(residents, tool, args)
+    told[line] = asSet(stdout).filter((row) => !row.startsWith('internal_cluster_id'))
+  }
+  return told
+}
+
+describe("Ansible's modules, with the original tools and with links to rmqctl", () => {
+  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-ansible-'))
+  const sides: Side[] = []
+  let plays: Record<string, Outcomes>[] = []
+  let missing: string | undefined
+
+  beforeAll(async () => {
+    missing = whyNoAnsible()
+    if (missing && isCI) throw new Error(missing)
+    if (missing) return
+    const [original, rmqctl] = await Promise.all([start(), start()])
+    sides.push(original, rmqctl)
+    for (const tool of tools) symlinkSync(residentTool, join(folder, tool))
+    const [links = ''] = tools.map((tool) => dirname(linkTo(tool)))
+    const pathFrom = (first: string) => `${first}:${process.env.PATH}`
+    const own = ({broker, residents}: Side) => ({RESIDENTS: residents, RESIDENTS_NODE: broker.node})
+    const environments = {
+      original: {...own(original), PATH: pathFrom(folder)},
+      rmqctl: {
+        ...own(rmqctl),
+        PATH: pathFrom(links),
+        XDG_CONFIG_HOME: '/nonexistent',
+        RMQCTL_URL: rmqctl.broker.url,
+        RMQCTL_VIA: `env 'PATH=${pathFrom(folder)}'`,
+      },
+    }
+    plays = await play(['settings', 'settings', 'maintenance'], environments, folder)
+  }, 1_500_000)
+
+  afterAll(async () => {
+    await Promise.all(sides.map(({close}) => close()))
+    await Promise.all(sides.map(({broker}) => broker.stop()))
+    rmSync(folder, {recursive: true})
+  })
+
+  beforeEach(({skip}) => skip(missing !== undefined, missing))
+
+  it('make the same changes in the first run', () => {
+    const outcomes = tasks.map((task): [string, string] => [task, task.endsWith('again') ? 'unchanged' : 'changed'])
+    expect(plays[0]).toEqual(onBoth(outcomes))
+  })
+
+  it('change nothing in the second run', () => {
+    expect(plays[1]).toEqual(onBoth(tasks.map((task) => [task, 'unchanged'])))
+  })
+
+  it('take a node out of service and back', () => {
+    const outcomes: [string, string][] = [
+      ['drain', 'changed'],
+      ['drain again', 'unchanged'],
+      ['revive', 'changed'],
+      ['revive again', 'unchanged'],
+    ]
+    expect(plays[2]).toEqual(onBoth(outcomes))
+  })
+
+  it('leave the same state', async () => {
+    const [original, rmqctl] = await Promise.all(sides.map(stateOf))
+    expect(rmqctl).toEqual(original)
+  })
+})

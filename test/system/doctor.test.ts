@@ -1,0 +1,78 @@
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {clear, own} from '../helpers/live/state.js'
+import {ours} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const secret = 'hunter2-ä'
+const [lesser, tagless] = [`${own}_management`, `${own}_`]
+
+beforeAll(async () => {
+  await clear(broker)
+  await api(broker, 'PUT', `/vhosts/${own}`, {})
+  await api(broker, 'PUT', `/users/${lesser}`, {password: secret, tags: 'management'})
+  await api(broker, 'PUT', `/users/${tagless}`, {password: secret, tags: ''})
+  await api(broker, 'PUT', `/permissions/${own}/${lesser}`, {configure: '', write: '', read: ''})
+})
+afterAll(() => clear(broker))
+
+async function doctor(env: Record<string, string>, ...args: string[]) {
+  const {exitCode, stdout, stderr} = await ours(broker, ['doctor', '--formatter', 'json', ...args], {
+    link: 'rmqctl',
+    env,
+  })
+  expect(stdout + stderr).not.toContain(secret)
+  const rows: Array<Record<string, string>> = JSON.parse(stdout).checks
+  return {
+    exitCode,
+    rows,
+    amiss: rows.filter(({verdict}) => verdict !== 'ok').map(({check, verdict}) => `${check} ${verdict}`),
+  }
+}
+
+const as = (username: string, password = secret) => ({RMQCTL_USERNAME: username, RMQCTL_PASSWORD: password})
+
+describe('doctor', () => {
+  it('reports that all is well', async () => {
+    const {exitCode, rows, amiss} = await doctor({})
+    expect({exitCode, amiss}).toEqual({exitCode: 0, amiss: []})
+    const of = (name: string) => rows.find(({check}) => check === name)?.detail
+    expect(of('release')).toMatch(/^RabbitMQ \d+\.\d+\.\d+ of .+@.+ on Erlang \d/)
+    expect(of('clock')).toMatch(/^agrees with this machine$|^is \d s (ahead of|behind) this machine$/)
+    expect(of('vhost')).toBe('"/": configure ".*", write ".*", read ".*"')
+  })
+
+  it('reports a node that is not in the cluster', async () => {
+    const {exitCode, rows, amiss} = await doctor({RABBITMQ_NODENAME: 'nosuch@localhost'})
+    expect({exitCode, amiss}).toEqual({exitCode: 69, amiss: ['node failed']})
+    expect(rows.at(-1)?.next).toContain('remove RABBITMQ_NODENAME')
+    expect(await doctor({}, '-n', broker.node)).toMatchObject({exitCode: 0, amiss: []})
+  })
+
+  it('reports a node whose statistics have ended, and most commands do without them', async () => {
+    await broker.rabbitmqctl('eval', 'exit(whereis(rabbit_mgmt_agent_sup), kill).')
+    try {
+      expect(await doctor({})).toMatchObject({exitCode: 69, amiss: ['statistics failed']})
+      for (const args of [
+        ['list_vhosts', 'name', 'tags'],
+        ['list_exchanges', 'name', 'policy'],
+        ['list_queues'],
+        ['dump'],
+      ])
+        expect([args, (await ours(broker, args, {link: 'rmqctl'})).exitCode]).toEqual([args, 0])
+    } finally {
+      await broker.rabbitmqctl('eval', 'rabbit_mgmt_agent_sup_sup:start_child().')
+    }
+    expect(await doctor({})).toMatchObject({exitCode: 0, amiss: []})
+  })
+
+  it('prints the user and its permissions', async () => {
+    expect(await doctor(as('guest', 's3cret-wrong'))).toMatchObject({exitCode: 77, amiss: ['user failed']})
+    expect(await doctor(as(tagless))).toMatchObject({exitCode: 77, amiss: ['user failed']})
+    expect(await doctor(as(lesser), '-p', own)).toMatchObject({exitCode: 0, amiss: []})
+    expect(await doctor(as(lesser), '-p', `${own}_nope`)).toMatchObject({exitCode: 77, amiss: ['vhost failed']})
+    expect(await doctor({}, '-p', `${own}_nope`)).toMatchObject({exitCode: 69, amiss: ['vhost failed']})
+  })
+})

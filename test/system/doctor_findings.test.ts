@@ -1,0 +1,218 @@
+import {type ChannelModel, connect as connectClient} from 'amqplib'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {makeTroubles, raiseAlarm, troubles} from '../../scripts/demo/troubles.js'
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {until} from '../helpers/live/clients.js'
+import {ours, ownName} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const [troubled, healthy] = ['troubled ä/b "c"', 'healthy ä/b "c"']
+
+interface Found {
+  rule: string
+  message: string
+  objects: {kind: string; name: string; vhost?: string}[]
+  clients: {name: string}[]
+  command: string
+}
+
+/** @param vhost undefined for all */
+async function doctor(vhost?: string, username?: string) {
+  const words = ['doctor', ...(vhost === undefined ? [] : ['-p', vhost]), '--formatter', 'json']
+  const env: Record<string, string> = username ? {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'} : {}
+  const {exitCode, stdout, stderr} = await ours(broker, words, {link: ownName.link, env})
+  const {findings, hidden} = JSON.parse(stdout) as {findings: Found[]; hidden: string[]}
+  return {exitCode, stderr, findings, hidden}
+}
+
+const put = async (kind: string, name: string, body: object) => {
+  const path = `/${kind}/${encodeURIComponent(healthy)}/${encodeURIComponent(name)}`
+  expect((await api(broker, 'PUT', path, body)).status, path).toBeLessThan(300)
+}
+
+/** Clients that work as they should, each in a way that could be taken for a fault. */
+async function work(): Promise<() => Promise<void>> {
+  const at = encodeURIComponent(healthy)
+  await api(broker, 'DELETE', `/vhosts/${at}`)
+  await api(broker, 'PUT', `/vhosts/${at}`, {})
+  await api(broker, 'PUT', `/permissions/${at}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  const clients: ChannelModel[] = []
+  const timers: NodeJS.Timeout[] = []
+  const often = (ms: number, act: () => void) => timers.push(setInterval(act, ms))
+  const open = async (name: string) => {
+    const client = await connectClient(`${broker.amqpUrl}/${at}`, {clientProperties: {connection_name: name}})
+    clients.push(client)
+    return client.createChannel()
+  }
+  const body = Buffer.from('x')
+  const durable = {durable: true}
+  const typed = (type: string) => ({durable: true, arguments: {'x-queue-type': type}})
+  const shop = await open('shop')
+  await shop.assertExchange('events', 'topic')
+  for (const [name, options] of Object.entries({
+    classic: durable,
+    quorum: typed('quorum'),
+    stream: typed('stream'),
+    archive: durable,
+    films: durable,
+    reports: durable,
+    source: durable,
+    target: durable,
+    failed: durable,
+    // Messages wait here for a second attempt.
+    retry: {durable: true, arguments: {'x-message-ttl': 600_000, 'x-dead-letter-exchange': 'again'}},
+    rejecting: {durable: true, arguments: {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}},
+  }))
+    await shop.assertQueue(name, options)
+  await shop.assertExchange('again', 'fanout')
+  await shop.bindQueue('classic', 'again', '')
+  for (const name of ['classic', 'quorum', 'stream']) await shop.bindQueue(name, 'events', 'sold')
+  // Some events interest nobody.
+  for (const key of ['sold', 'sold', 'seen']) often(50, () => shop.publish('events', key, body))
+  for (let i = 0; i < 20; i++) shop.sendToQueue('retry', body)
+
+  const worker = await open('worker')
+  await worker.prefetch(20)
+  for (const name of ['classic', 'quorum', 'failed', 'target'])
+    await worker.consume(name, (message) => message && worker.ack(message))
+  const reader = await open('reader')
+  await reader.prefetch(100)
+  await reader.consume('stream', (message) => message && reader.ack(message), {
+    arguments: {'x-stream-offset': 'first'},
+  })
+  // One film takes minutes.
+  const cinema = await open('cinema')
+  await cinema.prefetch(1)
+  for (let i = 0; i < 5; i++) cinema.sendToQueue('films', body)
+  await cinema.consume('films', () => {})
+  // This one acknowledges ten messages at a time, and gets one a second.
+  const collector = await open('collector')
+  await collector.prefetch(100)
+  let collected = 0
+  often(1000, () => collector.sendToQueue('reports', body))
+  await collector.consume('reports', (message) => message && ++collected % 10 === 0 && collector.ack(message, true))
+  // Answers go to a queue of the client.
+  const client = await open('client')
+  const {queue} = await client.assertQueue('', {exclusive: true})
+  await client.consume(queue, () => {}, {noAck: true})
+  often(100, () => worker.sendToQueue(queue, body))
+
+  often(100, () => shop.sendToQueue('source', body))
+  const [uri, protocol] = [`amqp:///${at}`, 'amqp091']
+  await put('parameters/shovel', 'shovel', {
+    value: {
+      ...{'src-protocol': protocol, 'src-uri': uri, 'src-queue': 'source'},
+      ...{'dest-protocol': protocol, 'dest-uri': uri, 'dest-queue': 'target'},
+    },
+  })
+  // The broker lists new consumers after some seconds.
+  await until('list all consumers', async () => (await api(broker, 'GET', `/consumers/${at}`)).body.length >= 9)
+  await put('policies', 'all', {pattern: '', definition: {'max-length': 1_000_000}, 'apply-to': 'queues'})
+  return async () => {
+    for (const timer of timers) clearInterval(timer)
+    await Promise.all(clients.map((client) => client.close()))
+    await api(broker, 'DELETE', `/vhosts/${at}`)
+  }
+}
+
+describe('doctor', () => {
+  const ends: (() => Promise<void>)[] = []
+  beforeAll(async () => {
+    ends.push(await makeTroubles(broker, troubled), await work())
+  })
+  afterAll(async () => {
+    for (const end of ends) await end()
+  })
+
+  it('finds each trouble with the application that causes it, and nothing else', async () => {
+    let seen: Found[] = []
+    const showAll = () =>
+      until('show all troubles', async () => {
+        seen = (await doctor(troubled)).findings
+        return seen.length >= troubles.length
+      })
+    // Some need samples of more than a minute.
+    await showAll()
+      .catch(showAll)
+      .catch(() => {})
+    const short = seen.map(({rule, objects: [object], clients}) => [rule, object?.name, clients[0]?.name])
+    const expected = troubles.map(({rule, object = troubled, client}) => [rule, object, client])
+    expect(short.toSorted()).toEqual(expected.toSorted())
+
+    // A rate can be zero for a moment, so their number may be another one now.
+    const {exitCode, stderr, findings} = await doctor(troubled)
+    expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: `Error: ${findings.length} problems.\n`})
+  })
+
+  it('has its findings about one queue in describe_queue', async () => {
+    const words = ['--username', 'guest', 'describe_queue', '-p', troubled, 'invoices', '--formatter', 'json']
+    const {exitCode, stdout} = await ours(broker, words, ownName)
+    const {name, type, messages, leader, consumers, findings} = JSON.parse(stdout)
+    expect({exitCode, name, type, messages, leader}).toEqual({
+      ...{exitCode: 0, name: 'invoices', type: 'quorum', messages: 200, leader: broker.node},
+    })
+    expect(consumers).toMatchObject([{client: {name: 'billing-worker'}, messages_unacknowledged: 50}])
+    // The command that helps must reach the same broker.
+    const command = expect.stringMatching(/^rmqctl --username guest close_connection /)
+    expect(findings).toMatchObject([{rule: 'stuck-consumer', clients: [{name: 'billing-worker'}], command}])
+  })
+
+  it('finds nothing on a broker that works', async () => {
+    for (let i = 0; i < 10; i++)
+      expect(await doctor(healthy)).toEqual({exitCode: 0, stderr: '', findings: [], hidden: []})
+  })
+
+  it('says what it has not looked at, and takes nothing for a fault that the user may not see', async () => {
+    const [ofNodes, ofOthers] = [['federation links', 'nodes', 'shovels'], 'connections of other users']
+    const contents = ['exchanges', 'operator policies', 'policies', 'queues']
+    const visible = [
+      'dead-letters',
+      'dead-letters',
+      'growing-queue',
+      'no-consumer',
+      'policy-without-effect',
+      'queue-full',
+    ]
+    const ofConnections = ['many-channels', 'many-connections', 'stuck-consumer', 'unroutable']
+    for (const [tag, hasAccess, vhost, hidden, rules] of [
+      ['management', true, troubled, [ofOthers, ...ofNodes], visible],
+      // It does not see the virtual host /, but nobody has asked for that.
+      ['management', true, undefined, [ofOthers, ...ofNodes], visible],
+      ['monitoring', false, troubled, contents, ofConnections],
+      ['monitoring', false, undefined, ['virtual hosts without permissions'], ofConnections],
+    ] as const) {
+      const user = `doctor_${tag}`
+      await api(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: tag})
+      const grant = {configure: '', write: '', read: ''}
+      if (hasAccess) await api(broker, 'PUT', `/permissions/${encodeURIComponent(troubled)}/${user}`, grant)
+      const found = await doctor(vhost, user)
+      const own = found.findings.filter(({objects: [object]}) => [object?.vhost, object?.name].includes(troubled))
+      expect({tag, vhost, hidden: found.hidden}).toEqual({tag, vhost, hidden})
+      // Rates can be zero for a moment, so one may be missing.
+      expect(own.length).toBeGreaterThan(1)
+      expect(rules).toEqual(expect.arrayContaining(own.map(({rule}) => rule)))
+      expect(found.stderr).toContain(`Not looked at, since the user may not see them: ${hidden.join(', ')}.\n`)
+      await api(broker, 'DELETE', `/users/${user}`)
+    }
+  })
+
+  it('names the clients that an alarm blocks', async () => {
+    const end = await raiseAlarm(broker)
+    try {
+      let alarm: Found | undefined
+      await until('block publishers', async () => {
+        alarm = (await doctor(troubled)).findings.find(({rule}) => rule === 'alarm')
+        return Number(alarm?.clients.length) >= 2
+      })
+      expect(alarm).toMatchObject({
+        objects: [{kind: 'node', name: broker.node}],
+        message: expect.stringMatching(/^has a memory alarm \(.* used, .* allowed\), so publishers on all nodes wait$/),
+      })
+      expect(alarm?.clients.map(({name}) => name).toSorted()).toEqual(['uploads', 'web-shop'])
+    } finally {
+      await end()
+    }
+  })
+})

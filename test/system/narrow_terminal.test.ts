@@ -1,0 +1,58 @@
+import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {isCI} from '../helpers/broker/machine.js'
+import {linkTo} from '../helpers/live/tools.js'
+import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
+
+const broker = connect(inject('broker'))
+const vhost = 'narrow_terminal'
+const names = ['ä/b "c"', '日本の注文', 'x\u001b[2J', 'billing.invoices.of.all.countries.in.europe']
+
+beforeAll(async () => {
+  await api(broker, 'PUT', `/vhosts/${vhost}`)
+  for (const name of names) {
+    const body = {durable: true, arguments: {'x-dead-letter-exchange': 'somewhere.else'}}
+    await api(broker, 'PUT', `/queues/${vhost}/${encodeURIComponent(name)}`, body)
+  }
+})
+afterAll(() => api(broker, 'DELETE', `/vhosts/${vhost}`))
+
+const reason = whyNoPrograms(['tmux'])
+if (reason && isCI) throw new Error(reason)
+
+describe.skipIf(reason)('on a narrow terminal', () => {
+  let terminal: Terminal
+  afterEach(() => terminal.close())
+
+  const show = async (columns: number, words: string) => {
+    const env = {RMQCTL_URL: broker.url, PS1: '$ '}
+    terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env, columns, rows: 60})
+    await terminal.type(`'${process.execPath}' '${linkTo('rmqctl')}' -q ${words}; echo done\n`)
+    const screen = await terminal.waitFor(/^done$/m)
+    return screen.split('\n').slice(1, -2)
+  }
+
+  it('a list has one line for each row', async () => {
+    const lines = await show(60, `list_queues -p ${vhost} name messages arguments`)
+    expect(lines.map((line) => line.split('  ', 1)[0])).toEqual([
+      'name',
+      expect.stringMatching(/^billing.+….+europe$/),
+      'x\\u{1b}[2J',
+      'ä/b "c"',
+      '日本の注文',
+    ])
+    for (const line of lines) expect(line.length).toBeLessThanOrEqual(60)
+  })
+
+  it('a list that does not fit has a block for each row, with the full values', async () => {
+    const lines = await show(40, `list_queues -p ${vhost} name messages arguments auto_delete policy`)
+    expect(lines.filter((line) => line === '')).toHaveLength(names.length - 1)
+    expect(lines.slice(0, 3)).toEqual([
+      'name:        billing.invoices.of.all.cou',
+      '             ntries.in.europe',
+      'messages:    0',
+    ])
+  })
+})

@@ -1,0 +1,69 @@
+import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import {Guide, shown} from '../helpers/live/guide.js'
+import {pages, stepsOf} from '../helpers/pages.js'
+
+// doctor and check_upgrade would find what other tests leave on a shared broker.
+let cluster: Cluster
+let broker: Broker
+beforeAll(async () => {
+  cluster = await startCluster({release: inject('release'), size: 1})
+  broker = cluster.nodes[0]
+})
+afterAll(() => cluster?.stop())
+
+const queues = `
+  rmqctl declare_queue --vhost orders invoices
+  rmqctl declare_queue --vhost orders failed`
+
+const endpoints = '"src-uri": "amqp:///orders", "dest-uri": "amqp:///orders"'
+
+const isNew = 'rmqctl config remove default'
+
+/** What the readers of a page have already. */
+const prepared: Record<string, string> = {
+  'README.md': `
+    rmqctl declare_queue --vhost orders --argument x-dead-letter-exchange=failed invoices
+    rmqctl declare_queue --vhost orders failed
+    rmqctl dump --vhost orders orders.yaml
+    ${isNew}`,
+  'docs/getting-started.md': isNew,
+  'docs/rabbitmqctl.md': queues,
+  'docs/troubleshooting.md': queues,
+  'docs/upgrade.md': queues,
+  // The shovel is a consumer.
+  'docs/terminal.md': `
+    rmqctl declare_queue --vhost orders --type quorum invoices
+    rmqctl set_parameter --vhost orders shovel s '{${endpoints}, "src-queue": "invoices", "dest-queue": "paid"}'
+    rmqctl await check_queue --vhost orders invoices --min consumers=1`,
+}
+
+/** Other tests run these pages, on several nodes or clusters. */
+const apart = ['docs/cluster.md', 'docs/migrate.md']
+
+for (const [page, text] of Object.entries(pages)) {
+  if (stepsOf(text).length === 0 || apart.includes(page)) continue
+  describe(page, () => {
+    let guide: Guide
+    beforeEach(async () => {
+      await api(broker, 'PUT', '/vhosts/orders')
+      await api(broker, 'PUT', '/permissions/orders/guest', {configure: '.*', write: '.*', read: '.*'})
+      guide = new Guide(broker, text)
+      expect(await guide.run(prepared[page] ?? '')).toMatchObject({exitCode: 0})
+    })
+    afterEach(async () => {
+      await api(broker, 'DELETE', '/vhosts/orders')
+      guide.remove()
+    })
+
+    it('has command lines that run one after the other, and print what it says', async () => {
+      for (const step of guide.steps) {
+        const {exitCode, output} = await guide.follow(step)
+        expect(exitCode, `${step.script}\n${output}`).toBe(step.exitCode)
+        if (step.output) expect(output).toMatch(shown(step.output))
+      }
+    })
+  })
+}

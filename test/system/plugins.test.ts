@@ -1,0 +1,106 @@
+import {describe, expect, inject, it} from 'vitest'
+
+import {connect, startBroker} from '../helpers/broker/index.js'
+import {type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {linkTo, ours, theirs} from '../helpers/live/tools.js'
+
+const broker = connect(inject('broker'))
+const tool = 'rabbitmq-plugins'
+const json = ['--formatter', 'json']
+const run = (...args: string[]) => ours(broker, args, {link: linkTo(tool)})
+
+const cases = (all: Omit<Case, 'tool'>[]): Case[] => all.map((each) => ({tool, ...each}))
+
+describe('side by side: plugins', () => {
+  compareOutcomes(
+    broker,
+    cases([
+      {args: ['list', '-e']},
+      {args: ['list', '-e', '-q']},
+      {args: ['list', '--enabled', '-s']},
+      {args: ['list', '-E', '^rabbitmq_shovel']},
+      {args: ['list', '-m', '-E']},
+      {args: ['list', '-em', 'management$']},
+      {args: ['list', '-e', 'ä/b "c"']},
+      {args: ['list', '-E', 'nothing', '-m']},
+      {args: ['list', '-e', 'nothing', '-q']},
+      {args: ['list', '-e', 'x', '--dry-run']},
+      {args: ['list', '-v', '-m']},
+      {args: ['list', 'a', 'b']},
+      {
+        args: ['list', '-E', '-v', 'shovel$', '-q'],
+        differs: {
+          reason: 'the API lacks the dependencies of plugins',
+          stdout:
+            /^\[E\*\] rabbitmq_shovel\n {5}Version: {5}\t\d+\.\d+\.\d+\n {5}Dependencies:\t\n {5}Description: \tData Shovel for RabbitMQ\n$/,
+        },
+      },
+      {args: ['is_enabled', 'rabbitmq_shovel']},
+      {args: ['is_enabled', 'rabbitmq_shovel', 'rabbitmq_web_dispatch', 'cowboy']},
+      {args: ['is_enabled', 'rabbitmq_shovel', '-q']},
+      {args: ['is_enabled', 'rabbitmq_shovel', '-s', '--online']},
+      {args: ['is_enabled', 'rabbitmq_shovel', ...json]},
+      {args: ['is_enabled', 'rabbitmq_shovel', '--formatter', 'erlang']},
+      {args: ['is_enabled', 'rabbitmq_mqtt']},
+      {args: ['is_enabled', 'rabbitmq_shovel', 'nope', 'ä/b "C"']},
+      {args: ['is_enabled', 'nope', '-s']},
+      {args: ['is_enabled', 'nope', ...json]},
+      {args: ['is_enabled', 'kernel', 'rabbit']},
+      {args: ['is_enabled', 'x', '--dry-run']},
+      {args: ['is_enabled', 'x', '--online', '--offline']},
+      {args: ['is_enabled', 'x', '--no-online']},
+      {args: ['is_enabled']},
+      {args: ['is_enabled', 'rabbitmq_shovel', '-n', broker.node]},
+    ]),
+  )
+
+  it('list --formatter json prints the members of the original', async () => {
+    for (const options of [['-e'], ['-E', '-m'], ['-e', '-v', 'shovel']]) {
+      const args = ['list', ...options, ...json]
+      const [own, its] = [await run(...args), await theirs(broker, args, {tool})]
+      expect(own.exitCode).toBe(its.exitCode)
+      expect(steady(own.stdout)).toEqual(steady(its.stdout))
+    }
+  })
+
+  /** Removes dependencies, which the API lacks, and turns the original's lists of numbers into text. */
+  function steady(stdout: string) {
+    const {plugins, ...rest} = JSON.parse(stdout) as {plugins: Record<string, unknown>[]}
+    const text = (value: unknown) => (Array.isArray(value) ? String.fromCharCode(...value) : value)
+    const members = (plugin: Record<string, unknown>) =>
+      Object.entries(plugin).map(([key, value]) => [key, key === 'dependencies' ? '' : text(value)])
+    return {...rest, plugins: plugins.map((plugin) => Object.fromEntries(members(plugin)))}
+  }
+
+  it('list prints the enabled plugins from the list of the original', async () => {
+    const args = ['list', '-q']
+    const [own, its] = [await run(...args), await theirs(broker, args, {tool})]
+    const enabled = its.stdout.split('\n').filter((line) => !line.startsWith('[  ]'))
+    const unpadded = (lines: string[]) => lines.map((line) => line.replace(/ +/g, ' '))
+    expect(unpadded(own.stdout.split('\n'))).toEqual(unpadded(enabled))
+  })
+
+  it('is_enabled --offline is refused', async () => {
+    const {exitCode, stdout, stderr} = await run('is_enabled', 'rabbitmq_shovel', '--offline')
+    expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
+    expect(stderr).toMatch(/^Error: the management API cannot read the enabled plugins file/)
+  })
+
+  // This test needs its own broker, because enabling a plugin changes the order of the listeners.
+  it('list and is_enabled notice when a plugin is enabled or disabled', async () => {
+    const own = await startBroker({release: inject('release')})
+    const ask = (...args: string[]) => ours(own, args, {link: linkTo(tool)})
+    const asked = ['is_enabled', '-s', 'rabbitmq_top']
+    try {
+      expect((await ask(...asked)).exitCode).toBe(69)
+      await own.tool(tool, ['enable', 'rabbitmq_top'])
+      await expect.poll(async () => (await ask(...asked)).exitCode, {timeout: 60_000}).toBe(0)
+      const {stdout} = await ask('list', '-q', '-E', 'top')
+      expect(stdout).toMatch(/^\[E\*\] rabbitmq_top \d/)
+      await own.tool(tool, ['disable', 'rabbitmq_top'])
+      await expect.poll(async () => (await ask(...asked)).exitCode, {timeout: 60_000}).toBe(69)
+    } finally {
+      await own.stop()
+    }
+  })
+})

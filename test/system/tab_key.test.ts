@@ -1,0 +1,143 @@
+import {existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {isCI} from '../helpers/broker/machine.js'
+import {linkTo, ours} from '../helpers/live/tools.js'
+import {Servers} from '../helpers/servers.js'
+import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
+
+const broker = connect(inject('broker'))
+const vhost = 'tab ä'
+const folder = mkdtempSync(join(tmpdir(), 'rmqctl-tab-'))
+const servers = new Servers()
+
+/** Names, each with a start that no other name has, as it is typed. */
+const names: Record<string, string> = {
+  '$(touch x)': '\\$',
+  '`touch x`': '\\`',
+  'it\'s "two"  blanks; touch x': 'it',
+  'orders:eu=1': 'orders:e',
+  'ä/b "c"': 'ä',
+  '!!': '\\!',
+  '-dash': '-- -',
+  "'q'": "\\'",
+  '~root': '\\~',
+  '\\back*': '\\\\',
+}
+
+/** The same within quotes. */
+const quoted: Record<string, string> = {
+  '$(touch x)': "'$",
+  '`touch x`': "'`",
+  'it\'s "two"  blanks; touch x': "'it",
+  'ä/b "c"': '"ä',
+  'orders:eu=1': "'orders:e",
+  "end'": '"end',
+  'last"!': '"last',
+}
+
+const queues = async () => {
+  const {body} = await api(broker, 'GET', `/queues/${encodeURIComponent(vhost)}?columns=name&disable_stats=true`)
+  return (body as {name: string}[]).map(({name}) => name).sort()
+}
+
+beforeAll(async () => {
+  await api(broker, 'PUT', `/vhosts/${encodeURIComponent(vhost)}`, {})
+  mkdirSync(join(folder, 'bin'))
+  for (const tool of ['rmqctl', 'rabbitmqctl'])
+    writeFileSync(join(folder, 'bin', tool), `#!/bin/sh\nexec '${process.execPath}' '${linkTo(tool)}' "$@"\n`, {
+      mode: 0o755,
+    })
+})
+afterAll(async () => {
+  await servers.close()
+  await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(vhost)}`)
+  rmSync(folder, {recursive: true})
+})
+
+const shells = {
+  bash: {words: ['bash', '--norc', '--noprofile'], prompt: "PS1='$?> '", load: (file: string) => `. ${file}`},
+  zsh: {
+    words: ['zsh', '-f'],
+    prompt: "PS1='%?> '; autoload -Uz compinit; compinit -u -D",
+    load: (file: string) => `. ${file}`,
+  },
+  fish: {
+    words: ['fish', '--no-config'],
+    prompt: "function fish_prompt; echo -n $status'> '; end",
+    load: (file: string) => `source ${file}`,
+  },
+}
+
+for (const [name, {words, prompt, load}] of Object.entries(shells)) {
+  const reason = whyNoPrograms(['tmux', name])
+  if (reason && isCI) throw new Error(reason)
+
+  describe.skipIf(reason)(`the Tab key in ${name}`, () => {
+    let terminal: Terminal
+
+    async function open(url: string, tool = 'rmqctl') {
+      const {stdout} = await ours(broker, ['completion', name], {link: linkTo(tool)})
+      const script = join(folder, `${tool}.${name}`)
+      writeFileSync(script, stdout)
+      const env = {HOME: folder, PATH: `${folder}/bin:${process.env.PATH}`, RMQCTL_URL: url, RMQCTL_TAB_MS: '20000'}
+      terminal = await Terminal.open(words, {env})
+      await terminal.type(`cd ${folder}; ${prompt}; ${load(script)}; clear\n`)
+      await terminal.waitFor(/^0> *$/)
+    }
+    afterAll(() => terminal?.close())
+
+    beforeEach(async () => {
+      await terminal?.close()
+    })
+
+    it.each([
+      ['hostile names', names],
+      ['names in open quotes', quoted],
+    ])('completes %s to lines that run as they stand', async (_, all) => {
+      await open(broker.url)
+      for (const queue of [...Object.keys(all), 'other'])
+        await api(broker, 'PUT', `/queues/${encodeURIComponent(vhost)}/${encodeURIComponent(queue)}`, {})
+      for (const [queue, start] of Object.entries(all)) {
+        await terminal.type(`rmqctl -q delete_queue -p tab`)
+        await terminal.press('Tab')
+        await terminal.type(start)
+        await terminal.press('Tab', 'Enter')
+        await terminal.waitFor(/\n0> *$/)
+        expect(await queues(), queue).not.toContain(queue)
+        await terminal.type('clear\n')
+        await terminal.waitFor(/^0> *$/)
+      }
+      expect(await queues()).toEqual(['other'])
+      expect(existsSync(join(folder, 'x'))).toBe(false)
+    })
+
+    it('completes commands, and the names of a link', async () => {
+      await open(broker.url, 'rabbitmqctl')
+      await terminal.type('rabbitmqctl list_vh')
+      await terminal.press('Tab')
+      await terminal.waitFor(/list_vhost/)
+      await terminal.type('s --no-such-option')
+      await terminal.press('C-u')
+      await terminal.type('rabbitmqctl -q list_vhosts --formatter=jso')
+      await terminal.press('Tab')
+      await terminal.waitFor(/=json/)
+      await terminal.press('Enter')
+      await terminal.waitFor(/"name":"tab ä"/)
+    })
+
+    it('gives up if the broker never answers', async () => {
+      const port = await servers.tcp(() => {})
+      await open(`http://127.0.0.1:${port}`)
+      await terminal.type('rmqctl delete_queue orders')
+      await terminal.press('Tab')
+      await terminal.press('C-u')
+      await terminal.type('echo went on\n')
+      await terminal.waitFor(/^went on$/m)
+    })
+  })
+}

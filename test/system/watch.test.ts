@@ -1,0 +1,87 @@
+import {once} from 'node:events'
+
+import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {api} from '../helpers/broker/api.js'
+import {connect} from '../helpers/broker/index.js'
+import {isCI} from '../helpers/broker/machine.js'
+import {Front, passOn} from '../helpers/front.js'
+import {linkTo, spawnOurs} from '../helpers/live/tools.js'
+import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
+
+const broker = connect(inject('broker'))
+const names = Array.from({length: 30}, (_, index) => `watch_${String(index).padStart(2, '0')}`)
+
+beforeAll(async () => {
+  for (const name of names) await api(broker, 'PUT', `/users/${name}`, {password_hash: '', tags: ''})
+})
+afterAll(async () => {
+  for (const name of [...names, 'watch_new']) await api(broker, 'DELETE', `/users/${name}`)
+})
+
+describe('--watch', () => {
+  it('prints each refresh whole in a pipe, JSON on one line', async () => {
+    const child = spawnOurs(broker, ['list_users', '--watch', '1', '--formatter', 'json'], {link: linkTo('rmqctl')})
+    let text = ''
+    for await (const chunk of child.stdout.setEncoding('utf8')) {
+      text += chunk
+      if (text.split('\n').length > 3) break
+    }
+    const closed = once(child, 'close')
+    child.kill('SIGINT')
+    expect(await closed).toEqual([null, 'SIGINT'])
+    for (const line of text.split('\n').slice(0, 3)) expect(JSON.parse(line)).toHaveLength(names.length + 1)
+  })
+
+  const reason = whyNoPrograms(['tmux'])
+  if (reason && isCI) throw new Error(reason)
+
+  describe.skipIf(reason)('on a terminal', () => {
+    let terminal: Terminal
+    afterEach(() => terminal.close())
+
+    const start = async (url: string, rows: number) => {
+      terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env: {RMQCTL_URL: url, PS1: '$ '}, rows})
+      await terminal.type(`clear; '${process.execPath}' '${linkTo('rmqctl')}' -q list_users --watch 1\n`)
+    }
+
+    it('writes in place, says how many rows are hidden, and leaves the last state', async () => {
+      await start(broker.url, 20)
+      await terminal.waitFor(/^\d+ more lines do not fit$/m)
+      await terminal.resize(120, 50)
+      await api(broker, 'PUT', '/users/watch_new', {password_hash: '', tags: 'monitoring'})
+      await terminal.waitFor(/^watch_new +\[monitoring\]$/m)
+      await terminal.press('C-c')
+      await terminal.type('echo "code $?"\n')
+      const screen = await terminal.waitFor(/^code 130$/m)
+      expect(screen.match(/^watch_new /gm)).toHaveLength(1)
+    })
+
+    it('leaves no old states in the history of the terminal', async () => {
+      await start(broker.url, 50)
+      await terminal.waitFor(/^watch_00 /m)
+      for (const tag of ['one', 'two', 'three']) {
+        await api(broker, 'PUT', '/users/watch_00', {password_hash: '', tags: tag})
+        await terminal.waitFor(new RegExp(`^watch_00 +\\[${tag}\\]`, 'm'))
+      }
+      await terminal.press('C-c')
+      expect((await terminal.screen('-S', '-')).match(/^watch_00 /gm)).toHaveLength(1)
+    })
+
+    it('keeps the last state while the broker is away', async () => {
+      const front = new Front(broker.url)
+      let isAway = false
+      const url = await front.http((request, response, self) =>
+        isAway ? request.socket.destroy() : passOn(request, response, self),
+      )
+      await start(url, 50)
+      await terminal.waitFor(/^watch_00 /m)
+      isAway = true
+      expect(await terminal.waitFor(/^no answer since \d\d:\d\d:\d\d: /m)).toMatch(/^watch_00 /m)
+      isAway = false
+      for (let screen = 'no answer'; screen.includes('no answer'); ) screen = await terminal.waitFor(/^watch_00 /m)
+      await terminal.press('C-c')
+      await front.close()
+    })
+  })
+})
