@@ -1,10 +1,11 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {type Broker, connect, type Outcome} from '../helpers/broker/index.js'
+import type {Broker, Outcome} from '../helpers/broker/index.js'
 import {until} from '../helpers/live/clients.js'
 import {clusterOfThree} from '../helpers/live/cluster_of_three.js'
 import {type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {inKeyOrder, linkTo, ours, theirs, words} from '../helpers/live/tools.js'
 
 const release = inject('release')
@@ -13,7 +14,6 @@ const upgrade = 'rabbitmq-upgrade'
 const json = ['--formatter', 'json']
 
 describe('side by side: waits on one node', () => {
-  const broker = connect(inject('broker'))
   const variations = [[], ['-q'], ['-s'], json, ['--formatter', 'erlang'], ['-t', '7'], ['--dry-run'], ['x', 'y']]
   compareOutcomes(broker, [
     ...variations.map((options): Case => ({args: ['await_startup', ...options]})),

@@ -20,7 +20,7 @@ const turns = 500
 const isRead = (request: string) => !isChange(request)
 
 // Each test uses the cluster as the one before has left it. On a slow disk, every change takes three nodes a long time.
-describe('several endpoints of a cluster of three nodes', {retry: 0, timeout: 900_000}, () => {
+describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, () => {
   let cluster: Cluster
   let gates: Gate[]
   let pids: number[]

@@ -4,11 +4,11 @@ import {join} from 'node:path'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {type Broker, type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {releases} from '../helpers/broker/releases.js'
 import {Front, passOn} from '../helpers/front.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 
+const releases = ['3.10.8', '4.0.5', '4.3']
 const folder = mkdtempSync(join(tmpdir(), 'fleet-'))
 const config = join(folder, 'config.toml')
 const names = releases.map((release) => `prod-${release.replaceAll('.', '_')}`)

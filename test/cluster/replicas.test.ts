@@ -3,7 +3,7 @@ import {isDeepStrictEqual} from 'node:util'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {type Broker, connect, startBroker} from '../helpers/broker/index.js'
+import {type Broker, startBroker} from '../helpers/broker/index.js'
 import {until} from '../helpers/live/clients.js'
 import {clusterOfThree} from '../helpers/live/cluster_of_three.js'
 import {
@@ -14,6 +14,7 @@ import {
   compareRows,
   sortedJson,
 } from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {asSet, linkTo, ours, ownName, theirs} from '../helpers/live/tools.js'
 
 const release = inject('release')
@@ -265,7 +266,6 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
 })
 
 describe('the replicas of quorum queues on one node', () => {
-  const broker = connect(inject('broker'))
   beforeAll(async () => {
     await api(broker, 'PUT', `/vhosts/${v}`, {})
     await api(broker, 'PUT', `/queues/${v}/qq`, {durable: true, arguments: {'x-queue-type': 'quorum'}})

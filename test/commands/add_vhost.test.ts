@@ -56,7 +56,7 @@ describe('add_vhost', () => {
     expect(await run('add_vhost', 'orders', '--tags', 'a')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
-  it('removes its permissions only after an import whose response was lost has granted them', {retry: 0}, async () => {
+  it('removes its permissions only after an import whose response was lost has granted them', async () => {
     getVhost().reply(404, notFound)
     vhostCreator()
     post().reply(502, 'Bad Gateway')

@@ -114,7 +114,7 @@ describe('apply', () => {
   })
 })
 
-describe('apply on a broker that becomes unavailable', {retry: 0}, () => {
+describe('apply on a broker that becomes unavailable', () => {
   it('starts no more changes, even if those in flight succeed', async () => {
     const users = Array.from({length: 40}, (_, index) => ({name: `u${index}`, password: 's3cret', tags: []}))
     brokerWith(undefined)

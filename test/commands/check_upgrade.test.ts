@@ -96,7 +96,7 @@ describe('check_upgrade', () => {
   })
 })
 
-describe('check_upgrade of a file with ha-mode', {retry: 0}, () => {
+describe('check_upgrade of a file with ha-mode', () => {
   const value = {pattern: '^unused$', 'apply-to': 'queues', definition: {'ha-mode': 'all'}, priority: 0}
 
   it.each([

@@ -28,7 +28,7 @@ function expectClosing(...names: string[]) {
 describe('close_all_connections', () => {
   testBrokerCommand({words, banner: banner.trimEnd(), first: list})
 
-  it('succeeds if only the request for the note about permissions fails', {retry: 0}, async () => {
+  it('succeeds if only the request for the note about permissions fails', async () => {
     list().reply(200, open)
     remove('b').reply(204)
     management().get('/api/whoami').reply(500, '')

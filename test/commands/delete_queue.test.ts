@@ -137,7 +137,7 @@ describe('delete_queue', () => {
     expect(await run(...words, '-e')).toMatchObject({exitCode: 69, stderr})
   })
 
-  describe('with a condition', {retry: 0}, () => {
+  describe('with a condition', () => {
     const down = {vhost: 'orders', name: 'q', type: 'classic', state: 'down', node: 'rabbit@three'}
     const listed = (items: object[]) =>
       management()

@@ -104,7 +104,7 @@ describe('enable_feature_flag', () => {
   })
 })
 
-describe('enable_feature_flag during an upgrade', {retry: 0}, () => {
+describe('enable_feature_flag during an upgrade', () => {
   const khepri = flag('khepri_db', 'disabled')
 
   it('enables nothing with `all` if a node lacks one of the flags', async () => {

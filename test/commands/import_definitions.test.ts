@@ -142,7 +142,7 @@ describe('import_definitions', () => {
     expect(await run('-q', 'import_definitions', holding(text))).toEqual(silent)
   })
 
-  it('imports the rest, and exits with 3, if these permissions cannot be removed', {retry: 0}, async () => {
+  it('imports the rest, and exits with 3, if these permissions cannot be removed', async () => {
     vhosts()
     vhostCreator()
     post({vhosts: definitions.vhosts}).reply(204)

@@ -35,7 +35,7 @@ describe('set_vhost_tags', () => {
     })
   }
 
-  it('sends no old settings to a version that has none', {retry: 0}, async () => {
+  it('sends no old settings to a version that has none', async () => {
     getVhost().reply(200, {})
     overview('3.7.28')
     put({description: '', tags: ['a', 'b,c']}).reply(204)

@@ -1,10 +1,9 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, startedOurs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'await'
 /** The links of an earlier file are gone. */
 const ownName = () => ({link: linkTo('rmqctl')})

@@ -1,10 +1,9 @@
-import {afterEach, describe, expect, inject, it} from 'vitest'
+import {afterEach, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'line feeds'
 const inVhost = `/vhosts/${encodeURIComponent(vhost)}`
 afterEach(() => api(broker, 'DELETE', inVhost))

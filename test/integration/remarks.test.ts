@@ -1,12 +1,11 @@
 import {readFileSync} from 'node:fs'
 
-import {describe, expect, inject, it} from 'vitest'
+import {describe, expect, it} from 'vitest'
 
 import type {Manifest} from '../../src/command_line/manifest.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, ownName, startedOurs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const {commands}: Manifest = JSON.parse(readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'))
 
 /** These commands wait, or change something without an argument. */

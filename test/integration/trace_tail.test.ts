@@ -1,12 +1,11 @@
 import {once} from 'node:events'
-import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it, vi} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {drain} from '../helpers/live/filled_queue.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'tail/ä "1"'
 const v = encodeURIComponent(vhost)
 

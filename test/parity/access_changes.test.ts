@@ -1,12 +1,11 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {inVhost, json, nobody, nowhere, restarted, stage, user, vhost} from '../helpers/live/access_stage.js'
 import {type Case, compareChanges, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 const isOld = release.startsWith('3.')
 const hasProtection = !isOld && release !== '4.0.5'

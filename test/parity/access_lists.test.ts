@@ -1,12 +1,11 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {inVhost, nobody, nowhere, stage, user, vhost} from '../helpers/live/access_stage.js'
 import {type Case, compareOutcomes, compareRows} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const {create, clear} = stage(broker)
 const bare = 'acc_bare'
 

@@ -2,12 +2,10 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {afterAll, describe, inject} from 'vitest'
-
-import {connect} from '../helpers/broker/index.js'
+import {afterAll, describe} from 'vitest'
 import {compareOutcomes, type Difference} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 
-const broker = connect(inject('broker'))
 // The tools of the original may run in a chroot, which has this folder too.
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-aliases-'))
 const file = join(folder, 'aliases')

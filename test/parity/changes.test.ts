@@ -3,12 +3,11 @@ import {createHash} from 'node:crypto'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {type Case, compareChanges, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {clear, own, snapshot} from '../helpers/live/state.js'
 import {ours, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release').startsWith('3.')
 
 const user = `${own} ä/b "c"`

@@ -5,11 +5,11 @@ import {join} from 'node:path'
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect, type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, noteDifference, ours, theirs, words} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 const isOld = release === '3.10.8'
 /** Up to 4.0 the original writes pairs instead of maps, and leaves out internal exchanges. */

@@ -1,11 +1,10 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {connect} from '../helpers/broker/index.js'
 import {type Case, compareOutcomes, compareRows, type Difference, sortedJson} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 
 const release = inject('release')
-const broker = connect(inject('broker'))
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json'], ['--formatter', 'table']]
 

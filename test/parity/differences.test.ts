@@ -3,10 +3,9 @@
 import {afterAll, beforeAll, describe, inject} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {compareOutcomes, compareRows, csvOfLists} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release') === '3.10.8'
 
 const vhost = 'dif v/ä'

@@ -6,11 +6,10 @@ import {effectivePolicy} from '../../src/api/effective_policy.js'
 import type {NamedPolicy} from '../../src/api/policies.js'
 import {fromPcre} from '../../src/erlang/pcre.js'
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {until} from '../helpers/live/clients.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release') === '3.10.8'
 
 type Row = [name: string, pattern: string, applyTo: string, priority: number, definition: NamedPolicy['definition']]

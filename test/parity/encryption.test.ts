@@ -8,12 +8,12 @@ import {afterAll, describe, expect, inject, it} from 'vitest'
 
 import {parseTerm} from '../../src/erlang/parse.js'
 import type {Atom} from '../../src/erlang/term.js'
-import {connect, type Outcome} from '../helpers/broker/index.js'
+import type {Outcome} from '../helpers/broker/index.js'
 import {main} from '../helpers/built.js'
 import {type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {inKeyOrder, linkTo, noteDifference, ours, theirs, words} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 const isOld = release === '3.10.8'
 const hasConfValues = !isOld

@@ -1,12 +1,11 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {until} from '../helpers/live/clients.js'
 import {aboveUsage, type Case, compareOutcomes, compareRows} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release') === '3.10.8'
 
 /** delete_shovel of 4.0.5 crashes if the name has non-ASCII characters. */

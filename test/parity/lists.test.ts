@@ -4,13 +4,12 @@ import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {type Release, releases} from '../helpers/broker/releases.js'
 import {compareRows, compareRowsOn} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {noteDifference, ours, theirs} from '../helpers/live/tools.js'
 import {awkwardVhost, buildTopology, removeTopology} from '../helpers/live/topology.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 const isOld = release.startsWith('3.')
 const newer = releases.filter((each) => !each.startsWith('3.'))

@@ -1,12 +1,10 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
-import type {DebianRelease} from '../helpers/broker/releases.js'
 import {until} from '../helpers/live/clients.js'
 import {type Case, compareRows} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release') === '3.10.8'
 
 const tool = 'rabbitmq-diagnostics'
@@ -58,7 +56,7 @@ const list = (...args: string[]) => ['list_policies_that_match', '-p', vhost, ..
 const formatters = ['table', 'json', 'csv', 'erlang']
 
 /** This formatter has its own form for definitions, which other tests compare. */
-const odd = {'3.10.8': '', '4.0.5': 'json', '4.3': 'csv'}[inject('release') as DebianRelease]
+const odd = {'3.10.8': '', '4.0.5': 'json', '4.3': 'csv'}[inject('release')]
 
 describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   compareRows(

@@ -1,10 +1,9 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release') === '3.10.8'
 const link = linkTo('rabbitmq-diagnostics')
 const check = 'check_if_cluster_has_classic_queue_mirroring_policy'

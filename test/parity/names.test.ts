@@ -1,11 +1,10 @@
 import {afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {asSet, difference, noDifference, ours, theirs} from '../helpers/live/tools.js'
 import {hostileNames} from '../helpers/names.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'names ä/b'
 const segment = encodeURIComponent(vhost)
 

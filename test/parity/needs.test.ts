@@ -3,13 +3,12 @@ import {readFileSync} from 'node:fs'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import type {Manifest} from '../../src/command_line/manifest.js'
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 
 // The tests check that the permissions in each command's help are sufficient, and that less is not.
 
 const release = inject('release')
-const broker = connect(inject('broker'))
 const {commands}: Manifest = JSON.parse(readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'))
 
 const vhost = 'need ä/"1"'

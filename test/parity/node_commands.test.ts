@@ -5,11 +5,10 @@ import {fileURLToPath} from 'node:url'
 
 import {afterAll, describe, inject} from 'vitest'
 
-import {connect} from '../helpers/broker/index.js'
 import {compareOutcomes, type Difference} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {nodeCommands, split, wrongWords} from '../helpers/node_words.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 
 interface Original {

@@ -1,11 +1,10 @@
 import {describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {aboveUsage, type Case, compareOutcomes, compareRows, sortedJson} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release') === '3.10.8'
 
 const [diagnostics, streams, queues, upgrade, plugins] = [

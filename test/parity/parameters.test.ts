@@ -1,11 +1,11 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect, type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {type Case, compareChanges, compareOutcomes, compareRows} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {exportedByTheirs, ours} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 const isOld = release === '3.10.8'
 

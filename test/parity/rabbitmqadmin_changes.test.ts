@@ -1,15 +1,13 @@
 import {readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-import {afterAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {thrifty} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {hasPython} from '../helpers/python.js'
 import {type Case, expectSame, folder, original, own, titleOf} from './rabbitmqadmin_script.js'
-
-const broker = connect(inject('broker'))
 
 /** 4.0 and 4.3 cannot say what is wrong in a virtual host whose name has other characters than ASCII, nor export it. */
 const vhost = 'adm-a/b"c"'

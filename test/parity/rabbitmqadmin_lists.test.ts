@@ -1,12 +1,10 @@
-import {afterAll, beforeAll, describe, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {openClients} from '../helpers/live/clients.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {hasPython} from '../helpers/python.js'
 import {type Case, compareOutcomes, expectSame, original, own} from './rabbitmqadmin_script.js'
-
-const broker = connect(inject('broker'))
 
 /** The original does not find a virtual host with a space in its name. */
 const vhost = 'adm-ä/b"c"'

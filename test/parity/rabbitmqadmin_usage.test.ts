@@ -2,13 +2,11 @@ import {spawnSync} from 'node:child_process'
 import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-import {describe, expect, inject, it} from 'vitest'
-
-import {connect} from '../helpers/broker/index.js'
+import {describe, expect, it} from 'vitest'
+import {broker} from '../helpers/live/shared_broker.js'
 import {hasPython} from '../helpers/python.js'
 import {type Case, compareOutcomes, folder, original, own} from './rabbitmqadmin_script.js'
 
-const broker = connect(inject('broker'))
 const {managementPort: port} = broker
 
 const home = join(folder, 'home')

@@ -3,11 +3,10 @@ import {stripVTControlCharacters} from 'node:util'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {noteDifference, ours, ownName, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 const vhost = 'report ä/b "c"'
 const path = encodeURIComponent(vhost)

@@ -2,12 +2,12 @@ import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect, type Outcome} from '../helpers/broker/index.js'
+import type {Outcome} from '../helpers/broker/index.js'
 import {until} from '../helpers/live/clients.js'
 import {type Case, compareChanges, compareOn, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {noteDifference, ours, theirs, words} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release').startsWith('3.')
 const json = ['--formatter', 'json']
 

@@ -1,11 +1,10 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {connect} from '../helpers/broker/index.js'
 import {noClients, openClients, openDirect, openStream} from '../helpers/live/clients.js'
 import {compareOutcomes, compareRows, compareRowsOn, withoutLists} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {asSet, noteDifference, ours, ownName, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release').startsWith('3.')
 
 /** Up to 4.0 the original prints addresses in CSV as lists of numbers. 4.3 cannot print them. */

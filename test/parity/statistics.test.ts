@@ -1,10 +1,8 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {connect} from '../helpers/broker/index.js'
 import {type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours} from '../helpers/live/tools.js'
-
-const broker = connect(inject('broker'))
 
 describe('reset_stats_db', () => {
   const cases: Case[] = [

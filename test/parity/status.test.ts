@@ -3,12 +3,12 @@ import {stripVTControlCharacters} from 'node:util'
 import {beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect, startBroker} from '../helpers/broker/index.js'
+import {startBroker} from '../helpers/broker/index.js'
 import {noClients, until} from '../helpers/live/clients.js'
 import {type Case, compareOutcomes, type Difference} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 const isOld = release === '3.10.8'
 

@@ -1,7 +1,6 @@
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import type {Release} from '../helpers/broker/releases.js'
 import {noClients, until} from '../helpers/live/clients.js'
 import {
@@ -12,10 +11,10 @@ import {
   compareRows,
   withoutLists,
 } from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 import {StreamClient} from './stream_client.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release') === '3.10.8'
 
 const tool = 'rabbitmq-streams'

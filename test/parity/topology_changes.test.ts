@@ -2,11 +2,10 @@ import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {type Case, compareChanges, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {exportedByTheirs, noteDifference, ours, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const isOld = inject('release').startsWith('3.')
 
 const vhost = 'tpc a/b "c"'

@@ -1,12 +1,11 @@
 import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {connect} from '../helpers/broker/index.js'
 import {compareRows, compareRowsOn} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 import {buildRouting, removeRouting, routing} from '../helpers/live/topology.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 let connections: ChannelModel[] = []
 

@@ -3,11 +3,10 @@ import {readFileSync} from 'node:fs'
 import {describe, inject} from 'vitest'
 
 import type {Entry, Manifest} from '../../src/command_line/manifest.js'
-import {connect} from '../helpers/broker/index.js'
 import {isOf, type Release} from '../helpers/broker/releases.js'
 import {aboveUsage, type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 
-const broker = connect(inject('broker'))
 const release = inject('release')
 
 interface Original {

@@ -4,9 +4,7 @@ import {queue} from '../../src/provisioning/kinds/index.js'
 import {policySettings, queueArguments} from '../../src/provisioning/known_settings.js'
 import {violationsOf} from '../../src/provisioning/schema.js'
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
-
-const broker = connect(inject('broker'))
+import {broker} from '../helpers/live/shared_broker.js'
 
 const values = [-1, 0, 1, 255, 256, 3_000_000_001, 1.5, '', '5', 'x', '7D', '7d', '0D', true, null, [], 'lazy', 'all']
 

@@ -6,10 +6,10 @@ import * as amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {shellWords} from '../../src/command_line/shell.js'
 import {api} from '../helpers/broker/api.js'
-import {connect, startBroker} from '../helpers/broker/index.js'
+import {startBroker} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {asSet, linkTo, ours, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-way-'))
 const log = join(folder, 'log')
 const isOld = inject('release') === '3.10.8'

@@ -1,14 +1,13 @@
-import {afterAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {holderOf} from '../../src/replacing/item.js'
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const marks = '/parameters/exchange-delete-in-progress/marked'
 
 const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)

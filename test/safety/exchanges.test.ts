@@ -2,16 +2,15 @@ import {once} from 'node:events'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {afterAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
+import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {answer, passOn} from '../helpers/front.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, ownName, spawnOurs} from '../helpers/live/tools.js'
 import {eventually} from './nodes.js'
 import {behindProxy} from './proxy.js'
 
-const broker = connect(inject('broker'))
 const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
 const exists = async () => (await api(broker, 'GET', '/exchanges/effects/events')).status === 200
 

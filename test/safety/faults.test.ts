@@ -1,12 +1,12 @@
 import {once} from 'node:events'
 import {readFileSync, rmSync} from 'node:fs'
 
-import {afterAll, afterEach, beforeAll, describe, expect, inject, it, TestRunner, vi} from 'vitest'
+import {afterAll, afterEach, beforeAll, describe, expect, it, TestRunner, vi} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {Authority} from '../helpers/certificates.js'
 import {Front} from '../helpers/front.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {spawnOurs} from '../helpers/live/tools.js'
 import {searchOutcome} from '../helpers/scan.js'
 import {doubt, type Fault, faults, type Promised} from './faults.js'
@@ -20,7 +20,6 @@ declare module 'vitest' {
 
 type Kind = 'read' | 'change'
 
-const broker = connect(inject('broker'))
 const authority = new Authority()
 const certificates = {
   authority,

@@ -1,11 +1,10 @@
-import {afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {Front, passOn} from '../helpers/front.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const queue = '/queues/%2F/lost%20answers'
 const name = 'lost answers'
 

@@ -1,13 +1,12 @@
 import {once} from 'node:events'
-import {afterAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
 import {makeVhost} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'moves/ä "1"'
 const v = encodeURIComponent(vhost)
 

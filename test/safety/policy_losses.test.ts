@@ -4,14 +4,13 @@ import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
 import fc from 'fast-check'
-import {afterAll, afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const folder = mkdtempSync(join(tmpdir(), 'policy-losses-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 

@@ -1,12 +1,11 @@
-import {afterAll, beforeAll, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, expect, it} from 'vitest'
 import {parse} from 'yaml'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {Guide} from '../helpers/live/guide.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {blocksOf, pages} from '../helpers/pages.js'
 
-const broker = connect(inject('broker'))
 const page = pages['docs/provisioning.md'] ?? ''
 const guide = new Guide(broker, page)
 

@@ -1,15 +1,14 @@
 import {mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
-import {afterAll, afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
 import {sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const folder = mkdtempSync(join(tmpdir(), 'pruning-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 

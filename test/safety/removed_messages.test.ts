@@ -1,14 +1,13 @@
 import {closeSync, existsSync, openSync, readFileSync} from 'node:fs'
 import {dirname} from 'node:path'
 
-import {afterAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
-import {connect} from '../helpers/broker/index.js'
+import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {drain, fill} from '../helpers/live/filled_queue.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {runProcess} from '../helpers/process.js'
 import {temporaryFile} from '../helpers/stub_broker.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'removed-messages'
 const ids = Array.from({length: 200}, (_, id) => `${id}`)
 

@@ -1,13 +1,12 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
-import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName, startedOurs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'selected'
 const all = {configure: '.*', write: '.*', read: '.*'}
 const url = `${broker.amqpUrl}/${vhost}`

@@ -1,19 +1,19 @@
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {afterAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
+import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {Http} from '../../src/http/client.js'
 import {describeTarget} from '../../src/migration/clusters.js'
 import {translate} from '../../src/migration/definitions.js'
 import {resolveSettings} from '../../src/settings/resolve.js'
 import {api} from '../helpers/broker/api.js'
-import {type Broker, connect} from '../helpers/broker/index.js'
+import type {Broker} from '../helpers/broker/index.js'
 import {passOn} from '../helpers/front.js'
 import {sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 import {behindProxy} from './proxy.js'
 
-const broker = connect(inject('broker'))
 const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
 const getAlice = () => send('GET', '/users/alice')
 const asAlice = {env: {RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret'}}

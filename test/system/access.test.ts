@@ -2,14 +2,13 @@ import {readFileSync} from 'node:fs'
 import {createServer, type Server} from 'node:http'
 import type {AddressInfo} from 'node:net'
 
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {clear, own} from '../helpers/live/state.js'
 import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const vhost = `${own}_hidden`
 const secret = 'hunter2-ä'
 

@@ -1,14 +1,13 @@
 import {execFile, execFileSync} from 'node:child_process'
 import {promisify} from 'node:util'
 
-import {afterAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {clear, own, snapshot} from '../helpers/live/state.js'
 import {ours} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const run = promisify(execFile)
 const vhost = `${own} ä/b "c"`
 const user = `${own} d'Arc`

@@ -1,11 +1,10 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {clear, own} from '../helpers/live/state.js'
 import {ours} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const secret = 'hunter2-ä'
 const [lesser, tagless] = [`${own}_management`, `${own}_`]
 

@@ -1,13 +1,12 @@
 import {type ChannelModel, connect as connectClient} from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {makeTroubles, raiseAlarm, troubles} from '../../scripts/demo/troubles.js'
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {until} from '../helpers/live/clients.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const [troubled, healthy] = ['troubled ä/b "c"', 'healthy ä/b "c"']
 
 interface Found {

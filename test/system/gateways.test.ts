@@ -1,12 +1,11 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {Gateways} from '../helpers/gateways.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 import {blocksOf, pages} from '../helpers/pages.js'
 
-const broker = connect(inject('broker'))
 const gateways = new Gateways()
 
 /** Reads the settings from docs/gateways.md, with the port of the test's broker. */

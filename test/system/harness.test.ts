@@ -2,9 +2,10 @@ import {createServer} from 'node:net'
 
 import {afterEach, describe, expect, inject, it} from 'vitest'
 
-import {connect, type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {freePorts} from '../helpers/broker/ports.js'
 import {isLoopback, listenersOf, processesOf} from '../helpers/broker/processes.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {isGone, runThatEnds} from '../helpers/live/traces.js'
 
 const release = inject('release')
@@ -20,12 +21,10 @@ afterEach(() => Promise.all(started.splice(0).map((broker) => broker.stop())))
 
 describe('the shared broker', () => {
   it('answers the tools of its release', async () => {
-    const broker = connect(inject('broker'))
     expect(await broker.rabbitmqctl('-q', 'list_vhosts')).toEqual({exitCode: 0, stdout: 'name\n/\n', stderr: ''})
   })
 
   it('passes stdin and environment to a tool, and its exit code back', async () => {
-    const broker = connect(inject('broker'))
     expect(await broker.tool('rabbitmqctl', ['-q', 'add_user', 'harness'], {stdin: 's3cret\n'})).toMatchObject({
       exitCode: 0,
     })

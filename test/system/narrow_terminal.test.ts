@@ -1,12 +1,11 @@
-import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {isCI} from '../helpers/broker/machine.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo} from '../helpers/live/tools.js'
 import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'narrow_terminal'
 const names = ['ä/b "c"', '日本の注文', 'x\u001b[2J', 'billing.invoices.of.all.countries.in.europe']
 

@@ -4,13 +4,11 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-
-import {connect} from '../helpers/broker/index.js'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {broker} from '../helpers/live/shared_broker.js'
 import {clear, own} from '../helpers/live/state.js'
 import {nodeOf} from '../helpers/nodes.js'
 
-const broker = connect(inject('broker'))
 const root = join(import.meta.dirname, '../..')
 const run = promisify(execFile)
 const npm = (...args: string[]) => run('npm', [...args, '--no-audit', '--no-fund'], {cwd: root})

@@ -1,9 +1,8 @@
-import {describe, expect, inject, it} from 'vitest'
+import {describe, expect, it} from 'vitest'
 
-import {connect, type Outcome} from '../helpers/broker/index.js'
+import type {Outcome} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, startedOurs} from '../helpers/live/tools.js'
-
-const broker = connect(inject('broker'))
 
 const lines: Record<string, string[]> = {
   'a usage error': ['list_users', 'too', 'much'],

@@ -1,10 +1,10 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {connect, startBroker} from '../helpers/broker/index.js'
+import {startBroker} from '../helpers/broker/index.js'
 import {type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, theirs} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const tool = 'rabbitmq-plugins'
 const json = ['--formatter', 'json']
 const run = (...args: string[]) => ours(broker, args, {link: linkTo(tool)})

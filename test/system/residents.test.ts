@@ -1,13 +1,11 @@
 import {join} from 'node:path'
 
-import {afterAll, describe, expect, inject, it, vi} from 'vitest'
-
-import {connect} from '../helpers/broker/index.js'
+import {afterAll, describe, expect, it, vi} from 'vitest'
 import {processesOf} from '../helpers/broker/processes.js'
 import {Residents} from '../helpers/broker/residents.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {words} from '../helpers/live/tools.js'
 
-const broker = connect(inject('broker'))
 const residents = new Residents()
 afterAll(() => residents.close())
 

@@ -2,15 +2,14 @@ import {execFile, spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {promisify} from 'node:util'
 
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {clear, own, snapshot} from '../helpers/live/state.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 import {search} from '../helpers/scan.js'
 
-const broker = connect(inject('broker'))
 const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url, TERM: 'xterm'}
 const run = promisify(execFile)
 

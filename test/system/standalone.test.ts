@@ -4,11 +4,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {broker} from '../helpers/live/shared_broker.js'
 
-import {connect} from '../helpers/broker/index.js'
-
-const broker = connect(inject('broker'))
 const root = join(import.meta.dirname, '../..')
 const run = promisify(execFile)
 

@@ -2,15 +2,14 @@ import {existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {isCI} from '../helpers/broker/machine.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 import {Servers} from '../helpers/servers.js'
 import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'tab ä'
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-tab-'))
 const servers = new Servers()

@@ -3,16 +3,15 @@ import {connect as connectSocket, createServer, type Socket} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {isCI} from '../helpers/broker/machine.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, ownName} from '../helpers/live/tools.js'
 import {Servers} from '../helpers/servers.js'
 import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
 
-const broker = connect(inject('broker'))
 const vhost = 'top'
 
 const publish = async (queue: string, times: number) => {

@@ -1,15 +1,14 @@
 import {once} from 'node:events'
 
-import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {connect} from '../helpers/broker/index.js'
 import {isCI} from '../helpers/broker/machine.js'
 import {Front, passOn} from '../helpers/front.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, spawnOurs} from '../helpers/live/tools.js'
 import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
 
-const broker = connect(inject('broker'))
 const names = Array.from({length: 30}, (_, index) => `watch_${String(index).padStart(2, '0')}`)
 
 beforeAll(async () => {

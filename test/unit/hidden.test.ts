@@ -48,7 +48,7 @@ describe('a hidden text', () => {
   })
 })
 
-describe('the secrets of a definitions file', {retry: 0}, () => {
+describe('the secrets of a definitions file', () => {
   const withPassword = () => temporaryFile('users.yaml', "users: [{name: app, password: '${env:PW}', tags: []}]")
   const empty = {'GET /users': [], 'GET /user-limits': []}
 

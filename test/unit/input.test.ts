@@ -21,7 +21,7 @@ async function linesOf(chunks: Buffer[]): Promise<string[]> {
   return lines
 }
 
-describe('text input', {retry: 0}, () => {
+describe('text input', () => {
   // In UTF-16, one byte of U+010A is a newline.
   const text = 'ä\u010a😀\r\n\n\ufeffb\ufffd'
 
@@ -132,7 +132,7 @@ const sources: Record<string, Source> = {
 
 const responses = {'GET /users': [], 'GET /user-limits': [], 'POST /exchanges/%2F/amq.default/publish': {routed: true}}
 
-describe.each(Object.entries(sources))('%s', {retry: 0}, (_, {text, args, refused}) => {
+describe.each(Object.entries(sources))('%s', (_, {text, args, refused}) => {
   async function run(encode: Encode) {
     const {url, env, requests} = await stubBroker(responses)
     const stdin = encode(text(url))
@@ -155,7 +155,7 @@ describe.each(Object.entries(sources))('%s', {retry: 0}, (_, {text, args, refuse
   })
 })
 
-describe('a message payload', {retry: 0}, () => {
+describe('a message payload', () => {
   it.each([[['-']], [['-', '--each-line']]])('stays bytes: publish_message %j', async (args) => {
     const {env, writes} = await stubBroker(responses)
     const stdin = utf16('ä')

@@ -8,7 +8,7 @@ import {measureColumns} from '../../src/output/width.js'
 
 const many = <T>(item: T) => Array<T>(1_000_000).fill(item)
 
-describe('more items than a function can take as arguments', {retry: 0}, () => {
+describe('more items than a function can take as arguments', () => {
   it('are kept as removed messages', () => {
     expect(() => new Keepsakes().add(many({payload: ''} as Received))).not.toThrow()
   })

@@ -12,7 +12,7 @@ const message = {payload: payload.toString('base64'), payload_encoding: 'base64'
 const queue = {'GET /queues/%2F/q': {name: 'q', type: 'classic', arguments: {}}, 'POST /queues/%2F/q/get': [message]}
 const profiles = ['--profile', 'eu', '--profile', 'us', '--yes']
 
-describe('removing messages while output is buffered', {retry: 0}, () => {
+describe('removing messages while output is buffered', () => {
   it.each(['--remove', '--reject'])('%s is refused with several profiles, before any request', async (option) => {
     const {env, requests} = await stubBroker(queue)
     const {exitCode, stderr} = await runProcess([...profiles, 'get_messages', 'q', option], {env})
@@ -44,7 +44,7 @@ describe('removing messages while output is buffered', {retry: 0}, () => {
   })
 })
 
-describe('buffered output', {retry: 0}, () => {
+describe('buffered output', () => {
   it('keeps the bytes of a payload in a batch', async () => {
     const {env} = await stubBroker(queue)
     const stdin = 'get_messages q --raw'
@@ -71,7 +71,7 @@ describe('buffered output', {retry: 0}, () => {
   })
 })
 
-describe('the lines of a batch', {retry: 0}, () => {
+describe('the lines of a batch', () => {
   it.each(['explain batch -', 'batch - --print-curl'])('change nothing under %s', async (line) => {
     const {env} = await stubBroker()
     const before = readFileSync(env.RMQCTL_CONFIG, 'utf8')
@@ -87,7 +87,7 @@ describe('the lines of a batch', {retry: 0}, () => {
   })
 })
 
-describe('several profiles, where only one is supported', {retry: 0}, () => {
+describe('several profiles, where only one is supported', () => {
   it.each(['await list_vhosts', 'explain purge_queue q', '--script-name rabbitmqctl purge_queue q'])(
     'are refused by %s',
     async (line) => {

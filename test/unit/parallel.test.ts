@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest'
 
 import {awaitAll, inParallel, parallel} from '../../src/http/parallel.js'
 
-describe('concurrent writes', {retry: 0}, () => {
+describe('concurrent writes', () => {
   it('inParallel starts nothing after an error, and rejects when nothing is in flight', async () => {
     const items = Array.from({length: 40}, (_, index) => index)
     const done: number[] = []

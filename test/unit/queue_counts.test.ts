@@ -7,7 +7,7 @@ import {root} from '../helpers/built.js'
 
 const quorum = {type: 'quorum', state: 'running', members: ['a', 'b', 'c']}
 
-describe('the count of a queue', {retry: 0}, () => {
+describe('the count of a queue', () => {
   it.each([
     [{state: 'running', messages: 0}, 0],
     [{state: 'flow', messages: 7}, 7],

@@ -23,7 +23,7 @@ async function run(line: string, variables: NodeJS.ProcessEnv, stdin = '') {
 const dry = {RMQCTL_DRY_RUN: '1'}
 const admin = '--script-name rabbitmqadmin'
 
-describe('RMQCTL_DRY_RUN', {retry: 0}, () => {
+describe('RMQCTL_DRY_RUN', () => {
   it.each([
     ['purge_queue q', 0],
     ['purge_queue q --no-dry-run', 0],
@@ -71,7 +71,7 @@ describe('RMQCTL_DRY_RUN', {retry: 0}, () => {
   })
 })
 
-describe('the variable of each global option', {retry: 0}, () => {
+describe('the variable of each global option', () => {
   const options = Object.keys({...general, ...connection, ...consent})
   const absent: readonly string[] = withoutVariable
   const others: Record<string, string> = {node: 'RABBITMQ_NODENAME', 'aliases-file': 'RABBITMQ_CLI_ALIASES_FILE'}
@@ -128,7 +128,7 @@ describe('the variable of each global option', {retry: 0}, () => {
   })
 })
 
-describe('consent', {retry: 0}, () => {
+describe('consent', () => {
   it('does not come from a variable', async () => {
     const outcome = await run('--profile eu --profile us purge_queue q', {RMQCTL_YES: '1', RMQCTL_ALLOW_DATA_LOSS: '1'})
     expect(outcome).toMatchObject({exitCode: 2, writes: []})

@@ -94,7 +94,7 @@ describe('migrate plan', () => {
   })
 })
 
-describe('migrate plan after an interrupted replacement', {retry: 0}, () => {
+describe('migrate plan after an interrupted replacement', () => {
   it('does not finish it: the mocks accept no such write', async () => {
     const journal = {name: 'rmqctl-replacing-1', value: {vhost: '/', items: [], shovels: [], keptOut: []}}
     const vhosts = {'/api/vhosts': [{name: '/'}]}

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {type Machine, run, type Say, which, whyMissing} from './machine.js'
 import {native} from './native.js'
 import type {Installation, Words} from './plan.js'
-import {type DebianRelease, isOf, sourceOf} from './releases.js'
+import {debianSuites, isOf, type Release} from './releases.js'
 
 // A tree has its final name only when it is complete. debootstrap inherits the lock, so a second run waits for it even if
 // the first run was killed.
@@ -38,11 +38,11 @@ const unshared = (script: string, ...args: string[]): Words => ['unshare', '--mo
  *
  * @returns the installation, or the reason why there is none
  */
-export function chroot(release: DebianRelease, say: Say, machine: Machine): Installation | string {
+export function chroot(release: Release, say: Say, machine: Machine): Installation | string {
   if (!machine.isRoot) return 'only root may change to a Debian tree'
   for (const tool of ['unshare', 'flock', 'chroot']) if (!which(tool, machine)) return `there is no ${tool}`
   if (!run(machine, ...unshared('mount --bind /dev /dev'))) return 'this machine does not let root mount'
-  const {suite} = sourceOf(release)
+  const suite = debianSuites[release] ?? ''
   const root = join(machine.cache, `debian-${suite}`)
   const trouble = existsSync(root) ? undefined : debootstrap(release, suite, root, say, machine)
   if (trouble) return trouble
@@ -60,7 +60,7 @@ function versionIn(root: string) {
   return names[0]?.slice(prefix.length) ?? ''
 }
 
-function debootstrap(release: DebianRelease, suite: string, root: string, say: Say, machine: Machine) {
+function debootstrap(release: Release, suite: string, root: string, say: Say, machine: Machine) {
   const missing = whyMissing('debootstrap', 'debootstrap', say, machine)
   if (missing) return missing
   say(

@@ -3,7 +3,7 @@ import {delimiter, join} from 'node:path'
 import {type Machine, run, type Say, which} from './machine.js'
 import {native} from './native.js'
 import type {Installation} from './plan.js'
-import type {CondaRelease} from './releases.js'
+import type {Release} from './releases.js'
 
 // A conda environment contains its own path, so it cannot be renamed when it is complete. A file marks that instead.
 const install = `
@@ -19,7 +19,7 @@ touch "$0/complete"`
  *
  * @returns the installation, or the reason why there is none
  */
-export function condaForge(release: CondaRelease, say: Say, machine: Machine): Installation | string {
+export function condaForge(release: Release, say: Say, machine: Machine): Installation | string {
   const directory = join(machine.cache, `conda-forge-rabbitmq-${release}`)
   if (!existsSync(join(directory, 'complete'))) {
     for (const tool of ['micromamba', 'flock']) if (!which(tool, machine)) return `there is no ${tool}`

@@ -46,6 +46,8 @@ export interface Outcome {
 }
 
 export interface Broker extends BrokerInfo {
+  /** whether it outlives the test file */
+  isShared?: boolean
   /** Runs the release's own rabbitmqctl on this node. */
   rabbitmqctl(...args: string[]): Promise<Outcome>
   /** Runs another tool of the release, such as rabbitmq-diagnostics. */

@@ -17,7 +17,7 @@ import {
 } from './machine.js'
 import {native} from './native.js'
 import type {Installation} from './plan.js'
-import {isFromConda, type Release, releases} from './releases.js'
+import {condaReleases, type Release, releases} from './releases.js'
 
 /** The release cannot be installed on this machine. */
 export class NoInstallation extends Error {}
@@ -60,7 +60,7 @@ function inDocker(image: string, say: Say, machine: Machine): Installation | str
 }
 
 function withoutDocker(release: Release, say: Say, machine: Machine): Installation | string {
-  if (isFromConda(release)) return condaForge(release, say, machine)
+  if (condaReleases.includes(release)) return condaForge(release, say, machine)
   return release === releases[0] ? own(say, machine) : chroot(release, say, machine)
 }
 

@@ -6,7 +6,7 @@ import {json} from 'node:stream/consumers'
 import type {BrokerInfo, Outcome} from './index.js'
 import {Residents} from './residents.js'
 
-/** Shares the residents of a broker among the test files of a project, because starting one takes longer than most files. */
+/** Offers the residents of a broker to resident_tool.js, which other programs call in place of rabbitmqctl. */
 export async function serveResidents(broker: BrokerInfo) {
   const residents = new Residents()
   const server = createServer(async (request, response) => {

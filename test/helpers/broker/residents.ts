@@ -49,9 +49,9 @@ function outcomeOf(answer: Buffer): Outcome {
   return {exitCode: answer.readUInt32BE(), stdout, stderr}
 }
 
-/** Compiles resident.erl into a folder that all residents of a broker use. */
+/** Compiles resident.erl into a directory that this process uses for all residents of a broker. */
 function compiled({folder, tools: {prefix, env}}: BrokerInfo) {
-  const home = join(folder, 'resident')
+  const home = join(folder, `resident-${process.pid}`)
   if (existsSync(join(home, 'resident.beam'))) return home
   mkdirSync(home, {recursive: true})
   copyFileSync(source, join(home, 'resident.erl'))

@@ -9,7 +9,6 @@ import {parse, stringify} from 'lossless-json'
 import {inject, TestRunner} from 'vitest'
 
 import type {Broker, Outcome, ToolOptions} from '../broker/index.js'
-import {askResidents} from '../broker/resident_server.js'
 import {Residents} from '../broker/residents.js'
 import {program} from '../built.js'
 import {Resident} from '../resident.js'
@@ -67,6 +66,8 @@ export async function startedOurs(broker: Broker, args: string[], options: Optio
 
 const resident = new Resident(process.execPath)
 const residents = new Residents()
+/** Those of the shared broker outlive a test file, because starting one takes longer than most files. */
+const sharedResidents = new Residents()
 
 /** Ends the processes that the tests of a file have started, and removes the links. */
 export async function closeProcesses(): Promise<void> {
@@ -116,9 +117,7 @@ export function theirs(broker: Broker, args: string[], {tool = 'rabbitmqctl', ..
 
 function runTheirs(broker: Broker, tool: string, args: string[], options: ToolOptions = {}) {
   if (Object.keys(options).length > 0) return broker.tool(tool, args, options)
-  return broker.node === inject('broker').node
-    ? askResidents(inject('residents'), tool, args)
-    : residents.run(broker, tool, args)
+  return (broker.isShared ? sharedResidents : residents).run(broker, tool, args)
 }
 
 /** Exports the whole state with the release's own tool, which also includes data that the API lacks. */

@@ -1,0 +1,67 @@
+import {availableParallelism} from 'node:os'
+
+import {defineConfig} from 'vitest/config'
+
+import {comparedReleases, type Release, releases} from './test/helpers/broker/releases.js'
+import {onBroker} from './vitest.config.js'
+
+/** The suites, with the versions that each runs on. */
+const suites: Record<string, readonly Release[]> = {
+  safety: releases,
+  cluster: releases,
+  integration: releases,
+  parity: comparedReleases,
+  system: releases,
+}
+
+/** The files that run on fewer versions than their suite, because their subject is the same on all or exists only on some. */
+const onlyOn: Record<string, readonly Release[]> = {
+  'safety/faults': ['3.10.8'],
+  'safety/interrupted_conversions': ['4.3'],
+  'safety/migrate': ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
+  'safety/provisioning_guide': ['3.10.8'],
+
+  'cluster/failover': ['3.10.8'],
+  'cluster/fleet': ['4.3'],
+  'cluster/walk': ['3.10.8', '4.0.5'],
+
+  'system/access': ['3.10.8'],
+  'system/ansible': ['3.10.8'],
+  'system/compile_cache': ['3.10.8'],
+  'system/curl': ['3.10.8'],
+  'system/harness': ['3.10.8'],
+  'system/narrow_terminal': ['3.10.8'],
+  'system/nodes': ['3.10.8'],
+  'system/our_resident': ['3.10.8'],
+  'system/pages': ['3.10.8'],
+  'system/progress': ['3.10.8'],
+  'system/shell': ['3.10.8'],
+  'system/standalone': ['3.10.8'],
+  'system/tab_key': ['3.10.8'],
+  'system/watch': ['3.10.8'],
+}
+
+const excludedOn = (release: Release) =>
+  Object.entries(onlyOn)
+    .filter(([, only]) => !only.includes(release))
+    .map(([file]) => `test/${file}.test.ts`)
+
+const project = (suite: string, release: Release) => ({
+  test: {
+    ...onBroker,
+    name: `${release} ${suite}`,
+    include: [`test/${suite}/**/*.test.ts`],
+    exclude: excludedOn(release),
+    // Stale counts are the hazard that the safety tests are about.
+    provide: {release, hasDefaultIntervals: suite === 'safety'},
+  },
+})
+
+/** The projects of `npm run test:matrix`, such as `4.2.5 safety`. */
+export default defineConfig({
+  test: {
+    // Each worker runs brokers of its own.
+    maxWorkers: availableParallelism(),
+    projects: Object.entries(suites).flatMap(([suite, on]) => on.map((release) => project(suite, release))),
+  },
+})
