@@ -14,6 +14,7 @@ const common = {
 /** The options of every project that uses a real broker. */
 export const onBroker = {
   ...common,
+  globalSetup: ['test/helpers/broker/global_setup.ts'],
   setupFiles: ['test/helpers/live/leaving.ts'],
   // The files of a worker share its modules, and so its broker.
   isolate: false,
@@ -23,11 +24,14 @@ export const onBroker = {
   expect: {poll: {timeout: 60_000, interval: 100}},
 } satisfies Options
 
+export const reporters = ['default', './test/helpers/summary_reporter.ts']
+
 /** The projects of `npm test`. Those of `npm run test:matrix` are in vitest.matrix.config.ts. */
 export default defineConfig({
   test: {
     // Many tests wait for a process or a timer, so one more worker than processors keeps them busy.
     maxWorkers: availableParallelism() + 1,
+    reporters,
     projects: [
       {
         test: {
@@ -52,7 +56,6 @@ export default defineConfig({
           ...onBroker,
           name: 'integration',
           include: ['test/integration/**/*.test.ts'],
-          globalSetup: ['test/helpers/broker/global_setup.ts'],
         },
       },
     ],

@@ -3,7 +3,7 @@ import {availableParallelism} from 'node:os'
 import {defineConfig} from 'vitest/config'
 
 import {comparedReleases, type Release, releases} from './test/helpers/broker/releases.js'
-import {onBroker} from './vitest.config.js'
+import {onBroker, reporters} from './vitest.config.js'
 
 /** The suites, with the versions that each runs on. */
 const suites: Record<string, readonly Release[]> = {
@@ -62,6 +62,7 @@ export default defineConfig({
   test: {
     // Each worker runs brokers of its own.
     maxWorkers: availableParallelism(),
+    reporters,
     projects: Object.entries(suites).flatMap(([suite, on]) => on.map((release) => project(suite, release))),
   },
 })
