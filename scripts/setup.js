@@ -38,7 +38,9 @@ export function install() {
   if (isInstalled()) return
   console.error('Installing the packages of package-lock.json …')
   // Within `npm install --global`, npm would install these packages globally too.
-  run('npm', 'ci', '--no-global', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund')
+  // On Windows, `npm` is a batch file, which only a shell can start.
+  const npm = process.env.npm_execpath?.endsWith('npm-cli.js') ? [process.execPath, process.env.npm_execpath] : ['npm']
+  run(...npm, 'ci', '--no-global', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund')
 }
 
 const newest = (folder) =>

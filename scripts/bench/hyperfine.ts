@@ -3,7 +3,7 @@ import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {installPackage, thisMachine, which, whyNoPackages} from '../../test/helpers/broker/machine.js'
+import {requireProgram} from '../../test/helpers/programs.js'
 
 export interface Timing {
   /** seconds */
@@ -20,20 +20,11 @@ export interface Run {
 }
 
 /**
- * Installs hyperfine if it is missing.
- *
- * @returns its version
- * @throws Error if it cannot be installed
+ * @returns the version of hyperfine
+ * @throws Error if it is not installed
  */
 export function readyHyperfine(): string {
-  const machine = thisMachine()
-  if (!which('hyperfine', machine)) {
-    const why = whyNoPackages(machine)
-    if (why) throw new Error(`The benchmark needs hyperfine, and ${why}.`)
-    console.error('Installing hyperfine …')
-    installPackage(machine, 'hyperfine')
-  }
-  return spawnSync('hyperfine', ['--version'], {encoding: 'utf8'}).stdout.trim()
+  return spawnSync(requireProgram('hyperfine'), ['--version'], {encoding: 'utf8'}).stdout.trim()
 }
 
 /** Quotes a word, because hyperfine splits its commands as a shell would. */

@@ -25,8 +25,8 @@ const [begin, end] = [
  */
 export async function bench(words: readonly string[]): Promise<number> {
   const hyperfine = readyHyperfine()
-  const [usual, newest] = [await nodeAt(24), await nodeAt(26)]
-  const nodes = [await nodeAt(20), await nodeAt(22), usual, newest]
+  const [usual, newest] = [nodeAt(24), nodeAt(26)]
+  const nodes = [nodeAt(20), nodeAt(22), usual, newest]
   const broker = await startBroker()
   const sections: Array<[title: string, measure: () => string | Promise<string>]> = [
     ['Start-up, one queue', () => startUp(broker, nodes)],

@@ -9,8 +9,8 @@ export interface Node {
   file: string
 }
 
-export async function nodeAt(major: number): Promise<Node> {
-  const file = await portableNodeOf(major)
+export function nodeAt(major: number): Node {
+  const file = portableNodeOf(major)
   return {file, version: execFileSync(file, ['-p', 'process.versions.node'], {encoding: 'utf8'}).trim()}
 }
 

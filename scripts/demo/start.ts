@@ -4,7 +4,7 @@ import {mkdirSync, openSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {api} from '../../test/helpers/broker/api.js'
 import type {BrokerInfo} from '../../test/helpers/broker/index.js'
-import {locate} from '../../test/helpers/broker/locate.js'
+import {locateOrExit} from '../../test/helpers/broker/locate.js'
 import {leftBehind, shown} from './shown.js'
 import {files, forget, keeper, keeperPid, root, runningBroker, until} from './state.js'
 import {makeTroubles, raiseAlarm, troubles} from './troubles.js'
@@ -12,7 +12,7 @@ import {makeTroubles, raiseAlarm, troubles} from './troubles.js'
 /** Starts the broker in a process of its own, which outlives this one. */
 function startKeeper() {
   // The keeper would call this too, but the user could not see what it installs.
-  locate(console.error)
+  locateOrExit()
   forget()
   console.error('Starting a throwaway broker …')
   mkdirSync(files.folder, {recursive: true, mode: 0o700})

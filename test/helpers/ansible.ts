@@ -2,7 +2,8 @@ import {execFile} from 'node:child_process'
 import {fileURLToPath} from 'node:url'
 import {promisify} from 'node:util'
 
-import {type Say, thisMachine, whyMissing} from './broker/machine.js'
+import {thisMachine} from './broker/machine.js'
+import {requireProgram} from './programs.js'
 import {search} from './scan.js'
 
 interface Result {
@@ -19,13 +20,6 @@ interface Report {
 export type Outcomes = Record<string, string | undefined>
 
 const outcomeOf = ({failed, msg, changed}: Result) => (failed ? msg : changed ? 'changed' : 'unchanged')
-
-/**
- * Installs Debian's package, which has the modules for RabbitMQ, if Ansible is missing.
- *
- * @returns the reason if that is impossible
- */
-export const whyNoAnsible = (say: Say = console.error) => whyMissing('ansible-playbook', 'ansible', say, thisMachine())
 
 /**
  * Runs playbooks of test/data/ansible one after the other.
@@ -47,7 +41,7 @@ export async function play(playbooks: string[], tools: Record<string, NodeJS.Pro
     ...playbooks.map((name) => file(`${name}.yml`)),
   ]
   const env = {PATH: thisMachine().path, LANG: 'C.UTF-8', ANSIBLE_CONFIG: file('ansible.cfg'), ANSIBLE_HOME: folder}
-  const {stdout} = await promisify(execFile)('ansible-playbook', words, {env, maxBuffer: 2 ** 26})
+  const {stdout} = await promisify(execFile)(requireProgram('ansible-playbook'), words, {env, maxBuffer: 2 ** 26})
   search({stdout})
   // After each playbook, Ansible also prints the results of earlier ones.
   const report: Report = JSON.parse(stdout.slice(`\n${stdout}`.lastIndexOf('\n{\n')))

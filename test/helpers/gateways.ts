@@ -5,28 +5,10 @@ import {connect} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-
-import {installPackage, thisMachine, which, whyNoPackages, withoutService} from './broker/machine.js'
 import {freePorts} from './broker/ports.js'
+import {requireProgram} from './programs.js'
 
 type Software = 'nginx' | 'apache2' | 'haproxy'
-
-const machine = thisMachine()
-
-/**
- * Finds the program, or installs Debian's package of that name.
- *
- * @throws Error if that is impossible
- */
-function locate(name: Software): string {
-  const found = which(name, machine)
-  if (found) return found
-  const reason = whyNoPackages(machine)
-  const install = () => installPackage(machine, name)
-  const installed = !reason && withoutService(machine, name, install) && which(name, machine)
-  if (installed) return installed
-  throw new Error(`There is no ${name}: ${reason ?? 'apt-get could not install its package'}.`)
-}
 
 /** Makes a whole configuration around the lines to test. The software writes all its files to `folder`. */
 const configurations: Record<Software, (lines: string, port: number, folder: string) => string> = {
@@ -76,7 +58,7 @@ export class Gateways {
    * @param lines the part of its configuration that serves requests
    */
   async start(software: Software, lines: string): Promise<string> {
-    const program = locate(software)
+    const program = requireProgram(software)
     const folder = join(this.#folder, String(this.#running.length))
     mkdirSync(folder)
     const [{amqp: port} = {amqp: 0}] = await freePorts(1)

@@ -3,18 +3,10 @@ import {randomUUID} from 'node:crypto'
 import {setTimeout} from 'node:timers/promises'
 import {promisify} from 'node:util'
 
-import {type Say, thisMachine, whyMissing} from './broker/machine.js'
+import {requireProgram} from './programs.js'
 import {search} from './scan.js'
 
 const run = promisify(execFile)
-
-/**
- * Installs Debian's packages of programs that are missing; a program and its package have the same name.
- *
- * @returns the reason if that is impossible
- */
-export const whyNoPrograms = (names: string[], say: Say = console.error) =>
-  names.map((name) => whyMissing(name, name, say, thisMachine())).find((reason) => reason !== undefined)
 
 /** A terminal, by tmux, that runs one program. */
 export class Terminal {
@@ -61,6 +53,6 @@ export class Terminal {
 
   #tmux(...args: string[]) {
     const env = {...process.env, LC_ALL: 'C.UTF-8'}
-    return run('tmux', ['-u', '-L', this.#server, '-f', '/dev/null', ...args], {env})
+    return run(requireProgram('tmux'), ['-u', '-L', this.#server, '-f', '/dev/null', ...args], {env})
   }
 }

@@ -3,11 +3,10 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 
-import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {type Outcomes, play, whyNoAnsible} from '../helpers/ansible.js'
+import {type Outcomes, play} from '../helpers/ansible.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {isCI} from '../helpers/broker/machine.js'
 import {askResidents, serveResidents} from '../helpers/broker/resident_server.js'
 import {asSet, linkTo} from '../helpers/live/tools.js'
 
@@ -67,12 +66,8 @@ describe("Ansible's modules, with the original tools and with links to rmqctl", 
   const folder = mkdtempSync(join(tmpdir(), 'rmqctl-ansible-'))
   const sides: Side[] = []
   let plays: Record<string, Outcomes>[] = []
-  let missing: string | undefined
 
   beforeAll(async () => {
-    missing = whyNoAnsible()
-    if (missing && isCI) throw new Error(missing)
-    if (missing) return
     const [original, rmqctl] = await Promise.all([start(), start()])
     sides.push(original, rmqctl)
     for (const tool of tools) symlinkSync(residentTool, join(folder, tool))
@@ -97,8 +92,6 @@ describe("Ansible's modules, with the original tools and with links to rmqctl", 
     await Promise.all(sides.map(({broker}) => broker.stop()))
     rmSync(folder, {recursive: true})
   })
-
-  beforeEach(({skip}) => skip(missing !== undefined, missing))
 
   it('make the same changes in the first run', () => {
     const outcomes = tasks.map((task): [string, string] => [task, task.endsWith('again') ? 'unchanged' : 'changed'])

@@ -14,8 +14,8 @@ const folder = mkdtempSync(join(tmpdir(), 'rmqctl-compiled-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 
 let node = ''
-beforeAll(async () => {
-  node = await nodeOf(24)
+beforeAll(() => {
+  node = nodeOf(24)
 }, 300_000)
 
 let home = ''

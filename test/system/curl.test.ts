@@ -1,4 +1,4 @@
-import {execFile, execFileSync} from 'node:child_process'
+import {execFile} from 'node:child_process'
 import {promisify} from 'node:util'
 
 import {afterAll, describe, expect, it} from 'vitest'
@@ -15,15 +15,6 @@ const inVhost = ['-p', vhost]
 
 /** The command line takes secrets from variables, with the escapes of JSON. */
 const env = {...process.env, RMQCTL_SECRET: 'bunny ä \\"b\\"'}
-
-/** Nearly every machine has curl, and only this file needs it. */
-const hasCurl = (() => {
-  try {
-    return execFileSync('curl', ['--version']).length > 0
-  } catch {
-    return false
-  }
-})()
 
 async function prepare() {
   await clear(broker)
@@ -63,7 +54,7 @@ const changes = [
 
 afterAll(() => clear(broker))
 
-describe.runIf(hasCurl)('--print-curl', () => {
+describe('--print-curl', () => {
   for (const args of changes) {
     it(`prints curl commands with the same effect: ${args.join(' ')}`, async () => {
       await prepare()

@@ -1,10 +1,9 @@
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {isCI} from '../helpers/broker/machine.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo} from '../helpers/live/tools.js'
-import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
+import {Terminal} from '../helpers/terminal.js'
 
 const vhost = 'narrow_terminal'
 const names = ['ä/b "c"', '日本の注文', 'x\u001b[2J', 'billing.invoices.of.all.countries.in.europe']
@@ -18,10 +17,7 @@ beforeAll(async () => {
 })
 afterAll(() => api(broker, 'DELETE', `/vhosts/${vhost}`))
 
-const reason = whyNoPrograms(['tmux'])
-if (reason && isCI) throw new Error(reason)
-
-describe.skipIf(reason)('on a narrow terminal', () => {
+describe('on a narrow terminal', () => {
   let terminal: Terminal
   afterEach(() => terminal.close())
 

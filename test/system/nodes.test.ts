@@ -40,7 +40,7 @@ describe('the package, installed globally', () => {
   for (const major of [20, 22, 24, 26]) {
     it(`runs the main commands on Node.js ${major}`, async () => {
       await clear(broker)
-      const node = await nodeOf(major)
+      const node = nodeOf(major)
       const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}
       const rmqctl = async (...args: string[]) => (await run(node, [program, ...args], {env, cwd: folder})).stdout
       const [vhost, user] = [`${own}_v`, `${own}_u`]

@@ -6,16 +6,12 @@ import {setTimeout} from 'node:timers/promises'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
-import {isCI} from '../helpers/broker/machine.js'
 import {program} from '../helpers/built.js'
 import {json} from '../helpers/connections.js'
 import {Servers} from '../helpers/servers.js'
-import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
+import {Terminal} from '../helpers/terminal.js'
 
-const reason = whyNoPrograms(['tmux'])
-if (reason && isCI) throw new Error(reason)
-
-describe.skipIf(reason)('the last line of a terminal', {timeout: 60_000}, () => {
+describe('the last line of a terminal', {timeout: 60_000}, () => {
   const servers = new Servers()
   const terminals: Terminal[] = []
   const folder = mkdtempSync(join(tmpdir(), 'rmqctl-progress-'))

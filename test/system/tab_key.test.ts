@@ -4,11 +4,11 @@ import {join} from 'node:path'
 
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
-import {isCI} from '../helpers/broker/machine.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
+import {requireProgram} from '../helpers/programs.js'
 import {Servers} from '../helpers/servers.js'
-import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
+import {Terminal} from '../helpers/terminal.js'
 
 const vhost = 'tab ä'
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-tab-'))
@@ -73,13 +73,11 @@ const shells = {
 }
 
 for (const [name, {words, prompt, load}] of Object.entries(shells)) {
-  const reason = whyNoPrograms(['tmux', name])
-  if (reason && isCI) throw new Error(reason)
-
-  describe.skipIf(reason)(`the Tab key in ${name}`, () => {
+  describe(`the Tab key in ${name}`, () => {
     let terminal: Terminal
 
     async function open(url: string, tool = 'rmqctl') {
+      requireProgram(name)
       const {stdout} = await ours(broker, ['completion', name], {link: linkTo(tool)})
       const script = join(folder, `${tool}.${name}`)
       writeFileSync(script, stdout)

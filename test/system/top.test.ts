@@ -6,11 +6,10 @@ import {join} from 'node:path'
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {isCI} from '../helpers/broker/machine.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, ownName} from '../helpers/live/tools.js'
 import {Servers} from '../helpers/servers.js'
-import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
+import {Terminal} from '../helpers/terminal.js'
 
 const vhost = 'top'
 
@@ -27,10 +26,7 @@ beforeAll(async () => {
 })
 afterAll(() => api(broker, 'DELETE', `/vhosts/${vhost}`))
 
-const reason = whyNoPrograms(['tmux'])
-if (reason && isCI) throw new Error(reason)
-
-describe.skipIf(reason)('top', () => {
+describe('top', () => {
   const servers = new Servers()
   const folder = mkdtempSync(join(tmpdir(), 'rmqctl-top-'))
   let terminal: Terminal

@@ -3,11 +3,10 @@ import {once} from 'node:events'
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {isCI} from '../helpers/broker/machine.js'
 import {Front, passOn} from '../helpers/front.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, spawnOurs} from '../helpers/live/tools.js'
-import {Terminal, whyNoPrograms} from '../helpers/terminal.js'
+import {Terminal} from '../helpers/terminal.js'
 
 const names = Array.from({length: 30}, (_, index) => `watch_${String(index).padStart(2, '0')}`)
 
@@ -32,10 +31,7 @@ describe('--watch', () => {
     for (const line of text.split('\n').slice(0, 3)) expect(JSON.parse(line)).toHaveLength(names.length + 1)
   })
 
-  const reason = whyNoPrograms(['tmux'])
-  if (reason && isCI) throw new Error(reason)
-
-  describe.skipIf(reason)('on a terminal', () => {
+  describe('on a terminal', () => {
     let terminal: Terminal
     afterEach(() => terminal.close())
 

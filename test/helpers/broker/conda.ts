@@ -1,32 +1,37 @@
-import {existsSync, mkdirSync} from 'node:fs'
+import {rmSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
-import {type Machine, run, type Say, which} from './machine.js'
+
+import {installOnce} from './cache.js'
+import {assertPrograms, type Machine, run, type Say} from './machine.js'
 import {native} from './native.js'
 import type {Installation} from './plan.js'
 import type {Release} from './releases.js'
 
-// A conda environment contains its own path, so it cannot be renamed when it is complete. A file marks that instead.
-const install = `
-set -e
-[ ! -e "$0/complete" ] || exit 0
-rm -rf "$0"
-micromamba create --yes --quiet --root-prefix "$0/root" --prefix "$0/env" --override-channels -c conda-forge "$1"
-rm -rf "$0/root"
-touch "$0/complete"`
+/**
+ * Installs a package of conda-forge, such as `nodejs=24`, in `env` below a directory.
+ *
+ * @throws SourceUnavailable
+ */
+export function createEnvironment(machine: Machine, directory: string, spec: string) {
+  const root = join(directory, 'root')
+  const places = ['--root-prefix', root, '--prefix', join(directory, 'env')]
+  // micromamba would add the environment to ~/.conda/environments.txt.
+  const env = {MAMBA_REGISTER_ENVS: 'false'}
+  run(machine, ['micromamba', 'create', '--yes', ...places, '--override-channels', '-c', 'conda-forge', spec], {env})
+  rmSync(root, {recursive: true, force: true})
+}
 
 /**
  * Installs conda-forge's build of a version in the user's cache, if it is missing.
  *
- * @returns the installation, or the reason why there is none
+ * @throws SourceUnavailable
  */
-export function condaForge(release: Release, say: Say, machine: Machine): Installation | string {
-  const directory = join(machine.cache, `conda-forge-rabbitmq-${release}`)
-  if (!existsSync(join(directory, 'complete'))) {
-    for (const tool of ['micromamba', 'flock']) if (!which(tool, machine)) return `there is no ${tool}`
-    say(`Installing RabbitMQ ${release} from conda-forge in ${directory}.`)
-    mkdirSync(machine.cache, {recursive: true})
-    if (!run(machine, 'flock', `${directory}.lock`, 'sh', '-c', install, directory, `rabbitmq-server=${release}`))
-      return `micromamba could not install rabbitmq-server=${release}`
-  }
-  return native(join(directory, 'env/lib/rabbitmq/sbin'), [join(directory, 'env/bin'), machine.path].join(delimiter))
+export function condaForge(release: Release, say: Say, machine: Machine): Installation {
+  const entry = join(machine.cache, `conda-forge-rabbitmq-${release}`)
+  installOnce(entry, (directory) => {
+    assertPrograms(machine, 'micromamba')
+    say(`Downloading RabbitMQ ${release} from conda-forge to ${entry} …`)
+    createEnvironment(machine, directory, `rabbitmq-server=${release}`)
+  })
+  return native(join(entry, 'env/lib/rabbitmq/sbin'), [join(entry, 'env/bin'), machine.path].join(delimiter))
 }

@@ -1,6 +1,7 @@
 import type {TestProject} from 'vitest/node'
 
 import {type BrokerInfo, startBroker} from './index.js'
+import {locateOrExit} from './locate.js'
 import type {Release} from './releases.js'
 
 declare module 'vitest' {
@@ -14,9 +15,16 @@ declare module 'vitest' {
   }
 }
 
-/** Starts the broker of `npm test`, with whichever version this machine has or can download. */
+/**
+ * Ends the run before its first test if the version of a project is not available. A project without a version, as in
+ * `npm test`, gets a running broker of whichever version this machine has or can download.
+ */
 export default async function setup(project: TestProject) {
-  const {rabbitmqctl, tool, died, stop, ...info} = await startBroker()
+  const {release}: {release?: Release} = project.getProvidedContext()
+  const installation = locateOrExit(release)
+  if (release) return
+  console.error(`Starting RabbitMQ ${installation.version} …`)
+  const {rabbitmqctl, tool, died, stop, ...info} = await startBroker({installation})
   project.provide('broker', info)
   project.provide('release', info.release)
   return stop

@@ -75,7 +75,7 @@ export interface Cluster extends Started {
 }
 
 export interface StartOptions {
-  /** default: the release on this machine, or 3.10.8 */
+  /** default: any supported version */
   release?: Release
   /** lines for rabbitmq.conf, which follow those of the harness */
   config?: string[]

@@ -1,26 +1,26 @@
-import {spawnSync} from 'node:child_process'
-import {accessSync, constants, existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
-import {homedir, tmpdir} from 'node:os'
+import {type SpawnSyncOptions, spawnSync} from 'node:child_process'
+import {accessSync, constants, existsSync, readFileSync} from 'node:fs'
+import {homedir} from 'node:os'
 import {delimiter, isAbsolute, join} from 'node:path'
+
 import type {Words} from './plan.js'
 
 export type Say = (line: string) => void
-
-/** In CI a missing release or program is a failure. Elsewhere the tests that need it are skipped. */
-export const isCI = !['', 'false', '0'].includes(process.env.CI ?? '')
 
 /** The facts about this machine that decide where RabbitMQ comes from. */
 export interface Machine {
   path: string
   isRoot: boolean
+  /** the text of /etc/os-release */
   osRelease: string
-  /** folders with the scripts of a package; the scripts on the PATH are only wrappers */
+  /** directories with the scripts of a package; the scripts on the PATH are only wrappers */
   packaged: string[]
-  /** Debian's file that decides whether an installation may start services */
-  policy: string
-  /** the folder for files that take long to make */
+  /** the directory for downloads */
   cache: string
 }
+
+/** A source of RabbitMQ cannot be used on this machine. The message is a clause, such as `micromamba is not installed`. */
+export class SourceUnavailable extends Error {}
 
 /** As the XDG specification says, a relative `XDG_CACHE_HOME` is ignored. */
 export function cacheFolder({XDG_CACHE_HOME: named = ''}: NodeJS.ProcessEnv = process.env) {
@@ -28,13 +28,11 @@ export function cacheFolder({XDG_CACHE_HOME: named = ''}: NodeJS.ProcessEnv = pr
 }
 
 export const thisMachine = (): Machine => ({
-  path: [process.env.PATH, '/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'].join(
-    delimiter,
-  ),
+  // On Debian, these directories are only on the PATH of root.
+  path: [process.env.PATH, '/usr/local/sbin', '/usr/sbin', '/sbin'].join(delimiter),
   isRoot: process.getuid?.() === 0,
   osRelease: existsSync('/etc/os-release') ? readFileSync('/etc/os-release', 'utf8') : '',
   packaged: ['/usr/lib/rabbitmq/bin'],
-  policy: '/usr/sbin/policy-rc.d',
   cache: cacheFolder(),
 })
 
@@ -52,50 +50,37 @@ export function which(name: string, {path}: Machine) {
   return folders.map((folder) => join(folder, name)).find(isExecutable)
 }
 
-/** @returns whether the program succeeded */
-export function run(machine: Machine, ...[command, ...args]: Words) {
-  const env = {...process.env, PATH: machine.path, DEBIAN_FRONTEND: 'noninteractive'}
-  // The output goes to stderr, because stdout may belong to a command of `npm start`.
-  return spawnSync(command, args, {env, stdio: ['ignore', 2, 2]}).status === 0
+/** @throws SourceUnavailable if one of the programs is not on the PATH */
+export function assertPrograms(machine: Machine, ...names: string[]) {
+  const missing = names.find((name) => !which(name, machine))
+  if (missing) throw new SourceUnavailable(`${missing} is not installed`)
 }
 
-/** Returns the reason if packages cannot be installed here. */
-export function whyNoPackages(machine: Machine) {
-  if (!/^ID(_LIKE)?=.*\b(debian|ubuntu)\b/m.test(machine.osRelease) || !which('apt-get', machine)) {
-    return 'this machine is neither Debian nor Ubuntu, whose package could be installed'
-  }
-  return machine.isRoot ? undefined : 'only root may install the package'
+function spawnOn(machine: Machine, [command, ...args]: Words, options: SpawnSyncOptions) {
+  const env = {...process.env, PATH: machine.path, ...options.env}
+  return spawnSync(command, args, {...options, env, encoding: 'utf8'})
 }
 
-/** Debian starts and enables the service of a new package. This prevents both. */
-export function withoutService(machine: Machine, service: string, install: () => boolean) {
-  const ours = !existsSync(machine.policy)
-  if (ours) writeFileSync(machine.policy, '#!/bin/sh\nexit 101\n', {mode: 0o755})
-  try {
-    return install()
-  } finally {
-    if (ours) rmSync(machine.policy, {force: true})
-    if (existsSync('/run/systemd/system')) run(machine, 'systemctl', 'disable', '--quiet', service)
-  }
-}
-
-export function installPackage(machine: Machine, name: string) {
-  // apt-get waits for another installation, but fails during another update. So it runs under a lock.
-  const apt = (...args: string[]) =>
-    run(machine, 'flock', tmpdir(), 'apt-get', '-q', '-o', 'DPkg::Lock::Timeout=300', ...args)
-  apt('update')
-  return apt('install', '-y', '--no-install-recommends', name)
+interface RunOptions {
+  /** the name of the program in an error, if it runs in a wrapper */
+  name?: string
+  cwd?: string
+  /** additions to the environment of this process */
+  env?: Record<string, string>
 }
 
 /**
- * Installs the package of a program if it is missing.
+ * Runs a program and shows its output on stderr, because stdout may belong to a command of `npm start`.
  *
- * @returns the reason if that is impossible
+ * @throws SourceUnavailable if the program fails
  */
-export function whyMissing(program: string, name: string, say: Say, machine: Machine) {
-  if (which(program, machine)) return undefined
-  const reason = whyNoPackages(machine)
-  if (reason) return `there is no ${program}, and ${reason}`
-  say(`Installing Debian's package ${name} by apt-get.`)
-  return installPackage(machine, name) ? undefined : `apt-get could not install the package ${name}`
+export function run(machine: Machine, words: Words, {name = words[0], ...options}: RunOptions = {}) {
+  if (spawnOn(machine, words, {...options, stdio: ['ignore', 2, 2]}).status !== 0)
+    throw new SourceUnavailable(`${name} failed`)
+}
+
+/** Runs a program silently. @returns its stdout, or undefined if it fails */
+export function outputOf(machine: Machine, words: Words): string | undefined {
+  const {status, stdout} = spawnOn(machine, words, {env: {LC_ALL: 'C'}, stdio: ['ignore', 'pipe', 'ignore']})
+  return status === 0 ? stdout : undefined
 }

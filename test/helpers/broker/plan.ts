@@ -51,6 +51,8 @@ export interface Installation {
   listen: string
   /** whether its nodes cannot reach each other */
   isSingle?: boolean
+  /** such as `4.0.5`, if known before the start */
+  version?: string | undefined
   /** the available plugins, if known */
   plugins?: string[]
   launch(nodes: Nodes): {plan: Plan /** of each node */; tools: Tools[]}

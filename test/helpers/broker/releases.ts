@@ -2,7 +2,13 @@
 export type Release = string
 
 /** The versions of `npm run test:matrix`. */
-export const releases = ['3.10.8', '3.13.7', '4.0.5', '4.2.5', '4.3'] as const
+export const releases: readonly Release[] = ['3.10.8', '3.13.7', '4.0.5', '4.2.5', '4.3']
+
+/** The oldest series that rmqctl supports. */
+export const oldestRelease = '3.10'
+
+/** The version that `npm test` and `npm start` download if none is installed. */
+export const defaultRelease = '4.2.5'
 
 /** The versions whose command line tools test/parity/ compares rmqctl with. */
 export const comparedReleases = releases.filter((release) => release !== '3.13.7')
