@@ -1,0 +1,87 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  unit:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+        node: [20, 24]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: npm run test:unit
+
+  # As a contributor runs it: without root, and without RabbitMQ installed.
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: npm
+      - run: npm test -- --coverage
+      - name: Check that the tests changed no file
+        run: test -z "$(git status --porcelain | tee /dev/stderr)"
+
+  matrix:
+    strategy:
+      fail-fast: false
+      matrix:
+        rabbitmq: ['3.10.8', '3.13.7', '4.0.5', '4.2.5', '4.3']
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: node:22-bookworm
+      # Some versions run in a Debian tree, which needs mount and chroot.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # Some tests start brokers of other versions too.
+      - run: npm run test:setup
+      - run: npm run test:matrix -- ${{ matrix.rabbitmq }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: results-${{ matrix.rabbitmq }}
+          path: test-results
+
+  docs:
+    needs: matrix
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: npm
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: results-*
+          path: test-results
+          merge-multiple: true
+      - run: npm run docs
+      - name: Check that the generated pages are committed
+        run: git diff --exit-code
