@@ -20,6 +20,7 @@ const onlyOn: Record<string, readonly Release[]> = {
   'safety/interrupted_conversions': ['4.3'],
   'safety/migrate': ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
   'safety/provisioning_guide': ['3.10.8'],
+  'safety/upgrade': ['3.13.7'],
 
   'cluster/failover': ['3.10.8'],
   'cluster/fleet': ['4.3'],

@@ -5,12 +5,13 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type Options} from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import type {StartedBroker} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
 import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
+import {startNode} from '../helpers/live/own_brokers.js'
 import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
 import {Tripwire} from './tripwire.js'
 
@@ -22,7 +23,7 @@ const folder = mkdtempSync(join(tmpdir(), 'backups-'))
 const file = join(folder, 'backup.jsonl')
 
 beforeAll(async () => {
-  broker = await startBroker({release: inject('release')})
+  broker = await startNode()
   await api(broker, 'PUT', `/vhosts/${v}`, {})
   await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
 })

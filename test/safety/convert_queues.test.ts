@@ -1,24 +1,22 @@
 import {once} from 'node:events'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
+import {afterAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import {api} from '../helpers/broker/api.js'
 import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
 import {findLibraries, PythonWorker} from './python_worker.js'
 import {Worker} from './worker.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
-let cluster: Cluster
-let broker: Broker
-beforeAll(async () => {
-  cluster = await startCluster({release, size: 1})
-  broker = cluster.nodes[0]
+afterAll(async () => {
+  for (const vhost of ['upgraded', 'typed', 'shared', 'killed']) await api(broker, 'DELETE', `/vhosts/${vhost}`)
+  await api(broker, 'DELETE', '/users/worker')
 })
-afterAll(() => cluster?.stop())
 
 const e = encodeURIComponent
 /** With RMQCTL_TEST_FULL, there are forty queues with 105,000 messages. */

@@ -1,8 +1,9 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {definitionsFile} from '../helpers/definitions_file.js'
 import {Front} from '../helpers/front.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
+import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 import {ctl, eventually, outages, takeDown} from './nodes.js'
@@ -14,7 +15,7 @@ let first: Broker
 let third: Broker
 
 beforeAll(async () => {
-  cluster = await startCluster({release: inject('release'), size: 3, hasDefaultIntervals: true})
+  cluster = await startNodes(3)
   ;[first, , third] = cluster.nodes as [Broker, Broker, Broker]
 })
 afterAll(() => cluster?.stop())

@@ -1,22 +1,23 @@
-import {writeFileSync} from 'node:fs'
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {promisify} from 'node:util'
 import amqp from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
 import {isRenewal, Tripwire} from './tripwire.js'
 
-let broker: StartedBroker
-beforeAll(async () => {
-  broker = await startBroker({release: inject('release')})
+const folder = mkdtempSync(join(tmpdir(), 'interrupted-'))
+afterAll(async () => {
+  rmSync(folder, {recursive: true})
+  await api(broker, 'DELETE', '/vhosts/shop')
 })
-afterAll(() => broker?.stop())
 
 const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
 const words = ['convert_queues', '-p', 'shop']
@@ -149,7 +150,7 @@ describe('messages that come between two runs', () => {
 
   it('keep a queue from being replaced by one that has no room for them', async () => {
     const before = await build()
-    const file = join(broker.folder, 'short.json')
+    const file = join(folder, 'short.json')
     writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: {'x-max-length': 55}}]}))
     await interrupt(['apply', '--replace', file])
     await publishLate(10)
@@ -163,7 +164,7 @@ describe('messages that come between two runs', () => {
 
   it('are named by doctor if the new queue refuses them', async () => {
     await build()
-    const file = join(broker.folder, 'refusing.json')
+    const file = join(folder, 'refusing.json')
     const own = {'x-max-length': 55, 'x-overflow': 'reject-publish'}
     writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: own}]}))
     await interrupt(['apply', '--replace', file])

@@ -5,14 +5,15 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
-import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {freePorts} from '../helpers/broker/ports.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
 import {Guide} from '../helpers/live/guide.js'
 import {mqttConnect} from '../helpers/live/mqtt_client.js'
+import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {ours, ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
 import {pages} from '../helpers/pages.js'
@@ -30,11 +31,8 @@ const [{amqp: mqtt} = {amqp: 0}] = await freePorts(1)
 
 beforeAll(async () => {
   clusters = await Promise.all([
-    startCluster({
-      ...{release: inject('release'), size: 1, plugins: ['rabbitmq_mqtt']},
-      config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqtt}`],
-    }),
-    startCluster({release: '4.3', size: 1}),
+    startNodes(1, {plugins: ['rabbitmq_mqtt'], config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqtt}`]}),
+    startNodes(1, {release: '4.3'}),
   ])
   ;[blue, green] = clusters.map(({nodes}) => nodes[0]) as [Broker, Broker]
   const profile = (name: string, {url, username, password}: Broker) =>

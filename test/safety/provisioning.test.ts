@@ -2,23 +2,16 @@ import {mkdtempSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:f
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import amqp from 'amqplib'
-import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
 import {sendTo} from '../helpers/live/send.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {exportedByTheirs, ours, ownName, startedOurs} from '../helpers/live/tools.js'
 
-const release = inject('release')
 const folder = mkdtempSync(join(tmpdir(), 'provisioning-'))
 afterAll(() => rmSync(folder, {recursive: true}))
-
-let broker: StartedBroker
-beforeAll(async () => {
-  broker = await startBroker({release})
-})
-afterAll(() => broker?.stop())
 
 const vhost = 'shop/ä "1"'
 const v = encodeURIComponent(vhost)
@@ -310,7 +303,7 @@ parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}
   it('writes an undo file with mode 0600 that restores the old state', async () => {
     await populate()
     const before = await state()
-    const undo = join(folder, `undo-${release}.yaml`)
+    const undo = join(folder, 'undo.yaml')
     const file = fileOf(`
 rmqctl: {vhost: 'shop/ä "1"', absent: {exchanges: [{name: events}], users: [{name: ghost}]}}
 users: [{name: clerk ü, password: neu, tags: []}]

@@ -2,23 +2,20 @@ import {mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import fc from 'fast-check'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 
-const release = inject('release')
 const folder = mkdtempSync(join(tmpdir(), 'topologies-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 
-let broker: StartedBroker
-beforeAll(async () => {
-  broker = await startBroker({release})
-})
-afterAll(() => broker?.stop())
-
 const vhosts = ['one', 'two/ä']
+afterAll(async () => {
+  for (const name of vhosts) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+})
+
 const vhost = fc.constantFrom(...vhosts)
 const queueNames = ['q', 'q/1', 'a "b" ü', 'x.y', '%2f']
 const exchangeNames = ['e', 'e/1', 'ü ö', '${x}']

@@ -12,8 +12,9 @@ import {inParallel} from '../../src/http/parallel.js'
 import {Job} from '../../src/replacing/job.js'
 import {removeRemains} from '../../src/replacing/remains.js'
 import {api} from '../helpers/broker/api.js'
-import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
+import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
 import {settings} from '../helpers/settings.js'
@@ -23,7 +24,7 @@ const folder = mkdtempSync(join(tmpdir(), 'replacing-'))
 let cluster: Cluster
 let broker: Broker
 beforeAll(async () => {
-  cluster = await startCluster({release: inject('release'), size: 1})
+  cluster = await startNodes(1)
   broker = cluster.nodes[0]
 })
 afterAll(async () => {

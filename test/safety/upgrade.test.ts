@@ -1,6 +1,7 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
+import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {ours, ownName, words} from '../helpers/live/tools.js'
 import {eventually, takeDown} from './nodes.js'
@@ -9,14 +10,14 @@ import {runUpgradeScript} from './upgrade_script.js'
 const ids = Array.from({length: 1000}, (_, id) => `${id}`)
 
 // The tests are the steps of one upgrade, so each needs those before it.
-describe.runIf(inject('release') === '3.13.7')('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
+describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
   let cluster: Cluster
   let mq1: Broker
   let mq2: Broker
   let mq3: Broker
 
   beforeAll(async () => {
-    cluster = await startCluster({release: '3.13.7', size: 3, hasDefaultIntervals: true})
+    cluster = await startNodes(3, {release: '3.13.7'})
     ;[mq1, mq2, mq3] = cluster.nodes as [Broker, Broker, Broker]
     await makeVhost(mq1, 'orders')
     await sendTo(mq1, 'PUT', '/queues/orders/quorum', {durable: true, arguments: {'x-queue-type': 'quorum'}})

@@ -1,8 +1,9 @@
-import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
-import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
+import type {StartedBroker} from '../helpers/broker/index.js'
 import {answer, passOn} from '../helpers/front.js'
 import {Gate} from '../helpers/gate.js'
+import {startNode} from '../helpers/live/own_brokers.js'
 import {sendTo} from '../helpers/live/send.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 import {eventually} from './nodes.js'
@@ -22,8 +23,8 @@ beforeAll(async () => {
     'default_users.ops.configure = ^ops\\.',
     'default_users.ops.read = ^r',
   ]
-  broker = await startBroker({release: inject('release'), config, hasDefaultIntervals: true})
-}, 300_000)
+  broker = await startNode({config})
+})
 afterAll(() => broker?.stop())
 
 beforeEach(async () => {

@@ -1,11 +1,12 @@
 import {inject} from 'vitest'
 
-import {type Broker, connect, startBroker} from '../broker/index.js'
+import {type Broker, connect} from '../broker/index.js'
+import {startNode} from './own_brokers.js'
 
 async function open(): Promise<Broker> {
   const running = inject('broker')
   if (running) return connect(running)
-  return startBroker({release: inject('release'), hasDefaultIntervals: inject('hasDefaultIntervals') ?? false})
+  return startNode()
 }
 
 /**
