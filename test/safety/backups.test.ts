@@ -1,9 +1,7 @@
 import {spawn} from 'node:child_process'
-import {once} from 'node:events'
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type Options} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
@@ -12,8 +10,11 @@ import type {StartedBroker} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
 import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
 import {startNode} from '../helpers/live/own_brokers.js'
+import {sendTo} from '../helpers/live/send.js'
 import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
-import {Tripwire} from './tripwire.js'
+import {RandomKiller} from './random_kills.js'
+import {waitForMessages} from './statistics.js'
+import {outcomeOf, Tripwire} from './tripwire.js'
 
 /** Not the shared one: if a client is killed while it reads messages, the broker keeps a connection that other tests would see. */
 let broker: StartedBroker
@@ -41,28 +42,16 @@ async function declare(name: string, type = 'classic') {
 
 const backup = ['get_messages', '-q', '-p', vhost, '--remove', '--formatter', 'json_stream', '--count']
 
-/** Runs rmqctl in a shell, where `"$@"` is its command line. */
-async function inShell(
-  script: string,
-  args: string[],
-  {url = broker.url, signal}: {url?: string; signal?: NodeJS.Signals} = {},
-) {
+/** Starts rmqctl in a shell, where `"$@"` is its command line. */
+function spawnInShell(script: string, args: string[], {url}: {url: string} = broker) {
   const words = ['-c', script, 'bash', process.execPath, ownName.link, ...args]
   const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url, TMPDIR: folder, file}
-  const child = spawn('bash', words, {env, stdio: ['ignore', 'pipe', 'pipe']})
-  const closed = once(child, 'close')
-  const outcome = {stdout: '', stderr: ''}
-  for (const name of ['stdout', 'stderr'] as const)
-    child[name].setEncoding('utf8').on('data', (text) => {
-      outcome[name] += text
-    })
-  if (signal) {
-    await sleep(250 + Math.random() * 300)
-    child.kill(signal)
-  }
-  const [exitCode] = await closed
-  return {...outcome, exitCode}
+  const child = spawn('bash', words, {env})
+  child.stdin.end()
+  return child
 }
+
+const inShell = (...args: Parameters<typeof spawnInShell>) => outcomeOf(spawnInShell(...args))
 
 /** The payloads of all whole lines. */
 const payloadsIn = (path: string): string[] =>
@@ -122,13 +111,19 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
   })
 
   it.each(['SIGKILL', 'SIGTERM', 'SIGINT'] as const)('loses nothing after %s at any time', async (signal) => {
+    const killer = new RandomKiller()
+    const watched = await killer.watch(broker)
     for (let time = 0; time < 3; time++) {
       await declare('killed', type)
       await fill(broker, vhost, 'killed', 1000)
-      const {stderr} = await inShell('exec "$@" > "$file"', [...backup, '1000', 'killed'], {signal})
-      const left = await takeAll('killed')
+      const child = spawnInShell('exec "$@" > "$file"', [...backup, '1000', 'killed'], watched)
+      // The messages are taken in 16 portions, with two requests each.
+      const {moment, stderr} = await killer.kill(child, 28, signal)
+      expect(moment, stderr).toBeDefined()
+      await closeAbandonedConnections()
+      const left = await drain(broker, vhost, 'killed')
       const saved = payloadsIn(file)
-      expect(distinct([...saved, ...left])).toEqual(numbers(1000))
+      expect(distinct([...saved, ...left]), moment).toEqual(numbers(1000))
       // At most one portion is in both, and a signal that can be caught leaves no doubt.
       expect(saved.length + left.length).toBeLessThanOrEqual(1100)
       const taken = /^(\d+) messages? w\w+ taken/m.exec(stderr)?.[1]
@@ -179,7 +174,6 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
   })
 })
 
-/** Publishes one message with amqplib, and returns what a client then gets. */
 async function withClient<T>(use: (channel: amqp.ConfirmChannel) => Promise<T>): Promise<T> {
   const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
   const channel = await connection.createConfirmChannel()
@@ -194,18 +188,14 @@ async function withClient<T>(use: (channel: amqp.ConfirmChannel) => Promise<T>):
 const send = (exchange: string, key: string, options: Options.Publish, payload = 'x') =>
   withClient(async (channel) => void channel.publish(exchange, key, Buffer.from(payload), options))
 
-/** Takes messages until there are none. A request that was sent before may still take some of them. */
-const takeAll = (queue: string) =>
-  withClient(async (channel) => {
-    const payloads: string[] = []
-    for (
-      let message = await channel.get(queue, {noAck: true});
-      message;
-      message = await channel.get(queue, {noAck: true})
-    )
-      payloads.push(message.content.toString())
-    return payloads
-  })
+/**
+ * Closes the connection that the broker keeps if the client of `POST /api/queues/{vhost}/{name}/get` goes away. It holds the messages
+ * that the request has read so far.
+ */
+async function closeAbandonedConnections(): Promise<void> {
+  await sendTo(broker, 'DELETE', '/connections/username/guest')
+  await expect.poll(() => sendTo(broker, 'GET', '/connections?disable_stats=true')).toEqual([])
+}
 
 const receive = (queue: string) =>
   withClient(async (channel) => {
@@ -423,9 +413,9 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     )
     await fill(broker, vhost, 'work', 3)
     await rejectAll(broker, vhost, 'work', 3)
-    await expect
-      .poll(async () => (await inShell('"$@" > "$file"', [...backup, '3', 'dead'])) && payloadsIn(file))
-      .toHaveLength(3)
+    await waitForMessages(broker, vhost, 'dead', 3)
+    await inShell('"$@" > "$file"', [...backup, '3', 'dead'])
+    expect(payloadsIn(file)).toEqual(numbers(3))
     await rmqctl('publish_message', '--from', file)
     expect((await rmqctl('requeue_messages', 'dead')).stdout).toContain("3 messages went back to 'work'")
     expect(await drain(broker, vhost, 'work')).toEqual(numbers(3))

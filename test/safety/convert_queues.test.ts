@@ -1,5 +1,3 @@
-import {once} from 'node:events'
-import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
@@ -8,7 +6,9 @@ import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
-import {findLibraries, PythonWorker} from './python_worker.js'
+import {libraries, PythonWorker} from './python_worker.js'
+import {RandomKiller} from './random_kills.js'
+import {waitForConsumers} from './statistics.js'
 import {Worker} from './worker.js'
 
 const release = inject('release')
@@ -77,15 +77,13 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const vhost = 'upgraded'
     const names = await build(vhost)
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
-    const libraries = findLibraries()
     const clients = [
       new Worker(broker.amqpPort, vhost, true),
       ...libraries.map((library) => new PythonWorker(broker.amqpPort, vhost, library)),
     ]
     await Promise.all(clients.map((client) => client.start()))
     const before = await bindingsOf(vhost)
-    // The statistics show new clients after some seconds.
-    await sleep(6000)
+    await waitForConsumers(broker, vhost, ['jobs', ...libraries])
     const checked = await startedOurs(broker, ['check_upgrade', '4.3'], ownName)
     if (release !== '4.3') expect(checked.stdout).toMatch(/^stops +queues "transient", /m)
     const first = await convert(vhost)
@@ -95,7 +93,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     if (isOld)
       expect(first.stderr).toMatch(/"jobs" stays classic: worker \(.*\) would have to declare it with x-queue-type/)
     // 4.0.5 does not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
-    const isSuspect = release === '4.0.5' && libraries.includes('kombu')
+    const isSuspect = release === '4.0.5'
     if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) has a prefetch/)
     const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
     expect(done.exitCode, done.stdout + done.stderr).toBe(0)
@@ -122,7 +120,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     expect(await convert('typed', 'jobs')).toMatchObject({exitCode: 0})
     await fill(broker, 'typed', 'jobs', 1)
     await rejectAll(broker, 'typed', 'jobs', 1)
-    await expect.poll(() => drain(broker, 'typed', 'failed'), {timeout: 30_000, interval: 500}).toEqual(['0'])
+    await expect.poll(() => drain(broker, 'typed', 'failed'), {interval: 500}).toEqual(['0'])
   })
 
   it('advises to use another user if clients have the same one', async () => {
@@ -131,8 +129,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const client = await amqp.connect(`${broker.amqpUrl}/shared`)
     onTestFinished(() => client.close())
     await (await client.createChannel()).consume('jobs', () => {})
-    // The statistics show new clients after some seconds.
-    await sleep(6000)
+    await waitForConsumers(broker, 'shared', ['jobs'])
     // Otherwise 3.10.8 leaves the queue as it is.
     const {stdout, stderr} = await convert('shared', '--ignore-clients')
     expect(stdout).toContain('clients of guest cannot be kept out and may lose messages')
@@ -141,17 +138,18 @@ describe('convert_queues', {timeout: 600_000}, () => {
     expect(stderr).toContain('it needs --disconnect and --allow-data-loss')
   })
 
-  it('loses nothing if it is killed, and goes on', async () => {
+  it('loses nothing if it is killed, and goes on', async ({annotate}) => {
     const vhost = 'killed'
     const names = await build(vhost)
     const before = await bindingsOf(vhost)
-    for (const after of [1500, 8000]) {
-      const child = spawnOurs(broker, ['convert_queues', '-p', vhost], ownName)
-      child.stdout.resume()
-      child.stderr.resume()
-      await sleep(after + Math.random() * 3000)
-      child.kill('SIGKILL')
-      if (child.exitCode === null) await once(child, 'close')
+    const killer = new RandomKiller()
+    const watched = await killer.watch(broker)
+    // Five kinds are converted, with more than 20 changes for each queue, so neither run can finish.
+    const changes = 5 * times * 10
+    for (let kill = 0; kill < 2; kill++) {
+      const {moment, stderr} = await killer.kill(spawnOurs(watched, ['convert_queues', '-p', vhost], ownName), changes)
+      expect(moment, stderr).toBeDefined()
+      await annotate(`killed ${moment}`)
     }
     const {exitCode, stderr} = await convert(vhost)
     expect(exitCode, stderr).toBe(0)

@@ -1,7 +1,6 @@
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {setTimeout as sleep} from 'node:timers/promises'
 import {promisify} from 'node:util'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
@@ -126,7 +125,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
     const wire = new Tripwire()
     const child = spawnOurs(await wire.before(broker), words, ownName)
     const {outcome} = await wire.trip(child, 'SIGSTOP', (request) => request.startsWith('DELETE /api/queues/shop/jobs'))
-    while ((await listLeases()).length > 0) await sleep(500)
+    await expect.poll(listLeases, {interval: 500}).toEqual([])
     expect(await ours(broker, ['doctor'], ownName)).toMatchObject({
       exitCode: 69,
       stdout: expect.stringMatching(/^stuck +vhost "shop" is half changed, .* replaced "jobs"/m),

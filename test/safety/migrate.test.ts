@@ -15,8 +15,10 @@ import {Guide} from '../helpers/live/guide.js'
 import {mqttConnect} from '../helpers/live/mqtt_client.js'
 import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
-import {ours, ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
+import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
 import {pages} from '../helpers/pages.js'
+import {findPid} from './nodes.js'
+import {RandomKiller} from './random_kills.js'
 import {Tripwire} from './tripwire.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'migrate-'))
@@ -67,6 +69,15 @@ async function migrate(...words: string[]) {
   const args = ['--config', config, 'migrate', ...words, '--from', 'blue', '--to', 'green']
   const {exitCode, stdout, stderr} = await ours(green, args, ownName)
   return {exitCode, text: stdout + stderr}
+}
+
+const login = ({url, username, password}: Broker) => url.replace('//', `//${username}:${password}@`)
+
+/** Asks a classic queue itself for its count, which includes unacknowledged messages. */
+async function countOn(broker: Broker, vhost: string, name: string): Promise<number | undefined> {
+  const path = `/queues/${vhost}?disable_stats=true&enable_queue_totals=true`
+  const queues: {name: string; messages?: number}[] = await sendTo(broker, 'GET', path)
+  return queues.find((queue) => queue.name === name)?.messages
 }
 
 /** A program that connects to one of both clusters, and does something there until it is stopped. */
@@ -155,32 +166,38 @@ describe('migrate', {timeout: 600_000}, () => {
         channel.ack(message)
       }),
     )
+    /** Waits until messages that are sent from now on have passed all applications. */
+    const waitForTraffic = async () => {
+      const later = sent.length + 50
+      await expect.poll(() => arrived.some(({id}) => Number(id) > later)).toBe(true)
+    }
     for (const app of [office, worker, shop]) await app.startOn(blue)
-    await sleep(1000)
+    await waitForTraffic()
     expect(await migrate('start', '--queue-type', 'quorum')).toMatchObject({exitCode: 0})
     // The publisher may go first, since its messages find the way back.
     await shop.moveTo(green)
-    await sleep(1000)
+    await waitForTraffic()
     await worker.moveTo(green, 'orders')
-    await sleep(1000)
+    await waitForTraffic()
     await worker.moveTo(blue, 'orders')
-    await sleep(1000)
+    await waitForTraffic()
     expect(await migrate('finish')).toMatchObject({exitCode: 2, text: expect.stringContaining('nothing was removed')})
     await office.moveTo(green, 'invoices')
     await worker.moveTo(green, 'orders')
-    await sleep(1000)
+    await waitForTraffic()
     await expect.poll(() => sent.length, {timeout: 120_000}).toBeGreaterThan(1000)
     await shop.stop()
-    const isComplete = () => new Set(arrived.map(({id}) => id)).size === sent.length
-    for (const end = Date.now() + 30_000; !isComplete() && Date.now() < end; ) await sleep(100)
+    const listMissing = () => {
+      const ids = new Set(arrived.map(({id}) => id))
+      return sent.filter((id) => !ids.has(id))
+    }
+    await expect.poll(listMissing).toEqual([])
     const status = await migrate('status', '--formatter', 'json')
     expect(status.text).toContain('2 of 3 queues have their home on the new cluster.')
     for (const app of [worker, office]) await app.stop()
 
-    const ids = new Set(arrived.map(({id}) => id))
-    expect(sent.filter((id) => !ids.has(id))).toEqual([])
     // Each turn may double what is on its way.
-    expect(arrived.length - ids.size).toBeLessThan(400)
+    expect(arrived.length - sent.length).toBeLessThan(400)
     expect(arrived.every(({id, key, note}) => key === `invoices.${id}` && note === id)).toBe(true)
 
     expect(await migrate('switch', '-p', vhost, '--all')).toMatchObject({exitCode: 0})
@@ -188,15 +205,14 @@ describe('migrate', {timeout: 600_000}, () => {
     onTestFinished(() => void device.destroy())
     device.write(mqttConnect('meter'))
     await once(device, 'data')
-    await expect
-      .poll(() => migrate('finish'), {timeout: 20_000})
-      .toMatchObject({
-        exitCode: 2,
-        text: expect.stringContaining('is still connected to blue'),
-      })
+    const listProtocols = async () => JSON.stringify(await sendTo(blue, 'GET', '/connections?columns=protocol'))
+    await expect.poll(listProtocols).toContain('MQTT')
+    expect(await migrate('finish')).toMatchObject({
+      exitCode: 2,
+      text: expect.stringMatching(/meter.* is still connected to blue/),
+    })
     device.destroy()
-    const isGone = async () => !JSON.stringify(await sendTo(blue, 'GET', '/connections')).includes('MQTT')
-    await expect.poll(isGone, {timeout: 20_000}).toBe(true)
+    await expect.poll(listProtocols).not.toContain('MQTT')
     const end = await migrate('finish')
     expect([end.exitCode, end.text]).toEqual([0, expect.not.stringMatching(/^ {2}[-+~±]/m)])
     for (const broker of [blue, green])
@@ -222,8 +238,12 @@ describe('migrate', {timeout: 600_000}, () => {
     await sendTo(blue, 'DELETE', '/queues/full/anew')
     await sendTo(blue, 'PUT', '/queues/full/anew', {durable: true})
     await fill(green, 'full', 'anew', 50)
-    // The shovel has tried it more than 20 times by then.
-    await sleep(50_000)
+    // With more than 20 redeliveries for each message, some are beyond the default delivery limit of 4.x.
+    for (const [broker, name] of [[blue, 'jobs'] as const, [green, 'anew'] as const]) {
+      const countRedeliveries = async () =>
+        (await sendTo(broker, 'GET', `/queues/full/${name}`)).message_stats?.redeliver ?? 0
+      await expect.poll(countRedeliveries, {timeout: 180_000, interval: 1000, message: name}).toBeGreaterThan(20 * 50)
+    }
     await sendTo(green, 'DELETE', '/policies/full/narrow')
     expect(await start()).toMatchObject({exitCode: 0})
     const numbers = Array.from({length: 50}, (_, at) => `${at}`)
@@ -232,11 +252,13 @@ describe('migrate', {timeout: 600_000}, () => {
       [blue, 'anew'],
     ] as [Broker, string][]) {
       const arrived = new Set<string>()
-      for (const end = Date.now() + 20_000; arrived.size < 50 && Date.now() < end; await sleep(200))
+      const listMissing = async () => {
         for (const each of await drain(broker, 'full', name)) arrived.add(each)
-      expect([name, numbers.filter((each) => !arrived.has(each))]).toEqual([name, []])
+        return numbers.filter((each) => !arrived.has(each))
+      }
+      await expect.poll(listMissing, {interval: 500, message: name}).toEqual([])
     }
-    await migrate('switch', '-p', 'full', '--all')
+    expect(await migrate('switch', '-p', 'full', '--all')).toMatchObject({exitCode: 0})
     expect(await migrate('finish', '-p', 'full')).toMatchObject({exitCode: 0})
     for (const broker of [blue, green])
       expect(JSON.stringify(await sendTo(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
@@ -266,10 +288,7 @@ describe('migrate', {timeout: 600_000}, () => {
   it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
     const wire = new Tripwire()
     const [from, to] = [await wire.before(blue), await wire.before(green)]
-    const login = ({url, username, password}: Broker) => url.replace('//', `//${username}:${password}@`)
     const numbers = Array.from({length: 20}, (_, at) => `${at}`)
-    const countOn = async (broker: Broker) =>
-      (await sendTo(broker, 'GET', '/queues/steps?disable_stats=true&enable_queue_totals=true'))[0].messages
     const requests: string[] = []
     for (let number = 1, known = -1; known < requests.length; number++) {
       known = requests.length
@@ -287,9 +306,9 @@ describe('migrate', {timeout: 600_000}, () => {
       await runKilled('start', '--make-user')
       expect(JSON.stringify(await sendTo(green, 'GET', '/parameters/shovel/steps'))).not.toContain(blue.username)
       await fill(green, 'steps', 'jobs', numbers.length, {userId: green.username})
-      await expect.poll(() => countOn(green), {timeout: 60_000}).toBe(0)
+      await expect.poll(() => countOn(green, 'steps', 'jobs')).toBe(0)
       await runKilled('switch', 'jobs')
-      await expect.poll(() => countOn(blue), {timeout: 60_000}).toBe(0)
+      await expect.poll(() => countOn(blue, 'steps', 'jobs')).toBe(0)
       await runKilled('finish')
       expect(await drain(green, 'steps', 'jobs')).toEqual(numbers)
       for (const broker of [blue, green])
@@ -298,40 +317,50 @@ describe('migrate', {timeout: 600_000}, () => {
     expect(requests.length).toBeGreaterThan(15)
   })
 
-  it('loses nothing if rmqctl or a broker is killed', async () => {
+  it('loses nothing if rmqctl or a broker is killed', async ({annotate}) => {
+    const count = 7000
+    // Each queue has messages in transit when its namesake is killed.
+    const names = ['rmqctl', 'blue', 'green']
     await makeVhost(blue, 'crash')
-    await sendTo(blue, 'PUT', '/queues/crash/jobs', {durable: true})
-    await fill(blue, 'crash', 'jobs', 20_000)
-    const words = (name: string, ...more: string[]) =>
-      ['--config', config, 'migrate', name, ...more, '--from', 'blue', '--to', 'green', '-p', 'crash'] as const
-    /** Kills a command three times at any moment, and then lets it finish. */
-    const runKilled = async (name: string, ...more: string[]) => {
-      for (let kill = 0; kill < 3; kill++) {
-        const child = spawnOurs(green, [...words(name, ...more)], ownName)
-        child.stdout.resume()
-        child.stderr.resume()
-        await sleep(150 + Math.random() * 600)
-        child.kill('SIGKILL')
-        if (child.exitCode === null && child.signalCode === null) await once(child, 'close')
+    for (const name of names) await sendTo(blue, 'PUT', `/queues/crash/${name}`, {durable: true})
+    await fill(blue, 'crash', 'rmqctl', count)
+    const killer = new RandomKiller()
+    const ends = ['--from', login(await killer.watch(blue)), '--to', login(await killer.watch(green))]
+    /** Kills a command three times, and then lets it finish. Only the first run is sure to have work to do. */
+    const runKilled = async (...words: string[]) => {
+      for (const changes of [1, 5, 5]) {
+        const child = spawnOurs(green, ['migrate', ...words, '-p', 'crash', ...ends], ownName)
+        const {moment, stderr} = await killer.kill(child, changes)
+        if (changes === 1) expect(moment, stderr).toBeDefined()
+        if (moment) await annotate(`killed ${words[0]} ${moment}`)
       }
-      const outcome = await startedOurs(green, [...words(name, ...more)], ownName)
-      expect(outcome.exitCode, `${name}: ${outcome.stderr}`).toBe(0)
+      const {exitCode, text} = await migrate(...words, '-p', 'crash')
+      expect(exitCode, text).toBe(0)
     }
     await runKilled('start', '--queue-type', 'quorum')
     await runKilled('switch', '--all')
-    for (const [broker, cluster] of [
-      [blue, clusters[0]],
-      [green, clusters[1]],
-    ] as [Broker, Cluster][]) {
-      await sleep(1000)
-      process.kill(Number((await broker.rabbitmqctl('eval', 'os:getpid().')).stdout.replaceAll('"', '')), 'SIGKILL')
+    for (const [name, broker, cluster] of [
+      ['blue', blue, clusters[0]],
+      ['green', green, clusters[1]],
+    ] as [string, Broker, Cluster][]) {
+      const pid = await findPid(broker)
+      await fill(blue, 'crash', name, count)
+      await expect.poll(() => countOn(blue, 'crash', name)).toBeLessThan(count)
+      expect(await countOn(blue, 'crash', name)).toBeGreaterThan(0)
+      process.kill(pid, 'SIGKILL')
       await cluster.revive(broker)
     }
-    const isEmpty = async () => (await sendTo(blue, 'GET', '/queues/crash/jobs')).messages === 0
-    for (const end = Date.now() + 120_000; !(await isEmpty()) && Date.now() < end; ) await sleep(1000)
+    for (const name of names)
+      await expect.poll(() => countOn(blue, 'crash', name), {timeout: 120_000, interval: 500}).toBe(0)
     await runKilled('finish')
-    const arrived = new Set(await drain(green, 'crash', 'jobs'))
-    expect(Array.from({length: 20_000}, (_, at) => `${at}`).filter((each) => !arrived.has(each))).toEqual([])
+    const ids = Array.from({length: count}, (_, id) => `${id}`)
+    for (const name of names) {
+      const arrived = new Set(await drain(green, 'crash', name))
+      expect(
+        ids.filter((id) => !arrived.has(id)),
+        name,
+      ).toEqual([])
+    }
     for (const broker of [blue, green])
       expect(JSON.stringify(await sendTo(broker, 'GET', '/exchanges'))).not.toContain('rmqctl-')
   })

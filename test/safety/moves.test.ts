@@ -244,7 +244,7 @@ describe('move_messages', {timeout: 120_000}, () => {
       child.stderr.setEncoding('utf8').on('data', (text) => {
         stderr += text
       })
-      while ((await shovels()).length === 0) await new Promise((resolve) => setTimeout(resolve, 20))
+      await expect.poll(shovels, {interval: 20}).not.toEqual([])
       child.kill(signal)
       expect(await once(child, 'close')).toEqual([null, signal])
       const [there, here] = [await drain(broker, vhost, to), await drain(broker, vhost, from)]

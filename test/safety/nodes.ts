@@ -19,10 +19,14 @@ export async function ctl(node: Broker, ...args: string[]): Promise<string> {
   return stdout
 }
 
+/** Finds the process id of a node. */
+export const findPid = async (node: Broker): Promise<number> =>
+  Number(await ctl(node, 'eval', 'list_to_integer(os:getpid()).'))
+
 /** Takes a node down, and waits until `observer`, another node of its cluster, has noticed. */
 export async function takeDown(node: Broker, outage: Outage, observer: Broker): Promise<void> {
   if (outage === 'kill -9') {
-    const pid = Number((await ctl(node, 'eval', 'list_to_integer(os:getpid()).')).trim())
+    const pid = await findPid(node)
     process.kill(pid, 'SIGKILL')
     await vi.waitUntil(() => !existsSync(`/proc/${pid}`), eventually)
   } else await ctl(node, outage)

@@ -74,6 +74,13 @@ async function countAll(queues: readonly string[]): Promise<Record<string, numbe
   return counts
 }
 
+/** Counts messages by taking them. Unlike a request for the count, `basic.get` cannot overtake the change of a policy. */
+async function takeAll(queue: string): Promise<number> {
+  let count = 0
+  while (await channel.get(queue, {noAck: true})) count++
+  return count
+}
+
 function apply(policies: readonly Policy[], ...options: string[]) {
   return applyAlone(policies, '--prune', ...options)
 }
@@ -205,8 +212,7 @@ describe('apply, when', () => {
       )
       expect(await countAll(['one', 'two'])).toEqual({one: size, two: size})
       if (lost) expect(await apply(after, '--allow-data-loss')).toMatchObject({exitCode: 0})
-      await sleep(300)
-      expect(await countAll(['one', 'two'])).toEqual({one: left, two: left})
+      expect([await takeAll('one'), await takeAll('two')]).toEqual([left, left])
       const {body: policies} = await api(broker, 'GET', `/policies/${v}`)
       expect(policies.map(({name}: Policy) => name).sort()).toEqual(after.map(({name}) => name).sort())
     })
@@ -349,6 +355,7 @@ describe('apply without --allow-data-loss', () => {
           const counts = await countAll(Object.keys(own))
           const {exitCode} = await apply(after)
           expect([0, 2]).toContain(exitCode)
+          // No event shows that a queue has not expired, so the test outlasts the shortest `expires`.
           await sleep(500)
           expect(await countAll(Object.keys(own))).toEqual(counts)
         } finally {

@@ -5,21 +5,16 @@ import {fileURLToPath} from 'node:url'
 
 import {expect, onTestFinished} from 'vitest'
 
-import {installPackage, isCI, thisMachine, whyNoPackages} from '../helpers/broker/machine.js'
-
 /** Other installations of Python do not see Debian's packages. */
 const python = '/usr/bin/python3'
 const script = fileURLToPath(new URL('../data/clients/worker.py', import.meta.url))
 
-/** Lists Python's client libraries that this machine has, after installing what it can. In CI, all must be there. */
-export const findLibraries = (): string[] =>
-  ['pika', 'kombu'].filter((library) => {
-    if (spawnSync(python, ['-c', `import ${library}`]).status === 0) return true
-    const machine = thisMachine()
-    if (!whyNoPackages(machine) && installPackage(machine, `python3-${library}`)) return true
-    if (isCI) throw new Error(`The package python3-${library} cannot be installed.`)
-    return false
-  })
+export const libraries = ['pika', 'kombu']
+
+function assertInstalled(library: string): void {
+  if (spawnSync(python, ['-c', `import ${library}`]).status !== 0)
+    throw new Error(`${python} cannot import ${library}: run \`npm run test:setup\`.`)
+}
 
 /** Like Worker, in Python. Its queue has the name of its library. */
 export class PythonWorker {
@@ -35,6 +30,7 @@ export class PythonWorker {
   ) {}
 
   async start() {
+    assertInstalled(this.queue)
     const url = `amqp://worker:s3cret@127.0.0.1:${this.port}/${encodeURIComponent(this.vhost)}`
     const child = spawn(python, ['-u', script, this.queue, url])
     this.#child = child
@@ -45,7 +41,7 @@ export class PythonWorker {
       if (event === 'confirmed' || event === 'done') this[event].push(number)
       else this.reconnects++
     })
-    await expect.poll(() => this.confirmed, {timeout: 60_000}).not.toEqual([])
+    await expect.poll(() => this.confirmed).not.toEqual([])
   }
 
   async stop() {

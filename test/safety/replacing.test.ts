@@ -1,4 +1,3 @@
-import {once} from 'node:events'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {connect} from 'node:net'
 import {tmpdir} from 'node:os'
@@ -18,6 +17,9 @@ import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
 import {settings} from '../helpers/settings.js'
+import {findPid} from './nodes.js'
+import {RandomKiller} from './random_kills.js'
+import {waitForConsumers} from './statistics.js'
 import {Worker} from './worker.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'replacing-'))
@@ -34,6 +36,8 @@ afterAll(async () => {
 
 const e = encodeURIComponent
 const [count, kills] = process.env.RMQCTL_TEST_FULL ? [1000, 20] : [300, 3]
+/** Replacing the ten queues and two exchanges takes more changes than this. */
+const minChanges = 300
 const numbers = Array.from({length: count}, (_, at) => `${at}`)
 
 const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
@@ -152,19 +156,18 @@ describe('apply --replace', {timeout: 600_000}, () => {
     expect(await expectAllThere(vhost, before)).toEqual(none)
   })
 
-  it('loses nothing if it is killed again and again', async () => {
+  it('loses nothing if it is killed again and again', async ({annotate}) => {
     const vhost = 'killed'
     await build(vhost)
     const before = await surroundings(vhost)
     const file = writeFile(vhost)
+    const killer = new RandomKiller()
+    const watched = await killer.watch(broker)
     for (let kill = 0; kill < kills; kill++) {
-      const child = spawnOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
-      child.stdout.resume()
-      child.stderr.resume()
-      // Another run begins only after some seconds, once it is sure that the last one is dead.
-      await sleep((kill === 0 ? 500 : 5000) + Math.random() * 6000)
-      child.kill('SIGKILL')
-      if (child.exitCode === null) await once(child, 'close')
+      const child = spawnOurs(watched, ['apply', '--replace', '--allow-data-loss', file], ownName)
+      const {moment, stderr} = await killer.kill(child, minChanges / kills)
+      expect(moment, stderr).toBeDefined()
+      await annotate(`killed ${moment}`)
     }
     const outcome = await startedOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
     expect(outcome.exitCode, outcome.stderr).toBe(0)
@@ -178,10 +181,19 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await build(vhost)
     const before = await surroundings(vhost)
     const file = writeFile(vhost)
-    for (const delay of [1000, 4000]) {
+    const listHolders = async () => {
+      const all: {name: string}[] = await send('GET', `/queues/${e(vhost)}?columns=name&disable_stats=true`)
+      return all.filter(({name}) => name.startsWith('rmqctl-queue-'))
+    }
+    const listMoves = async () => {
+      const all: {name: string}[] = await send('GET', `/parameters/shovel/${e(vhost)}`)
+      return all.filter(({name}) => name.startsWith('rmqctl-move-'))
+    }
+    for (const listWork of [listHolders, listMoves]) {
+      const pid = await findPid(broker)
       const run = startedOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
-      await sleep(delay)
-      process.kill(Number((await broker.rabbitmqctl('eval', 'os:getpid().')).stdout.replaceAll('"', '')), 'SIGKILL')
+      await expect.poll(listWork, {timeout: 120_000, interval: 20}).not.toEqual([])
+      process.kill(pid, 'SIGKILL')
       await cluster.revive(broker)
       await run
     }
@@ -324,8 +336,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await send('PUT', `/queues/${v}/jobs`, {durable: true, arguments: {}})
     const client = new Worker(broker.amqpPort, vhost)
     await client.start()
-    // The statistics show new clients after some seconds.
-    await sleep(6000)
+    await waitForConsumers(broker, vhost, ['jobs'])
     const file = join(folder, 'jobs.json')
     writeFileSync(
       file,
@@ -354,12 +365,12 @@ describe('convert_queues', {timeout: 120_000}, () => {
     await fill(broker, 'short', 'jobs', 20_000)
     const client = new Worker(broker.amqpPort, 'short')
     await client.start()
-    await sleep(6000)
+    await waitForConsumers(broker, 'short', ['jobs'])
     const convert = () =>
       startedOurs(broker, ['convert_queues', '-p', 'short', '--disconnect', '--ignore-clients'], ownName)
     const first = convert()
     const limit = async () => (await send('GET', '/user-limits/worker'))[0].value['max-connections']
-    while ((await limit()) !== 0) await sleep(20)
+    await expect.poll(limit, {interval: 20}).toBe(0)
     const stopped = client.stop()
     await send('DELETE', '/vhosts/short')
     await first
@@ -383,7 +394,7 @@ describe('move_messages', {timeout: 120_000}, () => {
       noAck: true,
     })
     const moving = startedOurs(broker, ['move_messages', '-p', vhost, 'steady', 'leaving'], ownName)
-    while (arrived.length < 2000) await new Promise((resolve) => setTimeout(resolve, 5))
+    await expect.poll(() => arrived.length, {interval: 5}).toBeGreaterThanOrEqual(2000)
     const isGone = async () => (await api(broker, 'DELETE', `/queues/${v}/leaving?if-empty=true`)).status === 204
     while (!(await isGone()));
     const {exitCode, stderr} = await moving

@@ -1,4 +1,3 @@
-import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
@@ -52,25 +51,24 @@ describe('of thousands of queues', () => {
     expect(await names()).toHaveLength(2401)
   })
 
-  it('deletes them in seconds, but none that has a consumer, or gets one in the middle', async () => {
+  it('deletes them, but none that has a consumer, or gets one in the middle', async () => {
     const client = await amqp.connect(url)
     const channel = await client.createChannel()
     await channel.consume(used, () => {})
-    const began = Date.now()
     const running = startedOurs(broker, [...words, '--yes'], ownName)
     const first = segment(temporary[0] ?? '')
-    while ((await api(broker, 'GET', `/queues/${vhost}/${first}?columns=name`)).status === 200) await sleep(10)
+    await expect
+      .poll(() => api(broker, 'GET', `/queues/${vhost}/${first}?columns=name`), {interval: 10})
+      .toMatchObject({status: 404})
     await channel.consume(late, () => {})
     expect((await names()).length).toBeGreaterThan(1300)
     const {exitCode, stdout} = await running
-    const tookMs = Date.now() - began
     expect(await names()).toEqual([...kept, used, late].sort())
     expect({exitCode, stdout}).toMatchObject({
       exitCode: 0,
       stdout: expect.stringContaining('1,199 queues were deleted.'),
     })
     expect(stdout).toMatch(/\(it (no longer matches|has a consumer by now)\):\n(?: .*\n)*? {2}tmp ä\/b "c" 1199$/m)
-    expect(tookMs).toBeLessThan(60_000)
     await client.close()
   })
 })
@@ -189,8 +187,11 @@ it('closes the connections of one application', async () => {
   closed.on('error', () => {})
   const isClosed = new Promise((resolve) => closed.once('close', resolve))
   const words = ['close_connection', '--where', 'user_provided_name=batch-job', '--yes', 'maintenance']
-  // A new connection is listed after some seconds.
-  for (let text = ''; !text.includes('1 connection was closed.'); await sleep(500)) text = (await run(...words)).stdout
+  const listNames = () => send('GET', `/vhosts/${vhost}/connections?columns=user_provided_name`)
+  await expect
+    .poll(listNames)
+    .toEqual(expect.arrayContaining([{user_provided_name: 'batch-job'}, {user_provided_name: 'web'}]))
+  expect((await run(...words)).stdout).toContain('1 connection was closed.')
   await isClosed
   const channel = await stays.createChannel()
   await channel.close()

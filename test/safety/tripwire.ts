@@ -58,9 +58,9 @@ export class Tripwire {
 /** Whether a request shows that a run lives. How many of them there are depends on the time. */
 export const isRenewal = (request: string) => /^PUT \/api\/queues\/.*\/rmqctl-replacing-/.test(request)
 
-const isChange = (request: string) => !request.startsWith('GET ') && !isRenewal(request)
+export const isChange = (request: string) => !request.startsWith('GET ') && !isRenewal(request)
 
-async function outcomeOf(child: ChildProcessWithoutNullStreams): Promise<Outcome> {
+export async function outcomeOf(child: ChildProcessWithoutNullStreams): Promise<Outcome> {
   const [stdout, stderr, [exitCode]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
   return {exitCode, stdout, stderr}
 }

@@ -1,6 +1,6 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
-import {onTestFinished} from 'vitest'
+import {expect, onTestFinished} from 'vitest'
 
 /** A client that publishes straight to its queue, consumes from it slowly, and connects again when it is disconnected. */
 export class Worker {
@@ -22,7 +22,7 @@ export class Worker {
   async start() {
     this.#running = this.#run()
     onTestFinished(() => this.stop())
-    while (this.confirmed.length === 0) await sleep(50)
+    await expect.poll(() => this.confirmed).not.toEqual([])
   }
 
   async stop() {

@@ -1,0 +1,47 @@
+import amqp from 'amqplib'
+import {expect} from 'vitest'
+
+import type {Broker} from '../helpers/broker/index.js'
+import {sendTo} from '../helpers/live/send.js'
+
+/** Asks a queue itself, over AMQP, how many messages are ready. */
+export async function countReady(broker: Broker, vhost: string, queue: string): Promise<number> {
+  const connection = await amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`)
+  try {
+    const channel = await connection.createChannel()
+    // The request is rejected with the same error.
+    channel.on('error', () => {})
+    return (await channel.checkQueue(queue)).messageCount
+  } finally {
+    await connection.close()
+  }
+}
+
+/** Waits for messages that the broker routes by itself, such as dead letters. The statistics may not have them yet. */
+export const waitForMessages = (broker: Broker, vhost: string, queue: string, count: number): Promise<void> =>
+  expect.poll(() => countReady(broker, vhost, queue)).toBe(count)
+
+interface Consumer {
+  queue: {name: string}
+  channel_details: {user?: string; connection_name?: string}
+}
+
+/** Waits until the statistics have a consumer of each queue, with its channel and its connection. */
+export async function waitForConsumers(broker: Broker, vhost: string, queues: readonly string[]): Promise<void> {
+  const segment = encodeURIComponent(vhost)
+  const listConsumedQueues = async () => {
+    const consumers: Consumer[] = await sendTo(broker, 'GET', `/consumers/${segment}`)
+    const connections: {name: string}[] = await sendTo(broker, 'GET', `/vhosts/${segment}/connections`)
+    const channels: {connection_details?: {name: string}; consumer_count?: number}[] = await sendTo(
+      broker,
+      'GET',
+      `/vhosts/${segment}/channels`,
+    )
+    const isListed = ({channel_details: {user, connection_name: connection}}: Consumer) =>
+      user !== undefined &&
+      connections.some(({name}) => name === connection) &&
+      channels.some((channel) => channel.connection_details?.name === connection && channel.consumer_count)
+    return consumers.filter(isListed).map(({queue}) => queue.name)
+  }
+  await expect.poll(listConsumedQueues, {interval: 250}).toEqual(expect.arrayContaining([...queues]))
+}
