@@ -16,10 +16,15 @@ const suites: Record<string, readonly Release[]> = {
 
 /** The files that run on fewer versions than their suite, because their subject is the same on all or exists only on some. */
 const onlyOn: Record<string, readonly Release[]> = {
-  'safety/faults': ['3.10.8'],
+  'safety/cut_requests': ['4.2.5'],
+  'safety/faults': ['4.2.5'],
   'safety/interrupted_conversions': ['4.3'],
+  'safety/interrupted_migrations': ['4.2.5'],
+  'safety/lost_answers': ['4.2.5'],
   'safety/migrate': ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
-  'safety/provisioning_guide': ['3.10.8'],
+  'safety/provisioning_guide': ['4.2.5'],
+  'safety/provisioning_properties': ['4.2.5'],
+  'safety/removed_messages': ['4.2.5'],
   'safety/upgrade': ['3.13.7'],
 
   'cluster/failover': ['3.10.8'],

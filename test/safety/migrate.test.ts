@@ -1,57 +1,27 @@
 import {once} from 'node:events'
-import {copyFileSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {copyFileSync} from 'node:fs'
 import {connect} from 'node:net'
-import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
-import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
+import {describe, expect, it, onTestFinished} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import type {Broker, Cluster} from '../helpers/broker/index.js'
+import type {Broker} from '../helpers/broker/index.js'
 import {freePorts} from '../helpers/broker/ports.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
 import {Guide} from '../helpers/live/guide.js'
 import {mqttConnect} from '../helpers/live/mqtt_client.js'
-import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
-import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
 import {pages} from '../helpers/pages.js'
-import {findPid} from './nodes.js'
-import {RandomKiller} from './random_kills.js'
-import {Tripwire} from './tripwire.js'
+import {blue, config, green, migrate, useClusters} from './migration_clusters.js'
 
-const folder = mkdtempSync(join(tmpdir(), 'migrate-'))
-const config = join(folder, 'config.toml')
 const vhost = 'ä shop'
 const v = encodeURIComponent(vhost)
 const all = {configure: '.*', write: '.*', read: '.*'}
-let clusters: Cluster[] = []
-let blue: Broker
-let green: Broker
 const [{amqp: mqtt} = {amqp: 0}] = await freePorts(1)
 
-beforeAll(async () => {
-  clusters = await Promise.all([
-    startNodes(1, {plugins: ['rabbitmq_mqtt'], config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqtt}`]}),
-    startNodes(1, {release: '4.3'}),
-  ])
-  ;[blue, green] = clusters.map(({nodes}) => nodes[0]) as [Broker, Broker]
-  const profile = (name: string, {url, username, password}: Broker) =>
-    `[${name}]\nurl = ${JSON.stringify(url)}\nusername = "${username}"\npassword = "${password}"\n`
-  writeFileSync(config, profile('blue', blue) + profile('green', green), {mode: 0o600})
-})
-afterAll(async () => {
-  await Promise.all(clusters.map((cluster) => cluster.stop()))
-  rmSync(folder, {recursive: true})
-})
-
-// A migration that one test leaves open would keep the next from finishing.
-beforeEach(async () => {
-  for (const broker of [green, blue])
-    for (const {name} of await sendTo(broker, 'GET', '/vhosts?columns=name'))
-      if (name !== '/') await sendTo(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
-})
+useClusters({plugins: ['rabbitmq_mqtt'], config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqtt}`]})
 
 /** Three queues behind a topic exchange on the old cluster. */
 async function build() {
@@ -63,21 +33,6 @@ async function build() {
     await sendTo(blue, 'PUT', `/queues/${v}/${encodeURIComponent(name)}`, {durable: true})
     await sendTo(blue, 'POST', `/bindings/${v}/e/events/q/${encodeURIComponent(name)}`, {routing_key: `${name}.#`})
   }
-}
-
-async function migrate(...words: string[]) {
-  const args = ['--config', config, 'migrate', ...words, '--from', 'blue', '--to', 'green']
-  const {exitCode, stdout, stderr} = await ours(green, args, ownName)
-  return {exitCode, text: stdout + stderr}
-}
-
-const login = ({url, username, password}: Broker) => url.replace('//', `//${username}:${password}@`)
-
-/** Asks a classic queue itself for its count, which includes unacknowledged messages. */
-async function countOn(broker: Broker, vhost: string, name: string): Promise<number | undefined> {
-  const path = `/queues/${vhost}?disable_stats=true&enable_queue_totals=true`
-  const queues: {name: string; messages?: number}[] = await sendTo(broker, 'GET', path)
-  return queues.find((queue) => queue.name === name)?.messages
 }
 
 /** A program that connects to one of both clusters, and does something there until it is stopped. */
@@ -283,85 +238,5 @@ describe('migrate', {timeout: 600_000}, () => {
     expect((await api(green, 'GET', '/users/stranger')).status).toBe(404)
     await fill(green, 'special', 'delay', 1)
     await expect.poll(() => drain(blue, 'special', 'work'), {timeout: 60_000, interval: 500}).toEqual(['0'])
-  })
-
-  it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
-    const wire = new Tripwire()
-    const [from, to] = [await wire.before(blue), await wire.before(green)]
-    const numbers = Array.from({length: 20}, (_, at) => `${at}`)
-    const requests: string[] = []
-    for (let number = 1, known = -1; known < requests.length; number++) {
-      known = requests.length
-      const runKilled = async (...words: string[]) => {
-        const args = ['migrate', ...words, '-p', 'steps', '--from', login(from), '--to', login(to)]
-        const request = await wire.killAt(number, spawnOurs(green, args, ownName))
-        if (request === undefined) return
-        requests.push(request)
-        const {exitCode, text} = await migrate(...words, '-p', 'steps')
-        expect(exitCode, `${request}: ${text}`).toBe(0)
-      }
-      await api(green, 'DELETE', '/vhosts/steps')
-      await makeVhost(blue, 'steps')
-      await sendTo(blue, 'PUT', '/queues/steps/jobs', {durable: true})
-      await runKilled('start', '--make-user')
-      expect(JSON.stringify(await sendTo(green, 'GET', '/parameters/shovel/steps'))).not.toContain(blue.username)
-      await fill(green, 'steps', 'jobs', numbers.length, {userId: green.username})
-      await expect.poll(() => countOn(green, 'steps', 'jobs')).toBe(0)
-      await runKilled('switch', 'jobs')
-      await expect.poll(() => countOn(blue, 'steps', 'jobs')).toBe(0)
-      await runKilled('finish')
-      expect(await drain(green, 'steps', 'jobs')).toEqual(numbers)
-      for (const broker of [blue, green])
-        expect(JSON.stringify(await sendTo(broker, 'GET', '/definitions'))).not.toContain('rmqctl-migrate')
-    }
-    expect(requests.length).toBeGreaterThan(15)
-  })
-
-  it('loses nothing if rmqctl or a broker is killed', async ({annotate}) => {
-    const count = 7000
-    // Each queue has messages in transit when its namesake is killed.
-    const names = ['rmqctl', 'blue', 'green']
-    await makeVhost(blue, 'crash')
-    for (const name of names) await sendTo(blue, 'PUT', `/queues/crash/${name}`, {durable: true})
-    await fill(blue, 'crash', 'rmqctl', count)
-    const killer = new RandomKiller()
-    const ends = ['--from', login(await killer.watch(blue)), '--to', login(await killer.watch(green))]
-    /** Kills a command three times, and then lets it finish. Only the first run is sure to have work to do. */
-    const runKilled = async (...words: string[]) => {
-      for (const changes of [1, 5, 5]) {
-        const child = spawnOurs(green, ['migrate', ...words, '-p', 'crash', ...ends], ownName)
-        const {moment, stderr} = await killer.kill(child, changes)
-        if (changes === 1) expect(moment, stderr).toBeDefined()
-        if (moment) await annotate(`killed ${words[0]} ${moment}`)
-      }
-      const {exitCode, text} = await migrate(...words, '-p', 'crash')
-      expect(exitCode, text).toBe(0)
-    }
-    await runKilled('start', '--queue-type', 'quorum')
-    await runKilled('switch', '--all')
-    for (const [name, broker, cluster] of [
-      ['blue', blue, clusters[0]],
-      ['green', green, clusters[1]],
-    ] as [string, Broker, Cluster][]) {
-      const pid = await findPid(broker)
-      await fill(blue, 'crash', name, count)
-      await expect.poll(() => countOn(blue, 'crash', name)).toBeLessThan(count)
-      expect(await countOn(blue, 'crash', name)).toBeGreaterThan(0)
-      process.kill(pid, 'SIGKILL')
-      await cluster.revive(broker)
-    }
-    for (const name of names)
-      await expect.poll(() => countOn(blue, 'crash', name), {timeout: 120_000, interval: 500}).toBe(0)
-    await runKilled('finish')
-    const ids = Array.from({length: count}, (_, id) => `${id}`)
-    for (const name of names) {
-      const arrived = new Set(await drain(green, 'crash', name))
-      expect(
-        ids.filter((id) => !arrived.has(id)),
-        name,
-      ).toEqual([])
-    }
-    for (const broker of [blue, green])
-      expect(JSON.stringify(await sendTo(broker, 'GET', '/exchanges'))).not.toContain('rmqctl-')
   })
 })
