@@ -20,6 +20,7 @@ const onlyOn: Record<string, readonly Release[]> = {
   'safety/faults': ['4.2.5'],
   'safety/interrupted_conversions': ['4.3'],
   'safety/interrupted_migrations': ['4.2.5'],
+  'safety/large_selections': ['4.2.5'],
   'safety/lost_answers': ['4.2.5'],
   'safety/migrate': ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
   'safety/provisioning_guide': ['4.2.5'],

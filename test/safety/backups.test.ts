@@ -44,7 +44,8 @@ const backup = ['get_messages', '-q', '-p', vhost, '--remove', '--formatter', 'j
 
 /** Starts rmqctl in a shell, where `"$@"` is its command line. */
 function spawnInShell(script: string, args: string[], {url}: {url: string} = broker) {
-  const words = ['-c', script, 'bash', process.execPath, ownName.link, ...args]
+  // Bash would read ~/.bashrc, because its stdin is a socket.
+  const words = ['--norc', '-c', script, 'bash', process.execPath, ownName.link, ...args]
   const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url, TMPDIR: folder, file}
   const child = spawn('bash', words, {env})
   child.stdin.end()
