@@ -79,7 +79,7 @@ async function find(http: Http, vhost: string, name: string): Promise<Queue> {
 /** The original's error depends on the release. */
 async function queueMissing(http: Http, vhost: string, name: string): Promise<ToolError> {
   if (!(await isSince(http, '4'))) return new ToolError('not_found', 'unavailable', {layout: 'block'})
-  return (await isSince(http, '4.1')) ? queueNotFound(vhost, name) : objectNotFound()
+  return (await isSince(http, '4.3')) ? queueNotFound(vhost, name) : objectNotFound()
 }
 
 const toRefusal = async (http: Http, vhost: string, name: string, reason: string) =>

@@ -28,6 +28,8 @@ export interface Growth {
   membership?: string | undefined
 }
 
+type Action = 'add' | 'delete'
+
 /** After an election the broker needs this long before it accepts the next change. */
 const electionMs = 500
 
@@ -40,7 +42,7 @@ export const supportsAllTypes = (http: Http): Promise<boolean> => isSince(http, 
 /** Adds a replica, if it does not exist yet. @throws ToolError with the original's text */
 export async function add(http: Http, vhost: string, queue: string, node: string, membership?: string): Promise<void> {
   await expectMembershipChoice(http, membership)
-  await sendChange(http, vhost, queue, () =>
+  await sendChange(http, vhost, queue, 'add', () =>
     http.post(path`/queues/quorum/${vhost}/${queue}/replicas/add`, {node, ...(membership && {membership})}),
   )
 }
@@ -48,14 +50,15 @@ export async function add(http: Http, vhost: string, queue: string, node: string
 /** Removes a replica, if it exists. @throws ToolError with the original's text */
 export async function remove(http: Http, vhost: string, queue: string, node: string): Promise<void> {
   try {
-    await sendChange(http, vhost, queue, () =>
+    await sendChange(http, vhost, queue, 'delete', () =>
       http.delete(path`/queues/quorum/${vhost}/${queue}/replicas/delete`, {body: {node}}),
     )
   } catch (error) {
-    // From 4.3 on the API refuses a node that is not in the cluster. The original does not.
+    // 4.2.5 and later refuse a node that is not in the cluster. The original does not.
     if (!HttpError.is(error, 400)) throw error
     const {type, members} = await find(http, vhost, queue)
-    if (type !== 'quorum') throw await toRefused(http, vhost, queue, 'not_quorum_queue')
+    const reason = type === 'classic' ? 'classic_queue_not_supported' : 'not_quorum_queue'
+    if (type !== 'quorum') throw await toRefused(http, vhost, queue, 'delete', reason)
     if (members.includes(node)) throw error
   }
 }
@@ -93,7 +96,8 @@ async function list(http: Http): Promise<QuorumQueue[]> {
   const query = {columns: 'vhost,name,type,members', ...withoutStatistics}
   const all = await http.list<QuorumQueue>('/queues', query, queueShape)
   await session.expectAdministrator(http, 'queues')
-  return all.filter(({type}) => type === 'quorum')
+  // 4.0.5 may list a new replica twice, until the next periodic check of the queue.
+  return all.filter(({type}) => type === 'quorum').map((queue) => ({...queue, members: [...new Set(queue.members)]}))
 }
 
 function find(http: Http, vhost: string, queue: string): Promise<QuorumQueue> {
@@ -166,22 +170,29 @@ class Refused extends ToolError {
   }
 }
 
-async function sendChange(http: Http, vhost: string, queue: string, request: () => Promise<number>): Promise<void> {
+async function sendChange(
+  http: Http,
+  vhost: string,
+  queue: string,
+  action: Action,
+  request: () => Promise<number>,
+): Promise<void> {
   try {
     await request()
   } catch (error) {
     if (HttpError.is(error, 405)) throw await explainMissingEndpoint(http, error)
     const isMissing = HttpError.is(error, 404) || (HttpError.is(error, 503) && error.reason === 'not_found')
     if (isMissing) throw queueNotFound(vhost, queue)
-    if (HttpError.is(error, 503) && error.reason !== '') throw await toRefused(http, vhost, queue, error.reason)
+    if (HttpError.is(error, 503) && error.reason !== '') throw await toRefused(http, vhost, queue, action, error.reason)
     throw error
   }
 }
 
-async function toRefused(http: Http, vhost: string, queue: string, reason: string): Promise<Refused> {
+async function toRefused(http: Http, vhost: string, queue: string, action: Action, reason: string): Promise<Refused> {
   if (!['classic_queue_not_supported', 'not_quorum_queue'].includes(reason)) return new Refused(reason)
-  const text = await describeWrongType(http, vhost, queue, reason, 'Cannot add members to a classic queue')
-  return new Refused(reason, text)
+  // Before 4.0.8, `delete_member` has the text of `add_member`.
+  const verb = action === 'delete' && (await isSince(http, '4.0.8')) ? 'delete members from' : 'add members to'
+  return new Refused(reason, await describeWrongType(http, vhost, queue, reason, `Cannot ${verb} a classic queue`))
 }
 
 /** The original's text for a queue of another type. From 4.3 on it names the Erlang module of the type. */

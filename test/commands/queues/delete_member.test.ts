@@ -28,7 +28,8 @@ describe('queues delete_member', () => {
   })
 
   for (const [release, type, reason, text] of [
-    ['4.2.9', 'classic', 'classic_queue_not_supported', 'Cannot add members to a classic queue'],
+    ['4.0.5', 'classic', 'classic_queue_not_supported', 'Cannot add members to a classic queue'],
+    ['4.2.9', 'classic', 'classic_queue_not_supported', 'Cannot delete members from a classic queue'],
     ['4.2.9', 'stream', 'not_quorum_queue', 'not_quorum_queue'],
     ['4.3.0', 'classic', 'classic_queue_not_supported', '{:unsupported, :rabbit_classic_queue}'],
     ['4.3.0', 'stream', 'not_quorum_queue', '{:unsupported, :rabbit_stream_queue}'],
@@ -56,6 +57,14 @@ describe('queues delete_member', () => {
       const {exitCode, stderr} = await run(...words, '-q')
       expect(exitCode).toBe(65)
       expect(stderr).toMatch(/Node is not a cluster member/)
+    })
+
+    it('says that the queue is a classic queue', async () => {
+      refuseNode()
+      queueFound('orders/invoices', {type: 'classic'})
+      overview('4.2.5')
+      const stderr = 'Error:\nCannot delete members from a classic queue\n'
+      expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
     })
 
     it('says that the queue has another type', async () => {

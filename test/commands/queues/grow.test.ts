@@ -53,6 +53,17 @@ describe('queues grow', () => {
     csv: '"vhost","name","size","result"\n"/","a","3","ok"\n"/","b","1","error: noproc"\n',
   })
 
+  it('counts a replica once if the broker lists it twice', async () => {
+    expectNode('4.0.5')
+    answerQueues([
+      quorum('odd', 'rabbit@one', 'rabbit@one'),
+      quorum('even', 'rabbit@three', 'rabbit@one', 'rabbit@three'),
+    ])
+    post('even').reply(204)
+    const outcome = await run('queues', 'grow', 'rabbit@two', 'even', '-s')
+    expect(outcome).toEqual({exitCode: 0, stdout: '/\teven\t3\tok\n', stderr: ''})
+  })
+
   it('calls its queues quorum queues up to 4.2', async () => {
     expectNode()
     answerQueues([quorum('a', 'rabbit@one')])

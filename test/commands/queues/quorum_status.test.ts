@@ -103,6 +103,7 @@ describe('queues quorum_status', () => {
 
   for (const [release, exitCode, stderr] of [
     ['3.10.8', 69, 'Error:\nnot_found\n'],
+    ['4.2.5', 65, 'Object (queue, stream, exchange, etc) was not found\n'],
     ['4.3.6', 65, "queue 'invoices' was not found in virtual host 'orders'\n"],
   ] as const) {
     it(`says that the queue does not exist, as ${release} does`, async () => {
