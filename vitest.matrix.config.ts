@@ -30,6 +30,8 @@ const onlyOn: Record<string, readonly Release[]> = {
 
   'cluster/failover': ['3.10.8'],
   'cluster/fleet': ['4.3'],
+  'cluster/mirrors': ['3.10.8', '3.13.7'],
+  'cluster/replicas': comparedReleases,
   'cluster/walk': ['3.10.8', '4.0.5'],
 
   'system/access': ['3.10.8'],
@@ -41,7 +43,9 @@ const onlyOn: Record<string, readonly Release[]> = {
   'system/nodes': ['3.10.8'],
   'system/our_resident': ['3.10.8'],
   'system/pages': ['3.10.8'],
+  'system/plugins': comparedReleases,
   'system/progress': ['3.10.8'],
+  'system/residents': comparedReleases,
   'system/shell': ['3.10.8'],
   'system/standalone': ['3.10.8'],
   'system/tab_key': ['3.10.8'],

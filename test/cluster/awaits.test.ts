@@ -1,4 +1,4 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import type {Broker, Outcome} from '../helpers/broker/index.js'
@@ -7,9 +7,9 @@ import {clusterOfThree} from '../helpers/live/cluster_of_three.js'
 import {type Case, compareOutcomes} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {inKeyOrder, linkTo, ours, theirs, words} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const isOld = !since('4.0')
 const upgrade = 'rabbitmq-upgrade'
 const json = ['--formatter', 'json']
 

@@ -7,10 +7,21 @@ import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {until} from '../helpers/live/clients.js'
 import {ours, ownName} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
 const release = inject('release')
-const isOld = release === '3.10.8'
+const isOld = !since('4.0')
+/** From 4.1 on, a broker refuses frames below 8192 bytes. */
+const hasSmallFrames = !since('4.1')
 const isNewest = release === '4.3'
+
+/** The rules that the next upgrade from each version would violate. */
+const inTheNextStep: Record<string, string[]> = {
+  '3.10.8': [],
+  '3.13.7': ['mirroring-policies', 'mirrored-queues', 'global-prefetch-on-mirrored-queues', 'small-frames'],
+  '4.0.5': ['small-frames'],
+  '4.2.5': ['transient-queues', 'refused-arguments'],
+}
 
 interface Finding {
   level: string
@@ -75,18 +86,18 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
       await consume('thumbnailer', 'tmp', {durable: false})
       await consume('mailer', 'emails', {}, {isGlobal: true})
       const located = {autoDelete: true, arguments: {'x-queue-master-locator': 'client-local'}}
-      await consume('old-client', 'old', located, {query: '?frameMax=4096'})
+      await consume('old-client', 'old', located, {query: hasSmallFrames ? '?frameMax=4096' : ''})
       await declare('invoices', {})
       const list = async (path: string) => (await api(broker, 'GET', path)).body
       await until('see all consumers', async () => (await list('/consumers')).length === 3)
       await until('see all connections', async () => (await list('/connections')).length === 3)
+      const isGlobal = ({global_prefetch_count: count}: {global_prefetch_count?: number}) => count
+      await until('see the prefetch', async () => (await list('/channels')).some(isGlobal))
       if (!isOld) return
       const definition = {'ha-mode': 'all', 'message-ttl': 86_400_000}
       await api(broker, 'PUT', '/policies/%2F/ha', {pattern: '^(emails|invoices)$', definition})
       const isSynchronised = ({synchronised_slave_nodes: nodes}: {synchronised_slave_nodes?: string[]}) => nodes?.length
       await until('mirror both', async () => (await list('/queues')).filter(isSynchronised).length === 2)
-      const isGlobal = ({global_prefetch_count: count}: {global_prefetch_count?: number}) => count
-      await until('see the prefetch', async () => (await list('/channels')).some(isGlobal))
     })
 
     it('finds what stops a node or breaks one of them, and which', async () => {
@@ -101,14 +112,14 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
         serious: [
           ['transient-queues', ['tmp'], ['thumbnailer']],
           ...(isOld ? ofMirrors : []),
-          ['small-frames', [], ['old-client']],
+          ...(hasSmallFrames ? [['small-frames', [], ['old-client']]] : []),
           ['refused-arguments', ['old'], ['old-client']],
         ],
       })
       expect(found.rules).toContain('global-prefetch')
       if (isOld) expect(found.rules).toContain('ending-policies')
       const next = await check()
-      expect(next.serious.map(([rule]) => rule)).toEqual(isOld ? [] : ['small-frames'])
+      expect(next.serious.map(([rule]) => rule)).toEqual(inTheNextStep[release])
     })
 
     it('finds the same in an export, without the applications', async () => {

@@ -1,5 +1,5 @@
 import amqp from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
@@ -7,9 +7,9 @@ import {until} from '../helpers/live/clients.js'
 import {clusterOfThree} from '../helpers/live/cluster_of_three.js'
 import {type Case, compareOn, sortedJson} from '../helpers/live/compare.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
-const release = inject('release')
-const isOld = release === '3.10.8'
+const isOld = !since('4.0')
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-s'], ['--formatter', 'json']]
 

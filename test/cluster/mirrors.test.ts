@@ -7,11 +7,11 @@ import {until} from '../helpers/live/clients.js'
 import {drain} from '../helpers/live/filled_queue.js'
 import {noteDifference, ours, ownName, startedOurs, theirs, words} from '../helpers/live/tools.js'
 
-const release = '3.10.8'
+const release = inject('release')
 const vhost = '/'
 const [small, large] = ['small ä/b "c"', 'large']
 
-describe.runIf(inject('release') === release)('a cluster of two nodes', () => {
+describe('a cluster of two nodes', () => {
   let cluster: Cluster
   let one: Broker
   let two: Broker
@@ -71,7 +71,6 @@ describe.runIf(inject('release') === release)('a cluster of two nodes', () => {
   })
 
   it('sync_queue returns when all mirrors are synchronised', async () => {
-    if ((await mirrors(small)).synchronised > 0) await mirrorAnew()
     const outcome = await ours(one, ['sync_queue', small])
     expect(outcome).toEqual({exitCode: 0, stdout: `Synchronising queue '${small}' in vhost '/' ...\n`, stderr: ''})
     expect(await mirrors(small)).toEqual({all: 1, synchronised: 1})
@@ -85,7 +84,6 @@ describe.runIf(inject('release') === release)('a cluster of two nodes', () => {
   })
 
   it('cancel_sync_queue makes a waiting sync_queue fail, but not the next one', async () => {
-    if ((await mirrors(large)).synchronised > 0) await mirrorAnew()
     let isWaiting = true
     const waiting = ours(one, ['sync_queue', large]).finally(() => {
       isWaiting = false

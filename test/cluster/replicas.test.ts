@@ -1,10 +1,7 @@
-import {isDeepStrictEqual} from 'node:util'
-
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {type Broker, startBroker} from '../helpers/broker/index.js'
-import {until} from '../helpers/live/clients.js'
 import {clusterOfThree} from '../helpers/live/cluster_of_three.js'
 import {
   aboveUsage,
@@ -14,13 +11,15 @@ import {
   compareRows,
   sortedJson,
 } from '../helpers/live/compare.js'
+import {sendTo} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asSet, linkTo, ours, ownName, theirs} from '../helpers/live/tools.js'
+import {asSet, evaluate, linkTo, ours, ownName, theirs} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release.startsWith('3.')
 /** From 4.3 on the commands and their messages are about all queue types on Raft. */
-const isGeneral = !isOld && !release.startsWith('4.0')
+const isGeneral = since('4.3')
 const tool = 'rabbitmq-queues'
 const json = ['--formatter', 'json']
 const run = (broker: Broker, ...args: string[]) => ours(broker, args, {link: linkTo(tool)})
@@ -33,6 +32,12 @@ const asIs = (text: string) => text
 const sorted = (text: string) => text.replaceAll(/^,/gm, '').split('\n').map(sortedJson).sort().join('\n')
 /** Removes the Raft indexes and the leader, which may change at any time. */
 const settled = (text: string) => text.replace(/-?\b\d+\b/g, '0')
+
+/** The API does not report when a rebalancing ends, and the broker refuses another until then. It holds this lock meanwhile. */
+const awaitRebalancing = async (broker: Broker) =>
+  void (await evaluate(broker, 'global:trans({rebalance_queues, self()}, fun() -> ok end)'))
+
+const polling = {timeout: 60_000, interval: 100}
 
 describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', () => {
   const [one, two, three] = [{}, {}, {}] as [Broker, Broker, Broker]
@@ -50,14 +55,36 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
   afterAll(() => api(one, 'DELETE', `/vhosts/${v}`))
 
   const quorum = {durable: true, arguments: {'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1}}
-  /** While a replica is being added, the API may list it twice. */
-  const members = async () => {
-    const {body} = await api(one, 'GET', `/queues/${v}?disable_stats=true&enable_queue_totals=true`)
-    const all = body as {name: string; members: string[]; type: string}[]
-    return Object.fromEntries(
-      all.filter(({type}) => type === 'quorum').map(({name, members}) => [name, [...new Set(members)].sort()]),
-    )
+
+  /** Reads the members of each queue from its Raft leader. */
+  async function readRaftMembers(): Promise<Record<string, string[]>> {
+    const queues = `rabbit_amqqueue:list(base64:decode("${Buffer.from(vhost).toString('base64')}"))`
+    const nodes = 'lists:sort([N || {_, N} <- element(2, ra:members(amqqueue:get_pid(Q)))])'
+    const pairs = `[{element(4, amqqueue:get_name(Q)), ${nodes}} || Q <- ${queues}, amqqueue:get_type(Q) =:= rabbit_quorum_queue]`
+    const encoded = await evaluate(one, `base64:encode(iolist_to_binary(rabbit_json:encode(maps:from_list(${pairs}))))`)
+    return JSON.parse(Buffer.from(encoded.slice('<<"'.length, -'">>'.length), 'base64').toString())
   }
+
+  /**
+   * Reads the members of each queue when the metadata store agrees with Raft. A queue repairs its metadata periodically. If
+   * that overlaps with a change, 4.0.5 lists a new member twice, or a removed one again, until the next repair.
+   */
+  const members = () =>
+    vi.waitFor(async () => {
+      const inRaft = await readRaftMembers()
+      const {body} = await api(one, 'GET', `/queues/${v}?disable_stats=true&enable_queue_totals=true`)
+      const queues = (body as {name: string; members: string[]; type: string}[]).filter(({type}) => type === 'quorum')
+      expect(Object.fromEntries(queues.map(({name, members}) => [name, members.toSorted()]))).toEqual(inRaft)
+      return inRaft
+    }, polling)
+
+  /** Waits until all members are voters and have committed the last change. Until then, Raft refuses the next one. */
+  const awaitCommitted = (name: string) =>
+    vi.waitFor(async () => {
+      const {body} = await api(one, 'GET', `/queues/quorum/${v}/${encodeURIComponent(name)}/status`)
+      const last = body.find((member: Record<string, unknown>) => member['Raft State'] === 'leader')['Last Log Index']
+      for (const member of body) expect(member).toMatchObject({Membership: 'voter', 'Commit Index': last})
+    }, polling)
 
   async function prepare() {
     const now = await members()
@@ -70,25 +97,16 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
       if (!isWhole) await api(one, 'PUT', `/queues${path}`, quorum)
       const present = (isWhole && now[name]) || [one.node]
       const change = (method: string, action: string) => async (node: string) => {
-        await until(`${action} ${name} ${node}`, async () => {
-          const {status} = await api(one, method, `/queues/quorum${path}/replicas/${action}`, {node})
-          return status < 300
-        })
+        await awaitCommitted(name)
+        await sendTo(one, method, `/queues/quorum${path}/replicas/${action}`, {node})
+        await members()
       }
       for (const node of wanted.filter((node) => !present.includes(node))) await change('POST', 'add')(node)
       for (const node of present.filter((node) => !wanted.includes(node))) await change('DELETE', 'delete')(node)
     }
-    // The API may answer before the change is complete.
     const wanted = Object.entries(layout).map(([name, brokers]) => [name, brokers.map(({node}) => node).sort()])
-    const isLaidOut = async () => isDeepStrictEqual(await members(), Object.fromEntries(wanted))
-    await until('lay out the replicas', isLaidOut)
-    // From 4.3 on many replicas can be changed only after each has become a voter.
-    for (const name of Object.keys(layout))
-      await until(`votes of ${name}`, async () => {
-        const {body} = await api(one, 'GET', `/queues/quorum/${v}/${encodeURIComponent(name)}/status`)
-        // During an election the API answers with an error object instead of a list.
-        return Array.isArray(body) && body.every(({Membership}) => Membership === 'voter')
-      })
+    expect(await members()).toEqual(Object.fromEntries(wanted))
+    for (const name of Object.keys(layout)) await awaitCommitted(name)
   }
 
   /** Replaces `node1` to `node3`, because the names of the nodes are known only after their start. */
@@ -245,6 +263,7 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
         'x-queue-leader-locator': 'client-local',
       }
       for (const name of names) await api(one, 'PUT', `/queues/${v}/${name}`, {durable: true, arguments: arguments_})
+      for (const name of [...Object.keys(layout), ...names]) await awaitCommitted(name)
     })
     afterAll(async () => {
       for (const name of names) await api(one, 'DELETE', `/queues/${v}/${name}`)
@@ -258,6 +277,7 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
       const counts = value.map((row) => Number(members(row)['Number of quorum queues']))
       expect(counts.reduce((sum, count) => sum + count, 0)).toBe(Object.keys(layout).length + names.length)
       expect(Math.max(...counts)).toBeLessThan(names.length)
+      await awaitRebalancing(one)
       const its = await theirs(one, ['rebalance', 'all', ...json], {tool})
       expect(its.exitCode).toBe(0)
       expect(JSON.parse(its.stdout).value).toHaveLength(value.length)
@@ -303,7 +323,7 @@ describe('the replicas of quorum queues on one node', () => {
     const upgrade = 'rabbitmq-upgrade'
     const machine = ['erlang', 'string'].map((name) => ['--formatter', name])
     // The tools run one after the other, because a broker refuses to rebalance twice at the same time.
-    compareChanges(broker, {prepare: async () => undefined, state: async () => undefined}, [
+    compareChanges(broker, {prepare: async () => undefined, state: () => awaitRebalancing(broker)}, [
       {tool, args: ['rebalance', 'all', ...json]},
       ...machine.map((options): Case => ({tool, args: ['rebalance', 'all', ...options]})),
       {tool: upgrade, args: ['post_upgrade']},

@@ -126,6 +126,13 @@ export async function exportedByTheirs(broker: Broker) {
   return JSON.parse(stdout)
 }
 
+/** Evaluates an Erlang expression on a node, without noting a comparison. @returns the result as rabbitmqctl prints it */
+export async function evaluate(broker: Broker, expression: string): Promise<string> {
+  const {exitCode, stdout, stderr} = await runTheirs(broker, 'rabbitmqctl', ['eval', `${expression}.`])
+  if (exitCode !== 0) throw new Error(`eval failed: ${stderr}`)
+  return stdout.trim()
+}
+
 /** Notes in the running test why the tools differ. docs/parity.md prints these reasons. */
 export function noteDifference(reason: string) {
   const test = TestRunner.getCurrentTest()
