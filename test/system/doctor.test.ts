@@ -1,21 +1,22 @@
-import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {broker} from '../helpers/live/shared_broker.js'
-import {clear, own} from '../helpers/live/state.js'
+import {startBroker} from '../helpers/broker/index.js'
 import {ours} from '../helpers/live/tools.js'
 
+// Doctor looks at the whole broker, and one test ends its statistics.
+const broker = await startBroker({release: inject('release')})
+const own = 'doctor'
 const secret = 'hunter2-ä'
 const [lesser, tagless] = [`${own}_management`, `${own}_`]
 
 beforeAll(async () => {
-  await clear(broker)
   await api(broker, 'PUT', `/vhosts/${own}`, {})
   await api(broker, 'PUT', `/users/${lesser}`, {password: secret, tags: 'management'})
   await api(broker, 'PUT', `/users/${tagless}`, {password: secret, tags: ''})
   await api(broker, 'PUT', `/permissions/${own}/${lesser}`, {configure: '', write: '', read: ''})
 })
-afterAll(() => clear(broker))
+afterAll(broker.stop)
 
 async function doctor(env: Record<string, string>, ...args: string[]) {
   const {exitCode, stdout, stderr} = await ours(broker, ['doctor', '--formatter', 'json', ...args], {
@@ -53,7 +54,7 @@ describe('doctor', () => {
   it('reports a node whose statistics have ended, and most commands do without them', async () => {
     await broker.rabbitmqctl('eval', 'exit(whereis(rabbit_mgmt_agent_sup), kill).')
     try {
-      expect(await doctor({})).toMatchObject({exitCode: 69, amiss: ['statistics failed']})
+      await expect.poll(() => doctor({})).toMatchObject({exitCode: 69, amiss: ['statistics failed']})
       for (const args of [
         ['list_vhosts', 'name', 'tags'],
         ['list_exchanges', 'name', 'policy'],
@@ -64,7 +65,7 @@ describe('doctor', () => {
     } finally {
       await broker.rabbitmqctl('eval', 'rabbit_mgmt_agent_sup_sup:start_child().')
     }
-    expect(await doctor({})).toMatchObject({exitCode: 0, amiss: []})
+    await expect.poll(() => doctor({})).toMatchObject({exitCode: 0, amiss: []})
   })
 
   it('prints the user and its permissions', async () => {

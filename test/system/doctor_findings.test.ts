@@ -126,19 +126,11 @@ describe('doctor', () => {
   })
 
   it('finds each trouble with the application that causes it, and nothing else', async () => {
-    let seen: Found[] = []
-    const showAll = () =>
-      until('show all troubles', async () => {
-        seen = (await doctor(troubled)).findings
-        return seen.length >= troubles.length
-      })
-    // Some need samples of more than a minute.
-    await showAll()
-      .catch(showAll)
-      .catch(() => {})
-    const short = seen.map(({rule, objects: [object], clients}) => [rule, object?.name, clients[0]?.name])
+    const readFindings = async () =>
+      (await doctor(troubled)).findings.map(({rule, objects: [object], clients}) => [rule, object?.name, clients[0]?.name]).sort()
     const expected = troubles.map(({rule, object = troubled, client}) => [rule, object, client])
-    expect(short.toSorted()).toEqual(expected.toSorted())
+    // Some need samples of more than a minute.
+    await expect.poll(readFindings, {timeout: 180_000, interval: 1000}).toEqual(expected.sort())
 
     // A rate can be zero for a moment, so their number may be another one now.
     const {exitCode, stderr, findings} = await doctor(troubled)
