@@ -35,6 +35,6 @@ export function commandsPage(commands) {
     .map((entry) => ({name: entry.id.replace(':', ' '), entry}))
   if (own.length > 0) sections.push(`## Commands that only rmqctl has\n\n${head}\n${own.map(row).join('\n')}\n`)
   const introduction =
-    '`npm run build` writes this page: do not edit it by hand. `rmqctl help COMMAND` says more about a command.'
+    '`npm run docs` writes this page: do not edit it by hand. `rmqctl help COMMAND` says more about a command.'
   return `# Commands\n\n${introduction}\n\n${sections.join('\n')}`
 }

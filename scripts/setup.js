@@ -53,7 +53,13 @@ const newest = (folder) =>
 /** Builds if a source is newer than the last build. */
 export function build() {
   const built = statSync(inRoot('dist/main.cjs'), {throwIfNoEntry: false})?.mtimeMs ?? 0
-  const files = ['scripts/build.js', 'scripts/trimming.js', 'rolldown.config.js', 'package-lock.json']
+  const files = [
+    'scripts/build.js',
+    'scripts/manifest.js',
+    'scripts/trimming.js',
+    'rolldown.config.js',
+    'package-lock.json',
+  ]
   const sources = Math.max(newest(inRoot('src')), ...files.map((file) => statSync(inRoot(file)).mtimeMs))
   if (built > sources) return
   console.error('Building …')

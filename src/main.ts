@@ -5,6 +5,7 @@ import {createCommand, loadCommand} from './command_line/load.js'
 import {type Command, commandsOf, readManifest} from './command_line/manifest.js'
 import {nameWithoutSecrets} from './command_line/masking.js'
 import {readOptions} from './command_line/read_options.js'
+import {type Registry, setRegistry} from './command_line/registry.js'
 import {reportError} from './command_line/report_error.js'
 import {scan} from './command_line/scan.js'
 import {toolNamed} from './command_line/tools.js'
@@ -15,10 +16,10 @@ import {guardOutput} from './output/interruption.js'
 import {complain, flush, print, remark, speakAs, stderr, stdout} from './output/streams.js'
 
 /** Runs the command line of this process, and ends the process. */
-export async function run(program?: string): Promise<void> {
+export async function run(program?: string, registry?: Registry): Promise<void> {
   // Node.js warns developers. To a script, any word on stderr may mean a failure.
   process.removeAllListeners('warning')
-  process.exitCode = await main(process.argv.slice(2), program)
+  process.exitCode = await main(process.argv.slice(2), program, registry)
   await flush()
   // Node.js would wait for connections that are still being opened.
   process.exit()
@@ -29,9 +30,15 @@ export async function run(program?: string): Promise<void> {
  *
  * @param argv the words after the program's name
  * @param program how the program was called; a link named after one of RabbitMQ's six tools makes it that tool
+ * @param registry the command loader and the manifest; those of the build by default
  * @returns the exit code
  */
-export async function main(argv = process.argv.slice(2), program = process.argv[1] ?? ''): Promise<number> {
+export async function main(
+  argv = process.argv.slice(2),
+  program = process.argv[1] ?? '',
+  registry?: Registry,
+): Promise<number> {
+  if (registry) setRegistry(registry)
   guardOutput()
   if (argv.length === 1 && argv[0] === '--auto-complete') return exitCodes.success
   if (argv[0] === '__complete') return (await import('./completion/answer.js')).answerShell(argv.slice(1), program)

@@ -1,7 +1,7 @@
 import type {ArgInput, Config} from '@oclif/core/interfaces'
 import type {FormatterName} from '../output/index.js'
-import * as built from './built.js'
 import type {Invocation} from './invocation.js'
+import {registry} from './registry.js'
 import type {Switches} from './scan.js'
 
 /** A command that is ready to run. */
@@ -45,7 +45,7 @@ const loaded = new Map<string, CommandClass>()
 
 /** Loads the class of a command from the command's own file. */
 export async function loadCommand(id: string): Promise<CommandClass> {
-  const Class = loaded.get(id) ?? ((await built.command(id))?.default as CommandClass)
+  const Class = loaded.get(id) ?? ((await registry().importCommand(id))?.default as CommandClass)
   Class.id = id
   loaded.set(id, Class)
   return Class

@@ -1,5 +1,5 @@
 import type {Exit} from '../errors.js'
-import * as built from './built.js'
+import {registry} from './registry.js'
 import type {Tool} from './tools.js'
 
 /** A command in the manifest. It is enough to find the command and to print its help, without loading its file. */
@@ -62,10 +62,10 @@ export interface Manifest {
  * needed: the rest is read when it is first used.
  */
 export function readManifest(tool: Tool): Manifest {
-  const {names, own} = built.json('names.json') as {names: Manifest['names']; own: string[]}
+  const {names, own} = registry().readNames()
   if (tool.isOriginal) for (const id of own) delete names[id]
   let whole: Pick<Manifest, 'version' | 'commands'> | undefined
-  const all = () => (whole ??= built.json('../oclif.manifest.json') as Manifest)
+  const all = () => (whole ??= registry().readManifest())
   return {
     names,
     get version() {

@@ -1,13 +1,8 @@
-import {createRequire} from 'node:module'
-
-import type {main as Main} from '../../src/main.js'
-import {main as built} from './built.js'
+import {main} from '../../src/main.js'
 // This import makes every test fail that makes an unexpected request, also one without mocks.
 import './mocked.js'
 import {expectQuiet, searchOutcome, withTrace} from './scan.js'
-
-// Vitest's own `import` would load a second copy of the module.
-const {main} = createRequire(import.meta.url)(built) as {main: typeof Main}
+import {sources} from './sources.js'
 
 export interface Outcome {
   exitCode: number
@@ -19,7 +14,7 @@ export interface Outcome {
 const foreign = /^(RMQCTL_|RABBITMQ_|XDG_CONFIG_HOME$|https?_proxy$|no_proxy$|NO_COLOR$|FORCE_COLOR$)/i
 
 /**
- * Runs the built tool in this process, under the given name and with the given environment. It does not retry. It throws an
+ * Runs the sources in this process, under the given name and with the given environment. It does not retry. It throws an
  * error if the output, or a trace of the requests, contains a secret of the tests.
  */
 export async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: string[]): Promise<Outcome> {
@@ -30,7 +25,7 @@ export async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: st
   process.stdout.write = capture((text) => (outcome.stdout += text))
   process.stderr.write = capture((text) => (outcome.stderr += text))
   try {
-    outcome.exitCode = await main(argv, program)
+    outcome.exitCode = await main(argv, program, sources)
   } finally {
     process.env = saved.env
     process.title = saved.title

@@ -1,20 +1,15 @@
-import {execFileSync} from 'node:child_process'
-import {mkdtempSync, readdirSync, readFileSync, rmSync} from 'node:fs'
-import {tmpdir} from 'node:os'
+import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {fileURLToPath} from 'node:url'
 
 import {describe, expect, it} from 'vitest'
 
 import {ActionCommand} from '../../src/base_commands/action.js'
 import {connection, general, meaningless, tableSwitches} from '../../src/command_line/flags.js'
-import type {Manifest} from '../../src/command_line/manifest.js'
+import {root} from '../helpers/built.js'
 import {run} from '../helpers/run.js'
+import {manifest} from '../helpers/sources.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
-const manifestIn = (directory: string): Manifest =>
-  JSON.parse(readFileSync(join(directory, 'oclif.manifest.json'), 'utf8'))
-const {commands} = manifestIn(root)
+const {commands} = manifest
 
 interface Original {
   name: string
@@ -32,15 +27,9 @@ const idsIn = (directory: string, ending: string) =>
     .sort()
 
 describe('the manifest', () => {
-  it('matches a fresh build', () => {
-    const directory = mkdtempSync(join(tmpdir(), 'build-'))
-    try {
-      execFileSync(process.execPath, [join(root, 'scripts/build.js'), directory])
-      expect(manifestIn(root)).toEqual(manifestIn(directory))
-    } finally {
-      rmSync(directory, {recursive: true})
-    }
-  }, 120_000)
+  it('is the same in the build as in the sources', () => {
+    expect(JSON.parse(readFileSync(join(root, 'oclif.manifest.json'), 'utf8'))).toEqual(manifest)
+  })
 
   it('has an entry for each file, and a test for each command that the API serves', () => {
     expect(Object.keys(commands)).toEqual(idsIn('src/commands', '.ts'))

@@ -3,15 +3,13 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 
 import {expect, it} from 'vitest'
-
-import type {Manifest} from '../../src/command_line/manifest.js'
 import {Authority} from '../helpers/certificates.js'
 import {blocksOf, pages} from '../helpers/pages.js'
 import {run} from '../helpers/run.js'
+import {manifest} from '../helpers/sources.js'
 
 const root = new URL('../../', import.meta.url)
 
-const manifest: Manifest = JSON.parse(readFileSync(new URL('oclif.manifest.json', root), 'utf8'))
 const commands = Object.values(manifest.commands)
   .flatMap(({id, aliases}) => [id, ...aliases])
   .map((id) => id.replace(':', ' '))

@@ -6,14 +6,14 @@ import nock from 'nock'
 import {afterEach, expect, it} from 'vitest'
 
 import {globals as flags} from '../../src/command_line/flags.js'
-import type {Entry, Manifest} from '../../src/command_line/manifest.js'
+import type {Entry} from '../../src/command_line/manifest.js'
 import {notFound} from '../helpers/management.js'
 import {text} from '../helpers/names.js'
 import {runAs} from '../helpers/run.js'
+import {manifest} from '../helpers/sources.js'
 
 const globals = Object.fromEntries(Object.entries(flags).map(([name, {char, type}]) => [name, {name, char, type}]))
 const read = (file: string) => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8')
-const manifest: Manifest = JSON.parse(read('oclif.manifest.json'))
 
 /** These commands write files, look up hosts, wait, or read other command lines. */
 const apart =

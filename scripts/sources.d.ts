@@ -1,0 +1,6 @@
+import type {Registry} from '../src/command_line/registry.js'
+
+type Manifest = ReturnType<Registry['readManifest']>
+
+export function createSourceManifest(): Promise<Manifest>
+export function createSourceRegistry(manifest: Manifest): Registry

@@ -1,0 +1,31 @@
+import {execFileSync} from 'node:child_process'
+
+import type {TestProject} from 'vitest/node'
+
+import {root} from './built.js'
+
+declare module 'vitest' {
+  interface ProvidedContext {
+    /** The manifest of the sources as JSON, which is cheaper than an object to send with every test file. */
+    manifest: string
+  }
+}
+
+const script = `
+  import {createSourceManifest} from './scripts/sources.js'
+  console.log(JSON.stringify(await createSourceManifest()))`
+
+/** Computes the manifest once per run. It takes a new process, because Node.js would not load a changed module again. */
+export default function setup(project: TestProject): void {
+  const args = ['--import', 'tsx/esm', '--input-type=module', '--eval', script]
+  const provide = () =>
+    project.provide('manifest', execFileSync(process.execPath, args, {cwd: root, encoding: 'utf8', maxBuffer: 2 ** 24}))
+  provide()
+  project.onTestsRerun(() => {
+    try {
+      provide()
+    } catch {
+      // Watch mode must survive a syntax error. The process has printed it.
+    }
+  })
+}
