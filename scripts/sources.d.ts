@@ -1,4 +1,4 @@
-import type {Registry} from '../src/command_line/registry.js'
+import type {Registry} from '../src/command_line/manifest.js'
 
 type Manifest = ReturnType<Registry['readManifest']>
 

@@ -1,7 +1,7 @@
 import type {ArgInput, Config} from '@oclif/core/interfaces'
 import type {FormatterName} from '../output/index.js'
 import type {Invocation} from './invocation.js'
-import {registry} from './registry.js'
+import {registry} from './manifest.js'
 import type {Switches} from './scan.js'
 
 /** A command that is ready to run. */

@@ -1,5 +1,5 @@
 import type {Exit} from '../errors.js'
-import {registry} from './registry.js'
+import {built} from './built.js'
 import type {Tool} from './tools.js'
 
 /** A command in the manifest. It is enough to find the command and to print its help, without loading its file. */
@@ -55,6 +55,24 @@ export interface Manifest {
   readonly commands: Record<string, Entry>
   /** The aliases of each command by its id. */
   readonly names: Record<string, string[]>
+}
+
+/** Where the program finds its commands: in the build, or in the sources for tests and `bin/dev.js`. */
+export interface Registry {
+  /** Reads the aliases of each command by its id, and the ids that only rmqctl has. The caller may change the result. */
+  readNames(): {names: Manifest['names']; own: string[]}
+  /** Reads the whole manifest, which is much larger than the names. */
+  readManifest(): Pick<Manifest, 'version' | 'commands'>
+  /** Loads the file of a command. */
+  importCommand(id: string): Promise<{default: unknown}> | undefined
+}
+
+let current: Registry = built
+
+export const registry = (): Registry => current
+
+export function setRegistry(other: Registry): void {
+  current = other
 }
 
 /**
