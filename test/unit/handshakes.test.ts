@@ -1,4 +1,3 @@
-import {execFileSync} from 'node:child_process'
 import {rmSync} from 'node:fs'
 import type {ServerOptions} from 'node:https'
 import {join} from 'node:path'
@@ -6,7 +5,7 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {loadTls} from '../../src/settings/tls.js'
-import {Authority, contents} from '../helpers/certificates.js'
+import {Authority, contents, encryptKey} from '../helpers/certificates.js'
 import {connections, failure} from '../helpers/connections.js'
 
 const ca = new Authority()
@@ -84,7 +83,7 @@ describe('TLS', () => {
 
   it('opens an encrypted key with its passphrase', async () => {
     const key = join(ca.folder, 'locked.key')
-    execFileSync('openssl', ['pkcs8', '-topk8', '-in', client.key, '-passout', 'pass:opens', '-out', key])
+    encryptKey(client.key, 'opens', key)
     const port = await serve({...contents(good), ca: contents(ca).cert, requestCert: true, rejectUnauthorized: true})
     const files = {cacert, cert: file(client.cert), key: file(key), passphrase: file('opens')}
     expect(await ask(port, files)).toEqual({})

@@ -1,4 +1,3 @@
-import {execFileSync} from 'node:child_process'
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
@@ -7,7 +6,7 @@ import {afterAll, describe, expect, it} from 'vitest'
 
 import {ConfigError} from '../../src/errors.js'
 import {loadTls} from '../../src/settings/tls.js'
-import {Authority} from '../helpers/certificates.js'
+import {Authority, encryptKey} from '../helpers/certificates.js'
 
 const ca = new Authority()
 const client = ca.sign('client', 'DNS:client')
@@ -51,7 +50,7 @@ describe('TLS', () => {
   })
 
   const encrypted = join(folder, 'encrypted.key')
-  execFileSync('openssl', ['pkcs8', '-topk8', '-in', client.key, '-passout', 'pass:s3cret', '-out', encrypted])
+  encryptKey(client.key, 's3cret', encrypted)
   it('accepts an encrypted key with its passphrase', async () => {
     const passphrase = file('s3cret', 'RMQCTL_KEY_PASSPHRASE')
     const tls = await loadTls({cert: file(client.cert, ''), key: file(encrypted, ''), passphrase, insecure: false})
