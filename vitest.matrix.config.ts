@@ -39,6 +39,8 @@ const onlyOn: Record<string, readonly Release[]> = {
   'system/compile_cache': ['3.10.8'],
   'system/curl': ['3.10.8'],
   'system/harness': ['3.10.8'],
+  'system/man_pages': ['3.10.8'],
+  'system/name_servers': ['3.10.8'],
   'system/narrow_terminal': ['3.10.8'],
   'system/nodes': ['3.10.8'],
   'system/our_resident': ['3.10.8'],
@@ -46,9 +48,11 @@ const onlyOn: Record<string, readonly Release[]> = {
   'system/plugins': comparedReleases,
   'system/progress': ['3.10.8'],
   'system/residents': comparedReleases,
+  'system/prompts': ['3.10.8'],
   'system/shell': ['3.10.8'],
   'system/standalone': ['3.10.8'],
   'system/tab_key': ['3.10.8'],
+  'system/terminal_signals': ['3.10.8'],
   'system/watch': ['3.10.8'],
 }
 

@@ -40,7 +40,7 @@ function old(mode: number, name = 'x') {
   return file
 }
 
-describe('a file that is replaced', () => {
+describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
   it('gets mode 0600 if it is new', async () => {
     const file = join(folder, 'x')
     await replaceFile(file, 'new')
@@ -90,7 +90,7 @@ describe('a file that is replaced', () => {
   })
 })
 
-describe('writes to', () => {
+describe.skipIf(process.platform === 'win32')('writes to', () => {
   it('a pipe', async () => {
     const pipe = join(folder, 'pipe')
     execFileSync('mkfifo', [pipe])

@@ -1,4 +1,4 @@
-import {type ChildProcessByStdio, execFileSync, spawn} from 'node:child_process'
+import {type ChildProcessByStdio, spawn} from 'node:child_process'
 import {once} from 'node:events'
 import type {Readable, Writable} from 'node:stream'
 
@@ -6,7 +6,6 @@ import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {program} from '../helpers/built.js'
 import {json} from '../helpers/connections.js'
-import {hasPython} from '../helpers/python.js'
 import {Servers} from '../helpers/servers.js'
 
 const servers = new Servers()
@@ -53,7 +52,7 @@ async function outcomeOf(child: ChildProcessByStdio<Writable | null, Readable, R
   return {...outcome, exitCode, signal}
 }
 
-describe('an interruption', {timeout: 60_000}, () => {
+describe.skipIf(process.platform === 'win32')('an interruption', () => {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     it(`by ${signal} ends the program by that signal, and says what was done`, async () => {
       const args = ['set_permissions_globally', 'alice', '', '', '', '-q', '--url', await broker()]
@@ -114,6 +113,7 @@ describe('an interruption', {timeout: 60_000}, () => {
         text += more
       })
       await stuck.promise
+      await expect.poll(() => text).toContain('\n')
       process.kill(Number(text.split('\n')[0]), `SIG${signal}`)
       await once(child, 'close')
       expect(text.trim().split('\n').at(-1)).toBe(String(code))
@@ -121,19 +121,22 @@ describe('an interruption', {timeout: 60_000}, () => {
   })
 })
 
-describe('an output', {timeout: 60_000}, () => {
+describe.skipIf(process.platform === 'win32')('an output', () => {
   const inShell = (script: string) => {
     const words = ['-c', `${script}; exit 0`, 'bash', process.execPath, program]
     const child = spawn('bash', words, {env, stdio: ['ignore', 'pipe', 'pipe']})
     return outcomeOf(child)
   }
 
+  /** Runs a script once the reader of its output has ended: until then, the writes of `yes` succeed. */
+  const afterReader = (script: string) => `{ yes 2>/dev/null; ${script}; }`
+
   it('that nobody reads any more ends the program silently, as SIGPIPE would', async () => {
-    const {stdout, stderr} = await inShell('set -o pipefail; "$@" help | true; echo $?')
+    const {stdout, stderr} = await inShell(`set -o pipefail; ${afterReader('"$@" help')} | true; echo $?`)
     expect({stdout, stderr}).toEqual({stdout: '141\n', stderr: ''})
   })
 
-  it('on a full disk is an error', async () => {
+  it.runIf(process.platform === 'linux')('on a full disk is an error', async () => {
     const {stdout, stderr} = await inShell('"$@" help > /dev/full; echo $?')
     expect({stdout, stderr}).toEqual({
       stdout: '74\n',
@@ -151,38 +154,9 @@ describe('an output', {timeout: 60_000}, () => {
   })
 
   it('on stderr that nobody reads does not change the exit code', async () => {
-    const {stdout} = await inShell('exec 3>&1; { "$@" list_users extra 2>&1 >/dev/null; echo $? >&3; } | true')
+    const {stdout} = await inShell(
+      `exec 3>&1; ${afterReader('"$@" list_users extra 2>&1 >/dev/null; echo $? >&3')} | true`,
+    )
     expect(stdout).toBe('64\n')
   })
-})
-
-describe.runIf(hasPython)('a terminal', {timeout: 60_000}, () => {
-  /** Runs the tool in a terminal of its own, and prints the terminal's settings afterwards. */
-  const terminal = String.raw`
-import os, pty, signal, subprocess, sys, termios, time
-kind, *words = sys.argv[1:]
-leader, follower = pty.openpty()
-before = termios.tcgetattr(follower)
-child = subprocess.Popen(words, stdin=follower, stdout=follower, stderr=follower, start_new_session=True,
-  preexec_fn=lambda: __import__('fcntl').ioctl(0, termios.TIOCSCTTY, 0))
-screen = b''
-while not screen.endswith(b': '): screen += os.read(leader, 1024)
-assert not termios.tcgetattr(follower)[3] & termios.ECHO
-if kind == 'key': os.write(leader, b'\x03')
-else: child.send_signal(getattr(signal, kind))
-code = child.wait()
-print(code, termios.tcgetattr(follower)[3] == before[3])
-`
-  for (const [kind, code] of [
-    ['key', -2],
-    ['SIGINT', -2],
-    ['SIGTERM', -15],
-    ['SIGHUP', -1],
-  ] as const) {
-    it(`shows typed text again after a password prompt and ${kind}`, () => {
-      const words = [process.execPath, program, 'list_users', '--username', 'alice', '--url', 'http://127.0.0.1:1']
-      const text = execFileSync('python3', ['-c', terminal, kind, ...words], {env, encoding: 'utf8', timeout: 50_000})
-      expect(text).toBe(`${code} True\n`)
-    })
-  }
 })

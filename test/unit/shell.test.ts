@@ -9,7 +9,7 @@ describe('words for a shell', () => {
     expect(shellWords(words)).toBe(`rabbit@mq1 --node=x / 'a b' '*' '~' '{a}' '$x' ''\\''' '=ls' ''`)
   })
 
-  it('are read back unchanged', () => {
+  it.skipIf(process.platform === 'win32')('are read back unchanged', () => {
     const words = ['a=b', '=c', '', ' ', '\n', "it's", '"', '\\', '`ls`', '$(ls)', '#x', '!', 'ä/b "c"']
     const read = execFileSync('sh', ['-c', `printf '%s\\0' ${shellWords(words)}`], {encoding: 'utf8'})
     expect(read.split('\0').slice(0, -1)).toEqual(words)

@@ -1,4 +1,3 @@
-import {execFileSync} from 'node:child_process'
 import {once} from 'node:events'
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {createServer} from 'node:http'
@@ -6,14 +5,10 @@ import type {AddressInfo} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import {afterAll, describe, expect, it, vi} from 'vitest'
+import {afterAll, describe, expect, it} from 'vitest'
 
-import {program} from '../helpers/built.js'
-import {hasPython} from '../helpers/python.js'
 import {type Given, runVia, start, writeRecorder} from '../helpers/via.js'
 
-// These tests start processes, which takes long on a busy machine.
-vi.setConfig({testTimeout: 60_000})
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 const tell = writeRecorder(folder)
@@ -24,7 +19,7 @@ async function given(words: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): 
   return JSON.parse(stdout)
 }
 
-describe('--via passes to the node', () => {
+describe.skipIf(process.platform === 'win32')('--via passes to the node', () => {
   for (const [line, words] of [
     ['stop_app', ['rabbitmqctl', 'stop_app']],
     ['diagnostics log_tail -N 5', ['rabbitmq-diagnostics', 'log_tail', '--number', '5']],
@@ -70,7 +65,7 @@ describe('--via passes to the node', () => {
   })
 })
 
-describe('--via-always', () => {
+describe.skipIf(process.platform === 'win32')('--via-always', () => {
   const always = {RMQCTL_VIA_ALWAYS: '1'}
 
   it('runs on the node what the API could do', async () => {
@@ -114,7 +109,7 @@ describe('--via-always', () => {
   })
 })
 
-describe('if the management API does not answer', () => {
+describe.skipIf(process.platform === 'win32')('if the management API does not answer', () => {
   const nowhere = {RMQCTL_URL: 'http://127.0.0.1:9', RMQCTL_RETRIES: '0'}
   const env = {RMQCTL_VIA: tell, ...nowhere}
   const note = "Note: http://127.0.0.1:9 refused the connection, so the node's own tool does it.\n"
@@ -172,7 +167,7 @@ describe('if the management API does not answer', () => {
   })
 })
 
-describe('the exit code of a command that --via cannot run', () => {
+describe.skipIf(process.platform === 'win32')('the exit code of a command that --via cannot run', () => {
   const cases: Array<[words: string[], env: NodeJS.ProcessEnv, exitCode: number, stderr: RegExp]> = [
     [['--via', 'a "b', 'reset'], {}, 64, /--via is run without a shell/],
     [['reset'], {RMQCTL_VIA: 'a | b'}, 78, /^Error: RMQCTL_VIA is run without a shell/],
@@ -218,7 +213,7 @@ describe('the exit code of a command that --via cannot run', () => {
   }
 })
 
-describe('--via', () => {
+describe.skipIf(process.platform === 'win32')('--via', () => {
   const via = (script: string) => ({RMQCTL_VIA: `sh -c '${script}' --`})
 
   for (const code of [0, 1, 3, 64, 255]) {
@@ -263,60 +258,5 @@ describe('--via', () => {
     child.stdin.end('two\n')
     expect((await answers.next()).value).toBe('two\n')
     expect(await once(child, 'close')).toEqual([0, null])
-  })
-})
-
-describe.runIf(hasPython)('a terminal', () => {
-  /**
-   * Types in a terminal after each expected text, and prints the whole screen and the exit code. The terminal must keep text
-   * that was written just before Ctrl-C.
-   */
-  const typist = `
-import fcntl, json, os, pty, subprocess, sys, termios
-*keys, words = json.loads(sys.argv[1])
-leader, follower = pty.openpty()
-modes = termios.tcgetattr(follower)
-modes[3] |= termios.NOFLSH
-termios.tcsetattr(follower, termios.TCSANOW, modes)
-child = subprocess.Popen(words, stdin=follower, stdout=follower, stderr=follower, start_new_session=True,
-  preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
-os.close(follower)
-screen = b''
-def read():
-  try: return os.read(leader, 1024)
-  except OSError: return b''
-for awaited, key in keys:
-  while awaited.encode() not in screen: screen += read()
-  os.write(leader, key.encode())
-while more := read(): screen += more
-sys.stdout.write(screen.decode() + str(child.wait()))
-`
-  const type = (keys: Array<[awaited: string, key: string]>, via: string) => {
-    const words = [process.execPath, program, 'diagnostics', 'remote_shell', '--via', via]
-    return execFileSync('python3', ['-c', typist, JSON.stringify([...keys, words])], {
-      env: {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent'},
-      encoding: 'utf8',
-      timeout: 50_000,
-    })
-  }
-
-  it('belongs to the program, and Ctrl-C ends only what the program lets it end', () => {
-    const script =
-      'trap "echo caught" INT; test -t 0 && test -t 1 && test -t 2 && echo ready; read a; read b; echo "<$a$b>"; exit 7'
-    const screen = type(
-      [
-        ['ready', '\x03'],
-        ['caught', 'one\n'],
-        ['one', 'two\n'],
-      ],
-      `bash -c '${script}' --`,
-    )
-    expect(screen.replaceAll('\r', '').split('\n').at(-1)).toBe('7')
-    expect(screen).toContain('<onetwo>')
-  })
-
-  it('sends each key to the program as it is typed, also Ctrl-C', () => {
-    const script = 'stty raw -echo; echo ready; head -c 3 | od -An -tx1; stty sane'
-    expect(type([['ready', 'a\x03z']], `sh -c '${script}' --`)).toMatch(/ 61 03 7a\s+0$/)
   })
 })

@@ -1,0 +1,93 @@
+import {spawn} from 'node:child_process'
+import {once} from 'node:events'
+import {rmSync} from 'node:fs'
+import {join} from 'node:path'
+
+import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
+
+import {Authority, contents, encryptKey} from '../helpers/certificates.js'
+import {json} from '../helpers/connections.js'
+import {search} from '../helpers/scan.js'
+import {findUnusedPort, Servers} from '../helpers/servers.js'
+
+const servers = new Servers()
+const ca = new Authority()
+afterAll(() => rmSync(ca.folder, {recursive: true}))
+
+/** The `authorization` headers that the servers have got. */
+let sent: string[] = []
+beforeEach(() => {
+  sent = []
+})
+afterEach(() => servers.close())
+
+const program = join(import.meta.dirname, '../../bin/run.cjs')
+const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dumb'}
+
+/** Runs the tool in a terminal of its own, and types when the last line is a question. */
+async function atTerminal(args: string[], typed: string) {
+  const words = [process.execPath, program, 'list_vhosts', '-s', ...args].map((word) => `'${word}'`)
+  const child = spawn('script', ['-qec', words.join(' '), '/dev/null'], {env, stdio: 'pipe'})
+  let screen = ''
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    screen += text
+    if (screen.endsWith(': ')) child.stdin.write(`${typed}\r`)
+  })
+  const [exitCode] = await once(child, 'close')
+  search({screen})
+  return {screen, exitCode}
+}
+
+const listener: Parameters<Servers['http']>[0] = (request, response) => {
+  sent.push(request.headers.authorization ?? '')
+  response.writeHead(200, json).end('[{"name":"/"}]')
+}
+const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`
+
+describe('at a terminal', () => {
+  it('asks once for a missing password, without showing it', async () => {
+    const url = `http://127.0.0.1:${await servers.http(listener)}`
+    const dead = `http://127.0.0.1:${await findUnusedPort()}`
+    const outcome = await atTerminal(['--username', 'alice', '--url', dead, '--url', url], 's3cret word')
+    expect(outcome).toEqual({screen: `Password of alice at ${dead}: \r\n/\r\n`, exitCode: 0})
+    expect(sent).toEqual([basic('alice:s3cret word')])
+  })
+
+  it('asks for the password of the user in the URL', async () => {
+    const [a, b] = [await findUnusedPort(), await servers.http(listener)]
+    const urls = ['--url', `http://alice@127.0.0.1:${a}`, '--url', `http://bob@127.0.0.1:${b}`]
+    const {screen} = await atTerminal(urls, 's3cret')
+    expect(screen).toContain(`Password of alice at http://127.0.0.1:${a}: `)
+    expect(screen).toContain(`Password of bob at http://127.0.0.1:${b}: `)
+    expect(sent).toEqual([basic('bob:s3cret')])
+  })
+
+  it('asks for nothing in a dry run', async () => {
+    expect(await atTerminal(['--username', 'alice', '--dry-run'], 'x')).toEqual({screen: '', exitCode: 0})
+  })
+
+  it('asks for the passphrase of a key, and refuses a wrong one', async () => {
+    const client = ca.sign('client', 'DNS:client')
+    const key = join(ca.folder, 'locked.key')
+    encryptKey(client.key, 'hunter2', key)
+    const server = {...contents(ca.sign('server', 'IP:127.0.0.1')), ca: contents(ca).cert, requestCert: true}
+    const port = await servers.https({...server, rejectUnauthorized: true}, listener)
+    const args = ['--url', `https://127.0.0.1:${port}`, '--cacert', ca.cert, '--cert', client.cert, '--key', key]
+    expect(await atTerminal(args, 'hunter2')).toEqual({screen: `Passphrase of ${key}: \r\n/\r\n`, exitCode: 0})
+    const {screen, exitCode} = await atTerminal(args, 'wr0ng-s3cret')
+    expect(screen).toMatch(/The passphrase of the terminal does not open the key in .*locked\.key of --key\./)
+    expect({exitCode, requests: sent.length}).toEqual({exitCode: 78, requests: 1})
+  })
+
+  it('warns once that others can read the traffic, but not for this machine', async () => {
+    const urls = ['--url', 'http://nope.invalid', '--url', 'http://neither.invalid']
+    const {screen} = await atTerminal(urls, '')
+    expect(screen.match(/Warning: the password is sent to \S+ without encryption/g)).toEqual([
+      'Warning: the password is sent to http://nope.invalid without encryption',
+    ])
+    expect((await atTerminal(['--url', 'https://nope.invalid'], '')).screen).not.toContain('Warning')
+    expect((await atTerminal(['--url', `http://127.0.0.1:${await findUnusedPort()}`], '')).screen).not.toContain(
+      'Warning',
+    )
+  })
+})
