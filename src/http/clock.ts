@@ -11,6 +11,16 @@ export interface Time {
 /** Milliseconds on a monotonic clock. Node.js would have to load `performance` first. */
 export const now = (): number => Number(process.hrtime.bigint()) / 1e6
 
+/** The timer of --timeout. Tests replace it, since they cannot fake `setTimeout` while undici uses real sockets. */
+export const deadlineTimer = {
+  /** @returns a function that cancels the timer */
+  start(onEnd: () => void, ms: number): () => void {
+    // setTimeout takes at most 2^31 - 1 ms.
+    const timer = setTimeout(onEnd, Math.min(ms, 2 ** 31 - 1))
+    return () => clearTimeout(timer)
+  },
+}
+
 export function subtractElapsed(start: number, time: Time | undefined): Time | undefined {
   const passed = now() - start
   return time && {...time, share: time.share - passed, left: time.left - passed}
@@ -24,7 +34,7 @@ export class Clock {
   onEnd = () => {}
   readonly #time: Time | undefined
   readonly #start: number
-  #timer: NodeJS.Timeout | undefined
+  #cancel: (() => void) | undefined
 
   constructor(time: Time | undefined) {
     this.#time = time
@@ -35,23 +45,22 @@ export class Clock {
 
   /** Gives the request the time of the other endpoints too. */
   extend(): void {
-    if (!this.#time || this.#timer === undefined) return
+    if (!this.#time || this.#cancel === undefined) return
     this.limit = this.#time.total
     this.#run(this.#time.left)
   }
 
   stop(): void {
-    clearTimeout(this.#timer)
-    this.#timer = undefined
+    this.#cancel?.()
+    this.#cancel = undefined
   }
 
   #run(ms: number): void {
-    clearTimeout(this.#timer)
+    this.#cancel?.()
     const end = () => {
       this.isOver = true
       this.onEnd()
     }
-    // setTimeout takes at most 2^31 - 1 ms.
-    this.#timer = setTimeout(end, Math.min(ms - (now() - this.#start), 2 ** 31 - 1))
+    this.#cancel = deadlineTimer.start(end, ms - (now() - this.#start))
   }
 }

@@ -1,3 +1,5 @@
+import {setTimeout} from 'node:timers/promises'
+
 import {ConfigError, TimedOut, ToolError} from '../errors.js'
 import {tell} from '../output/streams.js'
 import type {Login} from '../settings/credentials.js'
@@ -108,7 +110,7 @@ export class Endpoints {
 
   /** Waits, at most until the deadline, and makes the next endpoint the current one. */
   async moveOn(ms: number): Promise<void> {
-    await new Promise((resolve) => setTimeout(resolve, Math.min(ms, this.expectTime())))
+    await setTimeout(Math.min(ms, this.expectTime()))
     this.#cluster.current = this.#order()[1] ?? this.current
   }
 
