@@ -11,6 +11,16 @@ const common = {
   chaiConfig: {truncateThreshold: 250},
 } satisfies Options
 
+/** The options of the projects that need only Node.js. */
+const withoutBroker = {
+  ...common,
+  setupFiles: ['test/helpers/with_resolvers.ts', 'test/helpers/reset_output.ts'],
+  // There are many small files, so they share a process and the modules that they import.
+  isolate: false,
+  hookTimeout: 60_000,
+  expect: {poll: {timeout: 50_000}},
+} satisfies Options
+
 /** The options of every project that uses a real broker. */
 export const onBroker = {
   ...common,
@@ -38,20 +48,17 @@ export default defineConfig({
     projects: [
       {
         test: {
-          ...common,
+          ...withoutBroker,
           name: 'unit',
           include: ['test/unit/**/*.test.ts'],
-          setupFiles: ['test/helpers/with_resolvers.ts'],
         },
       },
       {
         test: {
-          ...common,
+          ...withoutBroker,
           name: 'commands',
           include: ['test/commands/**/*.test.ts'],
-          setupFiles: ['test/helpers/with_resolvers.ts', 'test/helpers/mocked.ts'],
-          // There are many small files, so they share the modules that they import.
-          isolate: false,
+          setupFiles: [...withoutBroker.setupFiles, 'test/helpers/mock_network.ts'],
         },
       },
       {

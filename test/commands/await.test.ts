@@ -1,5 +1,5 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
 import {management, overview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -7,6 +7,8 @@ const alarms = (status: number) =>
   management()
     .get('/api/health/checks/alarms')
     .reply(status, status === 200 ? {status: 'ok'} : {status: 'failed', reason: 'There are alarms'})
+
+beforeEach(() => void fakeClock())
 
 describe('await', () => {
   it('repeats a check until it passes, and prints only its last output', async () => {

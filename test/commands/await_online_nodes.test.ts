@@ -1,5 +1,5 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
 import {management, overview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -13,6 +13,8 @@ const nodes = (...running: boolean[]) =>
     )
 const banner = (count: string, seconds: number) =>
   `Will wait for at least ${count} nodes to join the cluster of rabbit@one. Timeout: ${seconds} seconds.\n`
+
+beforeEach(() => void fakeClock())
 
 describe('await_online_nodes', () => {
   it('waits until enough nodes run, and prints no progress in a pipe', async () => {

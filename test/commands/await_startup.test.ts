@@ -1,5 +1,5 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
 import {management, notFound, overview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -11,6 +11,8 @@ const listening = (...protocols: string[]) => ({
 })
 const check = () => management().get('/api/health/checks/ready-to-serve-clients')
 const silent = {exitCode: 0, stdout: '', stderr: ''}
+
+beforeEach(() => void fakeClock())
 
 describe('await_startup', () => {
   it('waits while the broker refuses connections or cannot answer yet', async () => {

@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
+import {fakeClock} from '../helpers/clock.js'
 import {testCloseReason} from '../helpers/closing.js'
 import {management, notFound, origin, overview, whoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
@@ -108,9 +109,9 @@ describe('close_all_connections', () => {
 
   it('waits between two connections', async () => {
     expectClosing('a', 'c', 'd')
-    const start = performance.now()
+    const sleeps = fakeClock()
     await run(...words, '--per-connection-delay', '60')
-    expect(performance.now() - start).toBeGreaterThan(115)
+    expect(sleeps).toEqual([60, 60])
   })
 
   it('finds no connections in an unknown virtual host', async () => {

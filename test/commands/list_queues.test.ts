@@ -1,7 +1,8 @@
 import nock from 'nock'
-import {describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
+import {fakeClock} from '../helpers/clock.js'
 import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -22,6 +23,8 @@ const getTotals = (columns = 'name,messages', vhost = 'orders') =>
     .query({columns, ...totals})
 const banner = 'Timeout: 60.0 seconds ...\nListing queues for vhost orders ...\n'
 const words = ['list_queues', '-p', 'orders']
+
+beforeEach(() => void fakeClock())
 
 describe('list_queues', () => {
   testList({

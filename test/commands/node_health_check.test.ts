@@ -1,5 +1,5 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
 import {management, nodes, origin, overview} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
@@ -11,6 +11,8 @@ const notice = (seconds = 70, node = 'rabbit@one') =>
     `${advice}Timeout: ${seconds} seconds ...\nChecking health of node ${node} ...\n`,
   ].join('')
 const get = (node?: string) => management().get(`/api/healthchecks/node${node ? `/rabbit%40${node}` : ''}`)
+
+beforeEach(() => void fakeClock())
 
 describe('node_health_check', () => {
   const passed = {

@@ -1,6 +1,7 @@
-import {describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
+import {fakeClock} from '../helpers/clock.js'
 import {management, origin, overview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -11,6 +12,8 @@ const nodes = (...nodes: object[]) =>
   management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)
 const at = (node: string) => ['--url', origin, '-n', node, 'ping']
 const failed = (node: string, ms = 60_000) => `Error:\nFailed to connect and authenticate to ${node} in ${ms} ms\n`
+
+beforeEach(() => void fakeClock())
 
 describe('ping', () => {
   testBrokerCommand({words: at('rabbit@one'), banner: banner(), first: get})

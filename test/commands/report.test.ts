@@ -54,7 +54,7 @@ const ofVhost = (vhost: string) => [
   `Listing policies for vhost "${vhost}" ...\n\n`,
 ]
 
-describe('report', {timeout: 30_000}, () => {
+describe('report', () => {
   it('prints its parts one after the other, with a line between, and repeats some for each vhost', async () => {
     arrange()
     const {exitCode, stdout, stderr} = await run('report')

@@ -1,7 +1,5 @@
 import nock from 'nock'
 
-import './mocked.js'
-
 /** The default URL of rmqctl. */
 export const origin = 'http://localhost:15672'
 

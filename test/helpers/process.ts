@@ -2,7 +2,12 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {buffer, text} from 'node:stream/consumers'
 
+import {afterAll} from 'vitest'
+
 import {program} from './built.js'
+import {Resident} from './resident.js'
+
+const defaults = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0'}
 
 interface Options {
   env?: NodeJS.ProcessEnv
@@ -14,7 +19,7 @@ interface Options {
 /** Runs rmqctl in a process of its own, for tests of what it reads and writes byte for byte. */
 export async function runProcess(args: readonly string[], {env, stdin = '', stdout}: Options = {}) {
   const child = spawn(process.execPath, [program, ...args], {
-    env: {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...env},
+    env: {...defaults, ...env},
     stdio: ['pipe', stdout ?? 'pipe', 'pipe'],
   })
   child.stdin?.on('error', () => {}).end(stdin)
@@ -24,4 +29,20 @@ export async function runProcess(args: readonly string[], {env, stdin = '', stdo
     once(child, 'close'),
   ])
   return {exitCode: exitCode as number | null, bytes, stdout: bytes.toString(), stderr}
+}
+
+/**
+ * Returns a function like `runProcess` that uses one process for all command lines of a test file, which saves the time to
+ * start one. It runs one at a time, and does not see the output of programs that rmqctl starts.
+ */
+export function sharedProcess() {
+  const resident = new Resident(process.execPath)
+  afterAll(() => resident.close())
+  return (args: readonly string[], {env, stdin = ''}: Omit<Options, 'stdout'> = {}) =>
+    resident.run({
+      program: 'rmqctl',
+      args: [...args],
+      env: {...defaults, ...env},
+      stdin: Buffer.from(stdin).toString('base64'),
+    })
 }

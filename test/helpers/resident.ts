@@ -11,7 +11,9 @@ const script = fileURLToPath(new URL('resident_process.js', import.meta.url))
 export interface Line {
   program: string
   args: string[]
-  env: Record<string, string>
+  env: NodeJS.ProcessEnv
+  /** In Base64; empty by default. */
+  stdin?: string
 }
 
 /**

@@ -15,10 +15,13 @@ function kept(stream) {
   return () => Buffer.concat(chunks).toString()
 }
 
-process.on('message', async ({program, args, env}) => {
+process.on('message', async ({program, args, env, stdin}) => {
   const [stdout, stderr] = [kept(process.stdout), kept(process.stderr)]
-  // stdin cannot be read twice, so each command line gets a new empty one.
-  Object.defineProperty(process, 'stdin', {value: Readable.from([]), configurable: true})
+  // stdin cannot be read twice, so each command line gets a new one.
+  Object.defineProperty(process, 'stdin', {
+    value: Readable.from(stdin ? [Buffer.from(stdin, 'base64')] : []),
+    configurable: true,
+  })
   process.env = env
   const exitCode = await main(args, program)
   process.send({exitCode, stdout: stdout(), stderr: stderr()})

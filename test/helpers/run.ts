@@ -1,6 +1,5 @@
 import {main} from '../../src/main.js'
-// This import makes every test fail that makes an unexpected request, also one without mocks.
-import './mocked.js'
+import {assertNetworkBlocked} from './mocked.js'
 import {expectQuiet, searchOutcome, withTrace} from './scan.js'
 import {sources} from './sources.js'
 
@@ -18,6 +17,7 @@ const foreign = /^(RMQCTL_|RABBITMQ_|XDG_CONFIG_HOME$|https?_proxy$|no_proxy$|NO
  * error if the output, or a trace of the requests, contains a secret of the tests.
  */
 export async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: string[]): Promise<Outcome> {
+  assertNetworkBlocked()
   const outcome = {exitCode: 0, stdout: '', stderr: ''}
   const saved = {env: process.env, title: process.title, out: process.stdout.write, err: process.stderr.write}
   const own = Object.entries(saved.env).filter(([name]) => !foreign.test(name))
@@ -38,7 +38,8 @@ export async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: st
 export const run = (...argv: string[]) => runAs('rmqctl', {}, ...argv)
 
 const capture = (keep: (text: string) => void) =>
-  ((chunk: string | Uint8Array) => {
+  ((chunk: string | Uint8Array, onWritten?: unknown) => {
     keep(Buffer.from(chunk as Uint8Array).toString())
+    if (typeof onWritten === 'function') onWritten()
     return true
   }) as typeof process.stdout.write

@@ -6,8 +6,11 @@ import {afterAll, describe, expect, it} from 'vitest'
 
 import {split} from '../../src/command_line/aliases.js'
 import {management} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run, runAs} from '../helpers/run.js'
 import {runVia} from '../helpers/via.js'
+
+mockNetwork()
 
 const folder = mkdtempSync(join(tmpdir(), 'aliases-'))
 const file = join(folder, 'aliases')

@@ -1,7 +1,10 @@
 import {describe, expect, it} from 'vitest'
 
 import {management} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run} from '../helpers/run.js'
+
+mockNetwork()
 
 const queue = (name: string, messages?: number) => ({name, vhost: 'any', type: 'classic', messages})
 

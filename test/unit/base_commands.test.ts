@@ -1,13 +1,15 @@
 import {once} from 'node:events'
 import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
-import {setTimeout} from 'node:timers/promises'
 
 import nock from 'nock'
-import {describe, expect, it} from 'vitest'
-
+import {describe, expect, it, vi} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
 import {management, overview} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run, runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 describe('a timeout', () => {
   const text = (command: string, where: string, seconds: number) =>
@@ -27,11 +29,12 @@ describe('a timeout', () => {
   }
 
   it('limits the wait for an answer, and is shared by all requests of a command', async () => {
+    fakeClock()
     // nock leaves a socket open when a request is given up, so this uses a real server.
     nock.restore()
-    const server = createServer(async (request, response) => {
+    const server = createServer((request, response) => {
       // Each request alone would be answered in time.
-      await setTimeout(700)
+      vi.advanceTimersByTime(700)
       response
         .writeHead(request.method === 'GET' ? 404 : 201, {'content-type': 'application/json', vary: 'origin'})
         .end('{"error":"Object Not Found"}')
@@ -55,6 +58,7 @@ describe('a timeout', () => {
   })
 
   it('can come from the environment, below the flag', async () => {
+    fakeClock()
     const env = {RMQCTL_TIMEOUT: '0'}
     expect(await runAs('rmqctl', env, 'list_users')).toMatchObject({exitCode: 75})
     expect(await runAs('rmqctl', env, 'list_users', '-t', '1', '--dry-run')).toMatchObject({exitCode: 0})

@@ -12,7 +12,7 @@ afterEach(() => servers.close())
 
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent'}
 
-describe('a batch that is interrupted', {timeout: 60_000}, () => {
+describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {timeout: 60_000}, () => {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     it(`by ${signal} waits for the running commands, and says what was done`, async () => {
       const held: ServerResponse[] = []
@@ -25,12 +25,9 @@ describe('a batch that is interrupted', {timeout: 60_000}, () => {
         stderr += text
         if (text.startsWith('Waiting')) held[1]?.writeHead(204).end()
       })
-      const until = async (count: number) => {
-        while (held.length < count) await new Promise((resolve) => setTimeout(resolve, 10))
-      }
-      await until(1)
+      await expect.poll(() => held).toHaveLength(1)
       held[0]?.writeHead(204).end()
-      await until(2)
+      await expect.poll(() => held).toHaveLength(2)
       child.kill(signal)
       expect(await once(child, 'close')).toEqual([null, signal])
       expect(stderr).toBe(

@@ -5,7 +5,10 @@ import {describe, expect, it} from 'vitest'
 import {scan} from '../../src/command_line/scan.js'
 import {readValues} from '../../src/command_line/values.js'
 import {management, notFound, vhostCreator} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run} from '../helpers/run.js'
+
+mockNetwork()
 
 const switches = {
   quiet: Flags.boolean({char: 'q'}),

@@ -1,7 +1,10 @@
 import {describe, expect, it} from 'vitest'
 
 import {management, origin} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run, runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 const start = "curl -sS --fail-with-body -g --path-as-is --noproxy '*'"
 

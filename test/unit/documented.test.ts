@@ -2,8 +2,11 @@ import {describe, expect, it} from 'vitest'
 
 import {connection} from '../../src/command_line/flags.js'
 import {environmentLayer, type Key, keys} from '../../src/settings/layers.js'
+import {blockNetwork} from '../helpers/mocked.js'
 import {pages} from '../helpers/pages.js'
 import {run} from '../helpers/run.js'
+
+blockNetwork()
 
 /** A profile cannot have these settings. */
 const apart = ['config', 'profile', 'trace_http']

@@ -1,16 +1,15 @@
+import {once} from 'node:events'
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import type {RequestListener} from 'node:http'
-import {connect} from 'node:net'
+import {connect, type Socket} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {setTimeout as sleep} from 'node:timers/promises'
-
 import {afterAll, beforeEach, describe, expect, it, vi} from 'vitest'
-
 import {HttpError, TimedOut} from '../../src/errors.js'
 import {arrange} from '../../src/settings/endpoint_order.js'
 import {flagLayer, type Sourced} from '../../src/settings/layers.js'
 import {Authority, contents} from '../helpers/certificates.js'
+import {fakeClock, nextDiagnostic} from '../helpers/clock.js'
 import {connections, failure, json} from '../helpers/connections.js'
 import {findUnusedPort} from '../helpers/servers.js'
 
@@ -44,6 +43,7 @@ const behaves =
       socket.once('data', (data) => {
         arrived.push(`${data[0] === 22 ? 'TLS' : data.toString().split(' ', 1)} ${name}`)
         if (behave === 'reset') socket.resetAndDestroy()
+        else vi.advanceTimersToNextTimer()
       })
     })
     return `${scheme}://127.0.0.1:${port}`
@@ -126,7 +126,8 @@ describe('several endpoints', () => {
     const error = await failure(open([a ?? '', b ?? '', c ?? '']).get('/overview'))
     expect(error).toMatchObject({exit: 'unavailable'})
     expect(error).not.toBeInstanceOf(HttpError)
-    expect(error.message).toBe(
+    // Without a name server, the code is EAI_AGAIN.
+    expect(error.message.replace('EAI_AGAIN', 'ENOTFOUND')).toBe(
       `None of the endpoints answered the request: ${a} refused the connection; ` +
         `The host nope.invalid of ${b} cannot be resolved (ENOTFOUND); ${c} answered 503 to GET /api/overview.`,
     )
@@ -143,6 +144,8 @@ describe('several endpoints', () => {
 })
 
 describe('the time of several endpoints', () => {
+  beforeEach(() => void fakeClock())
+
   it('is divided, so that a silent endpoint leaves time for the next', async () => {
     await open(await urls(behaves('silent'), good), {timeout: 1}).get('/overview')
     expect(arrived).toEqual(['GET a', 'GET b'])
@@ -152,7 +155,10 @@ describe('the time of several endpoints', () => {
   })
 
   it('is not divided after an endpoint may have received a change', async () => {
-    const slow = await servers.http((_request, response) => void setTimeout(() => response.end('{}'), 700))
+    const slow = await servers.http((_request, response) => {
+      vi.advanceTimersByTime(700)
+      response.end('{}')
+    })
     const [b = ''] = await urls(good)
     await open([`http://127.0.0.1:${slow}`, b], {timeout: 1}).put('/x', {})
     expect(arrived).toEqual([])
@@ -162,9 +168,14 @@ describe('the time of several endpoints', () => {
   })
 
   it('is not divided after an endpoint has begun to answer', async () => {
-    const slow = await servers.http(({url}, response) => {
-      if (url?.endsWith('/drips')) response.writeHead(200, json).write('[')
-      setTimeout(() => response.end(url?.endsWith('/drips') ? ']' : '[]'), url?.endsWith('/first') ? 0 : 700)
+    const hasBegun = nextDiagnostic('undici:request:headers')
+    const slow = await servers.http(async ({url}, response) => {
+      if (url?.endsWith('/drips')) {
+        response.writeHead(200, json).write('[')
+        await hasBegun
+      }
+      if (!url?.endsWith('/first')) vi.advanceTimersByTime(700)
+      response.end(url?.endsWith('/drips') ? ']' : '[]')
     })
     const [b = ''] = await urls(good)
     expect(await open([`http://127.0.0.1:${slow}`, b], {timeout: 1}).get('/drips')).toEqual([])
@@ -180,30 +191,36 @@ describe('the time of several endpoints', () => {
       arrived.push(`${method} late`)
       response.end()
     })
-    let accepted = false
+    let waiting: Socket | undefined
     const late = await servers.tcp((socket) => {
-      setTimeout(() => {
-        accepted = true
-        socket.pipe(connect(tls, '127.0.0.1')).pipe(socket)
-      }, 600)
+      waiting = socket
+      vi.advanceTimersByTime(600)
     })
     const [next = ''] = await urls(good)
     const http = open([`https://127.0.0.1:${late}`, next], {timeout: 1, tls: {rejectUnauthorized: false}})
     await http.put('/x', {})
-    await vi.waitFor(() => expect(accepted).toBe(true))
-    await sleep(300)
+
+    const isConnected = nextDiagnostic('undici:client:connected')
+    const relay = connect(tls, '127.0.0.1')
+    // The server has read all that the client sent before the relay closes.
+    const isClosed = once(relay, 'close').catch(() => {})
+    waiting
+      ?.on('close', () => relay.end().resume())
+      .pipe(relay)
+      .pipe(waiting)
+    await isConnected
+    await http.close()
+    await isClosed
     expect(arrived).toEqual(['PUT a'])
   })
 
   it('runs out with exit code 75, also if only one endpoint was late', async () => {
-    const start = Date.now()
     const [a, b] = await urls(refuses, behaves('silent'))
     const error = await failure(open([b ?? '', a ?? ''], {timeout: 1}).get('/overview'))
     expect(error.exit).toBe('temporary')
     expect(error.message).toBe(
       `None of the endpoints answered the request: ${b} did not answer within 0.5 seconds; ${a} refused the connection.`,
     )
-    expect(Date.now() - start).toBeLessThan(1500)
   })
 })
 

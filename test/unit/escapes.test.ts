@@ -5,7 +5,10 @@ import {join} from 'node:path'
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {management, notFound, overview} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run, runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 /**
  * These names set a window title, clear the screen, change the colour, use a C1 control character, and change the direction

@@ -20,7 +20,10 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {doubtOf} from '../../src/output/file_owners.js'
 import {arrange} from '../../src/settings/endpoint_order.js'
 import {profileLayer} from '../../src/settings/layers.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 const top = mkdtempSync(join(realpathSync(tmpdir()), 'rmqctl-trust-'))
 afterAll(() => rmSync(top, {recursive: true}))
@@ -43,7 +46,7 @@ function make(path: string, mode: number, text?: string): string {
 
 const why = async (file: string) => (await doubtOf(file))?.why
 
-describe('a file can be trusted', () => {
+describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
   it('that is our own, or does not exist yet', async () => {
     expect(await why(make('x', 0o644, ''))).toBeUndefined()
     expect(await why(join(folder, 'not', 'yet'))).toBeUndefined()
@@ -64,12 +67,12 @@ describe('a file can be trusted', () => {
   })
 
   it('that a shell provides as a pipe', () => {
-    const script = `cd '${process.cwd()}' && exec '${process.execPath}' dist/../bin/run.cjs config check --config <(printf '[a]\\nvhost="v"\\n')`
+    const script = `cd '${process.cwd()}' && exec '${process.execPath}' bin/run.cjs config check --config <(printf '[a]\\nvhost="v"\\n')`
     expect(execFileSync('bash', ['-c', script], {encoding: 'utf8', env: {HOME: folder}})).toContain('vhost')
   })
 })
 
-describe('a file cannot be trusted', () => {
+describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => {
   it('that others may write, or a folder above it', async () => {
     const file = make('x', 0o622, '')
     expect(await why(file)).toBe(`others can write to ${file}`)
@@ -117,7 +120,7 @@ describe('a file cannot be trusted', () => {
   })
 })
 
-describe('the file that stores the turn of round-robin', () => {
+describe.skipIf(process.platform === 'win32')('the file that stores the turn of round-robin', () => {
   const order = {value: 'round-robin', source: '', layer: profileLayer({}, 'x', '/x')}
   const turn = () => join(folder, '.cache/rmqctl/turn')
   const arranged = () => arrange(['a', 'b'], order, {HOME: folder})
@@ -153,7 +156,7 @@ describe('the file that stores the turn of round-robin', () => {
   })
 })
 
-describe('a program that a file names', () => {
+describe.skipIf(process.platform === 'win32')('a program that a file names', () => {
   const trail = () => join(folder, 'trail')
   /** The settings that name a program, with a command that would run it. */
   const naming = [

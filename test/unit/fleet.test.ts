@@ -6,7 +6,10 @@ import nock from 'nock'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {notFound} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 const folder = mkdtempSync(join(tmpdir(), 'fleet-'))
 afterAll(() => rmSync(folder, {recursive: true}))

@@ -2,8 +2,10 @@ import {beforeEach, describe, expect, it} from 'vitest'
 
 import {Redactor} from '../../src/output/hidden.js'
 import {redactor, speakAs} from '../../src/output/streams.js'
-import {runProcess} from '../helpers/process.js'
+import {sharedProcess} from '../helpers/process.js'
 import {stubBroker, temporaryFile} from '../helpers/stub_broker.js'
+
+const runShared = sharedProcess()
 
 let secrets: Redactor
 beforeEach(() => {
@@ -57,14 +59,14 @@ describe('the secrets of a definitions file', () => {
     const {env} = await stubBroker({'GET /definitions': {queues}, 'GET /vhosts': []})
     const stdin = `validate ${withPassword()}\nexport_definitions -`
     const args = ['batch', '-', '--parallel', '1', ...more]
-    const {exitCode, stdout} = await runProcess(args, {env: {...env, PW: 'billing'}, stdin})
+    const {exitCode, stdout} = await runShared(args, {env: {...env, PW: 'billing'}, stdin})
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.stringContaining('billing.invoices')})
   })
 
   it.each(['change', 'create', 'user', 'action'])('do not alter keys and keywords: %s', async (PW) => {
     const {env} = await stubBroker(empty)
     const diff = async (...args: string[]) =>
-      (await runProcess(['diff', withPassword(), '--formatter', ...args], {env: {...env, PW}})).stdout
+      (await runShared(['diff', withPassword(), '--formatter', ...args], {env: {...env, PW}})).stdout
     const plan = {changes: [{action: 'create', kind: 'user', name: 'app'}]}
     expect(JSON.parse(await diff('json'))).toMatchObject(plan)
     expect(JSON.parse(await diff('json', '--profile', 'eu', '--profile', 'us'))).toMatchObject([
@@ -87,7 +89,7 @@ describe('the secrets of a definitions file', () => {
     const {env} = await stubBroker(empty)
     const file = temporaryFile('users.yaml', "users: [{name: 'app-${env:PW}', password: bunny, tags: []}]")
     const args = line.replace('FILE', file).split(' ')
-    const {stdout, stderr} = await runProcess(args, {env: {...env, PW: 's3cret'}, stdin: `apply ${file}`})
+    const {stdout, stderr} = await runShared(args, {env: {...env, PW: 's3cret'}, stdin: `apply ${file}`})
     expect(stdout).toContain('app-${env:PW}')
     expect(stdout + stderr).not.toContain('s3cret')
   })

@@ -106,7 +106,7 @@ describe('requests', () => {
     const http = open(`http://127.0.0.1:${port}`)
     await Promise.all([http.get('/a'), http.get('/b'), http.get('/c')])
     await http.close()
-    await vi.waitFor(() => expect(sockets.size).toBe(0))
+    await expect.poll(() => sockets.size).toBe(0)
   })
 
   it('are not sent if the client is only created and closed, twice', async () => {

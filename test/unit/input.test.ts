@@ -6,8 +6,10 @@ import {describe, expect, it} from 'vitest'
 import {decodeText, NotText} from '../../src/command_line/input.js'
 import {readTextLines} from '../../src/command_line/input_streams.js'
 import {root} from '../helpers/built.js'
-import {runProcess} from '../helpers/process.js'
+import {runProcess, sharedProcess} from '../helpers/process.js'
 import {stubBroker, temporaryFile} from '../helpers/stub_broker.js'
+
+const runShared = sharedProcess()
 
 type Encode = (text: string) => Buffer
 
@@ -136,7 +138,7 @@ describe.each(Object.entries(sources))('%s', (_, {text, args, refused}) => {
   async function run(encode: Encode) {
     const {url, env, requests} = await stubBroker(responses)
     const stdin = encode(text(url))
-    const outcome = await runProcess(args(temporaryFile('input', stdin), url), {env, stdin})
+    const outcome = await runShared(args(temporaryFile('input', stdin), url), {env, stdin})
     const sent = requests.flatMap(({body, authorization = ''}) => [
       body,
       `${Buffer.from(authorization.replace('Basic ', ''), 'base64')}"`.replace(':', '"'),

@@ -6,8 +6,11 @@ import {describe, expect, it} from 'vitest'
 import {ActionCommand} from '../../src/base_commands/action.js'
 import {connection, general, meaningless, tableSwitches} from '../../src/command_line/flags.js'
 import {root} from '../helpers/built.js'
+import {blockNetwork} from '../helpers/mocked.js'
 import {run} from '../helpers/run.js'
 import {manifest} from '../helpers/sources.js'
+
+blockNetwork()
 
 const {commands} = manifest
 

@@ -2,7 +2,10 @@ import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {configFile} from '../helpers/config_file.js'
 import {management, notFound, overview} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 const usual = process.stdout.isTTY
 beforeEach(() => {

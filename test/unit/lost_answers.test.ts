@@ -1,10 +1,11 @@
 import type {RequestListener} from 'node:http'
 
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, vi} from 'vitest'
 
 import {TimedOut, ToolError, UnknownOutcome} from '../../src/errors.js'
 import type {Http} from '../../src/http/client.js'
 import {finishChange} from '../../src/http/unknown_outcomes.js'
+import {fakeClock} from '../helpers/clock.js'
 import {connections, failure, json} from '../helpers/connections.js'
 
 const {servers, open} = connections()
@@ -12,7 +13,9 @@ const {servers, open} = connections()
 /** The requests in order, and the ways in which their answers are lost. */
 let arrived: string[] = []
 let losses: RequestListener[] = []
+let sleeps: number[]
 beforeEach(() => {
+  sleeps = fakeClock()
   arrived = []
 })
 
@@ -95,7 +98,7 @@ describe('a change whose answer is lost', () => {
     ['it is a POST', [drop], (http) => http.post('/x', {})],
     ['a gateway gave up waiting, so that it may yet come', [gateway(504)], (http) => http.put('/x', {})],
     ['nothing may be repeated', [drop], (http) => http.put('/x', {}), {retries: 0}],
-    ['the time is over', [() => {}], (http) => http.put('/x', {}), {timeout: 1}],
+    ['the time is over', [() => void vi.advanceTimersByTime(1000)], (http) => http.put('/x', {}), {timeout: 1}],
   ]
   for (const [name, lost, change, more] of doubtful) {
     it(`stays in doubt if ${name}`, async () => {
@@ -115,11 +118,10 @@ describe('a change whose answer is lost', () => {
   })
 
   it('is given up if no answer ever comes, within its time limit', async () => {
-    const start = Date.now()
     expect(await failure((await openLosing(Array(99).fill(drop), 204, {timeout: 1})).put('/x', {}))).toBeInstanceOf(
       UnknownOutcome,
     )
-    expect(Date.now() - start).toBeLessThan(2000)
-    expect(arrived.length).toBeGreaterThan(2)
+    expect(sleeps).toEqual([100, 200, 400, 300])
+    expect(arrived).toEqual(['PUT a', 'PUT b', 'PUT a', 'PUT b'])
   })
 })

@@ -1,8 +1,11 @@
 import {expect, it} from 'vitest'
 
 import {management} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {commands} from '../helpers/node_words.js'
 import {run} from '../helpers/run.js'
+
+mockNetwork()
 
 /** A server reads these names as a part of the path, so the request would reach another object or a whole list. */
 const unaddressable = ['', '.', '..']

@@ -3,7 +3,10 @@ import {expect, it} from 'vitest'
 
 import {Http, path} from '../../src/http/client.js'
 import {json} from '../helpers/connections.js'
+import {blockNetwork} from '../helpers/mocked.js'
 import {settings} from '../helpers/settings.js'
+
+blockNetwork()
 
 it('nock sees the requests of the client', async () => {
   nock('http://mq:15672').get('/api/vhosts/orders%2Feu').reply(200, {name: 'orders/eu'}, json)

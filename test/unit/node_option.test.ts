@@ -6,8 +6,11 @@ import {parse} from 'shell-quote'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {management, nodes, origin, overview} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {commands} from '../helpers/node_words.js'
 import {run, runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 /** Arguments for commands whose example reads stdin or a missing file. */
 const instead: Record<string, string[]> = {

@@ -3,7 +3,7 @@ import {createRequire} from 'node:module'
 
 import {Command} from '@oclif/core/command'
 import nock from 'nock'
-import {afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
+import {afterAll, afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
 
 import type {BaseCommand} from '../../src/base_commands/base.js'
 import {OclifCommand} from '../../src/base_commands/oclif.js'
@@ -11,6 +11,9 @@ import type ListVhosts from '../../src/commands/list_vhosts.js'
 import {Recorder} from '../../src/http/recorder.js'
 import {root} from '../helpers/built.js'
 import {management} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
+
+mockNetwork()
 
 /** The build has only a part of oclif, so these tests use its classes. */
 const load = (file: string) => createRequire(import.meta.url)(`${root}/dist/commands/${file}`).default
@@ -24,6 +27,7 @@ beforeEach(() => {
   vi.stubEnv('RMQCTL_CONFIG', '/dev/null')
 })
 afterEach(() => vi.unstubAllEnvs())
+afterAll(() => vi.restoreAllMocks())
 const textOf = (spy: typeof out) => spy.mock.calls.map(([text]) => text).join('')
 
 /** Runs a command that does this work. */

@@ -4,9 +4,12 @@ import {dirname, join} from 'node:path'
 
 import {expect, it} from 'vitest'
 import {Authority} from '../helpers/certificates.js'
+import {blockNetwork} from '../helpers/mocked.js'
 import {blocksOf, pages} from '../helpers/pages.js'
 import {run} from '../helpers/run.js'
 import {manifest} from '../helpers/sources.js'
+
+blockNetwork()
 
 const root = new URL('../../', import.meta.url)
 

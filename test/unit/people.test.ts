@@ -4,8 +4,11 @@ import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {configFile} from '../helpers/config_file.js'
 import {management, notFound} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {brokerWith, classic, definitionsFile} from '../helpers/provisioning.js'
 import {run, runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 /** What rmqctl says only on a terminal, and only under its own name. */
 

@@ -20,6 +20,7 @@ afterAll(async () => {
 
 const said: string[] = []
 vi.spyOn(process.stderr, 'write').mockImplementation((text) => said.push(String(text)) > 0)
+afterAll(() => vi.restoreAllMocks())
 afterEach(() => void said.splice(0))
 
 /** Reads the settings from a profile in rabbitmqadmin's file. */

@@ -1,15 +1,17 @@
 import type {RequestListener} from 'node:http'
 
-import {beforeEach, describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
 import {connections, failure, json} from '../helpers/connections.js'
 import {findUnusedPort} from '../helpers/servers.js'
 
 const {servers, open} = connections()
 
-/** When each request came, in milliseconds after the first. */
+/** When each request came, in milliseconds on the fake clock. */
 let times: number[] = []
+let sleeps: number[]
 beforeEach(() => {
+  sleeps = fakeClock()
   times = []
 })
 
@@ -82,13 +84,20 @@ describe('retries', () => {
     expect(http.url).toBe(`http://127.0.0.1:${second}`)
   })
 
-  it('wait less than half a second in total, with jitter', async () => {
-    const start = Date.now()
-    const http = open(`http://127.0.0.1:${await findUnusedPort()}`, {retries: 2})
-    await http.get('/x').catch(() => {})
-    expect(Date.now() - start).toBeGreaterThanOrEqual(150)
-    await failure(http.get('/x'))
-    expect(Date.now() - start).toBeLessThan(1500)
+  it.each([
+    [0, [50, 100]],
+    [1, [100, 200]],
+  ])('wait less than half a second in total, with jitter: %d gives %j ms', async (random, delays) => {
+    const url = await flaky(99, replies(502))
+    const jitter = vi.spyOn(Math, 'random').mockReturnValue(random)
+    const timers = vi.spyOn(globalThis, 'setTimeout')
+    onTestFinished(() => {
+      for (const spy of [jitter, timers]) spy.mockRestore()
+    })
+    await failure(open(url, {retries: 2}).get('/x'))
+    // undici has timers of its own.
+    expect(timers.mock.calls.map(([, ms]) => ms)).toEqual(expect.arrayContaining(delays))
+    expect(times).toEqual([0, 0, 0])
   })
 
   it('do not repeat a request that timed out', async () => {
@@ -102,24 +111,25 @@ describe('retries', () => {
 
 describe('Retry-After', () => {
   it('is obeyed, in seconds and as a date', async () => {
+    vi.setSystemTime('2026-01-01T00:00:00Z')
     const soon = () => new Date(Date.now() + 2000).toUTCString()
-    for (const header of [() => '1', soon]) {
+    for (const [header, waitMs] of [
+      [() => '1', 1000],
+      [soon, 2000],
+    ] as const) {
       times = []
       await open(await flaky(1, replies(503, {'retry-after': header()})), {retries: 1, timeout: 5}).get('/x')
-      const [first = 0, second = 0] = times
-      expect(second - first).toBeGreaterThanOrEqual(850)
-      expect(second - first).toBeLessThan(3000)
+      expect(times).toEqual([0, waitMs])
     }
   })
 
   it('beyond the timeout causes an error at once', async () => {
     for (const more of [{timeout: 2}, {}]) {
       times = []
-      const start = Date.now()
       const url = await flaky(1, replies(429, {'retry-after': '3600'}))
       expect(await failure(open(url, {retries: 2, ...more}).get('/x'))).toMatchObject({status: 429, exit: 'temporary'})
       expect(times).toHaveLength(1)
-      expect(Date.now() - start).toBeLessThan(1000)
+      expect(sleeps).toEqual([])
     }
   })
 

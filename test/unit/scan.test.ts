@@ -1,8 +1,11 @@
 import {describe, expect, it} from 'vitest'
 
 import {management} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run, runAs} from '../helpers/run.js'
 import {findSecret, search, searchOutcome} from '../helpers/scan.js'
+
+mockNetwork()
 
 const base64 = (text: string) => Buffer.from(text).toString('base64')
 const everyByte = (text: string) =>

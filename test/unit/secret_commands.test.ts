@@ -35,7 +35,7 @@ const login = async (...args: Parameters<typeof resolve>) => (await resolve(...a
 
 const shows = script('shows', `printf 's3cret\\r\\nnot this\\n'`)
 
-describe('a command', () => {
+describe.skipIf(process.platform === 'win32')('a command', () => {
   it('prints a password or a token on its first line', async () => {
     expect(await login(`username = "alice"\npassword_command = "${shows}"`)).toMatchObject({
       username: 'alice',

@@ -7,7 +7,10 @@ import {describe, expect, it} from 'vitest'
 
 import {withoutSecrets} from '../../src/command_line/masking.js'
 import {management, notFound} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run, runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 /** Values of a parameter that contain a secret, and how they must be printed. */
 const values = [
@@ -134,17 +137,20 @@ describe('a secret in the command line of --via', () => {
 })
 
 describe('--print-curl', () => {
-  it('prints variables for the secrets of a change, which the shell expands', async () => {
-    management().get('/api/users/alice').reply(404, notFound)
-    const {stdout} = await run('add_user', 'alice', 's3cret "x"', '--print-curl')
-    expect(stdout).toContain('# RMQCTL_SECRET: password, as it stands in quotes in JSON\n')
-    const [, body] = / --data-binary (.*) '[^ ]*'\n$/.exec(stdout) ?? []
-    const env = {RMQCTL_SECRET: 'hunter2 \\"x\\"'}
-    const said = execFileSync('sh', ['-c', `printf %s ${body}`], {env, encoding: 'utf8'})
-    expect(JSON.parse(said)).toMatchObject({password: 'hunter2 "x"'})
-  })
+  it.skipIf(process.platform === 'win32')(
+    'prints variables for the secrets of a change, which the shell expands',
+    async () => {
+      management().get('/api/users/alice').reply(404, notFound)
+      const {stdout} = await run('add_user', 'alice', 's3cret "x"', '--print-curl')
+      expect(stdout).toContain('# RMQCTL_SECRET: password, as it stands in quotes in JSON\n')
+      const [, body] = / --data-binary (.*) '[^ ]*'\n$/.exec(stdout) ?? []
+      const env = {RMQCTL_SECRET: 'hunter2 \\"x\\"'}
+      const said = execFileSync('sh', ['-c', `printf %s ${body}`], {env, encoding: 'utf8'})
+      expect(JSON.parse(said)).toMatchObject({password: 'hunter2 "x"'})
+    },
+  )
 
-  it('prints one variable for each secret, also in a body on stdin', async () => {
+  it.skipIf(process.platform === 'win32')('prints one variable for each secret, also in a body on stdin', async () => {
     const filler = `$HOME \`x\` \\ ${'x'.repeat(30_000)}`
     const value = JSON.stringify({'src-uri': 'amqp://a:s3cret@h', 'dest-uri': 'amqp://b:hunter2@h', filler})
     const {stdout} = await run('set_parameter', 'shovel', 'x', value, '--print-curl')
@@ -156,9 +162,10 @@ describe('--print-curl', () => {
   })
 })
 
-it('needs little time also for a malicious text', () => {
+it('does not backtrack catastrophically on a malicious text', () => {
   const long = ['://', 'a=', 'pass', '"', "'", '{"', '://a:b', '{', '"\\', 'a '].map((part) => part.repeat(50_000))
-  const start = performance.now()
+  // CPU time does not depend on the load of the machine.
+  const before = process.cpuUsage()
   for (const text of long) withoutSecrets(text)
-  expect(performance.now() - start).toBeLessThan(20_000)
+  expect(process.cpuUsage(before).user / 1e6).toBeLessThan(20)
 })

@@ -1,8 +1,9 @@
 import type {Socket} from 'node:net'
 
-import {describe, expect, it} from 'vitest'
+import {describe, expect, it, vi} from 'vitest'
 
 import {TimedOut} from '../../src/errors.js'
+import {fakeClock, nextDiagnostic} from '../helpers/clock.js'
 import {connections, failure} from '../helpers/connections.js'
 
 const {servers, open} = connections()
@@ -125,7 +126,11 @@ describe('a connection', () => {
 
 describe('the time', () => {
   it('of --timeout limits all requests together', async () => {
-    const port = await servers.http((_request, response) => void setTimeout(() => response.end('{}'), 600))
+    fakeClock()
+    const port = await servers.http((_request, response) => {
+      vi.advanceTimersByTime(600)
+      response.end('{}')
+    })
     const http = open(`http://127.0.0.1:${port}`, {timeout: 1})
     await http.get('/overview')
     const error = await failure(http.as({username: 'a', password: 'b'}).get('/overview'))
@@ -136,13 +141,15 @@ describe('the time', () => {
   })
 
   it('of --timeout also ends an answer that arrives slowly', async () => {
+    fakeClock()
     const port = await servers.tcp((socket) => {
       socket.once('data', () => socket.write(`${head}content-length: 1000\r\n\r\n[`))
-      const timer = setInterval(() => socket.write(' '), 100)
-      socket.on('close', () => clearInterval(timer))
     })
-    const error = await failure(open(`http://127.0.0.1:${port}`, {timeout: 1}).get('/overview'))
-    expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
+    const hasBegun = nextDiagnostic('undici:request:headers')
+    const failing = failure(open(`http://127.0.0.1:${port}`, {timeout: 1}).get('/overview'))
+    await hasBegun
+    vi.advanceTimersByTime(1000)
+    expect(await failing).toMatchObject({exit: 'temporary', limit: 'deadline'})
   })
 
   it('of 0 seconds ends before the first request', async () => {

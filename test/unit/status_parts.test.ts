@@ -1,5 +1,5 @@
-import {describe, expect, it} from 'vitest'
-
+import Table from 'cli-table3'
+import {describe, expect, it, vi} from 'vitest'
 import {isCore} from '../../src/api/erlang_applications.js'
 import {isAtLeast} from '../../src/api/releases.js'
 import {Float} from '../../src/erlang/float.js'
@@ -56,11 +56,13 @@ describe('applications of the core', () => {
 })
 
 describe('a box around a tall text', () => {
-  it('has a line for each line of text, and is drawn quickly', () => {
+  it('has a line for each line of text, and gives cli-table3 no tall cell, for which it would need long', () => {
     const lines = Array.from({length: 400}, (_, index) => `line ${index} ${'x'.repeat(80)}`)
-    const start = performance.now()
+    const draw = vi.spyOn(Table.prototype, 'toString')
     const drawn = boxed([['Output'], [lines.join('\n')], ['end']]).split('\n')
-    expect(performance.now() - start).toBeLessThan(5000)
+    const cells = (draw.mock.contexts as string[][][]).flatMap((table) => [...table].flat())
+    draw.mockRestore()
+    expect(cells).toEqual(['Output', ...lines, 'end'])
     expect(drawn).toHaveLength(lines.length + 7)
     expect(drawn[2]).toMatch(/^├─+┤$/)
     expect(drawn[3]).toMatch(/^│ line 0 x+ +│$/)

@@ -2,7 +2,10 @@ import {afterEach, describe, expect, it, vi} from 'vitest'
 
 import {sectionOrder} from '../../src/help/original.js'
 import {management} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run, runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 const call = '[--node <node>] [--timeout <timeout>] [--longnames] [--quiet] <command> [<command options>]'
 const usageOf = (tool: string) => `\nUsage\n\n${tool} ${call}\n\nAvailable commands:\n\nHelp:\n\n`

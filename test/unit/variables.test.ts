@@ -6,17 +6,24 @@ import {connection, consent, general} from '../../src/command_line/flags.js'
 import {withoutVariable} from '../../src/command_line/variables.js'
 import {keys} from '../../src/settings/layers.js'
 import {pages} from '../helpers/pages.js'
-import {runProcess} from '../helpers/process.js'
+import {runProcess, sharedProcess} from '../helpers/process.js'
 import {stubBroker, temporaryFile} from '../helpers/stub_broker.js'
 import {writeRecorder} from '../helpers/via.js'
 
+const runShared = sharedProcess()
+
 /** Runs a command line against a stub broker. */
-async function run(line: string, variables: NodeJS.ProcessEnv, stdin = '') {
+async function run(
+  line: string,
+  variables: NodeJS.ProcessEnv,
+  stdin = '',
+  start: typeof runShared | typeof runProcess = runShared,
+) {
   const {env, writes, requests} = await stubBroker({
     'GET /users': [{name: 'app', tags: []}],
     'GET /queues/%2F/q': {name: 'q'},
   })
-  const outcome = await runProcess(line.split(' '), {env: {...env, ...variables}, stdin})
+  const outcome = await start(line.split(' '), {env: {...env, ...variables}, stdin})
   return {...outcome, requests, writes: writes().map(({route}) => route)}
 }
 
@@ -42,10 +49,13 @@ describe('RMQCTL_DRY_RUN', () => {
     expect((await run('--script-name rabbitmqctl delete_queue q', dry)).stderr).toBe('')
   })
 
-  it.each(['reset', 'delete_queue q --via-always'])("reaches the node's own tool: %s", async (line) => {
-    const RMQCTL_VIA = writeRecorder(dirname(temporaryFile('empty', '')))
-    expect(JSON.parse((await run(line, {...dry, RMQCTL_VIA})).stdout).words).toContain('--dry-run')
-  })
+  it.skipIf(process.platform === 'win32').each(['reset', 'delete_queue q --via-always'])(
+    "reaches the node's own tool: %s",
+    async (line) => {
+      const RMQCTL_VIA = writeRecorder(dirname(temporaryFile('empty', '')))
+      expect(JSON.parse((await run(line, {...dry, RMQCTL_VIA}, '', runProcess)).stdout).words).toContain('--dry-run')
+    },
+  )
 
   it('lets lists, checks and help run', async () => {
     expect((await run('list_vhosts -s', dry)).stdout).toBe('/\n')
@@ -91,10 +101,9 @@ describe('the variable of each global option', () => {
     const args = (lines[option] ?? 'config show').split(' ')
     const value = values[option] ?? '1'
     const base = {RMQCTL_URL: 'https://mq', ...(option === 'key' && {RMQCTL_CERT: 'cert.pem'})}
-    const [without, withVariable] = await Promise.all([
-      runProcess(args, {env: base}),
-      runProcess(args, {env: {...base, [variableOf(option)]: value}}),
-    ])
+    const start = args.includes('--via') ? runProcess : runShared
+    const without = await start(args, {env: base})
+    const withVariable = await start(args, {env: {...base, [variableOf(option)]: value}})
     expect(withVariable.stdout + withVariable.stderr).not.toBe(without.stdout + without.stderr)
     expect(withVariable.stderr).not.toContain('is ignored')
     expect(pages['docs/configuration.md']).toContain(`\`${variableOf(option)}\``)
@@ -106,13 +115,13 @@ describe('the variable of each global option', () => {
       .find((line) => line.split('|')[1]?.includes(`\`--${option}\``))
     expect(row?.split('|')[2]?.trim()).toMatch(/^(none)?$/)
     expect(keys).not.toContain(option.replaceAll('-', '_'))
-    expect((await runProcess(['config', 'path'], {env: {[variableOf(option)]: '1'}})).stderr).toContain(
+    expect((await runShared(['config', 'path'], {env: {[variableOf(option)]: '1'}})).stderr).toContain(
       variableOf(option),
     )
   })
 
   it('help options names those that are absent', async () => {
-    const {stdout} = await runProcess(['help', 'options'])
+    const {stdout} = await runShared(['help', 'options'])
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`have neither: ${absent.map((name) => `--${name}`).join(', ')},`)
   })
 

@@ -7,10 +7,14 @@ import {afterEach, expect, it} from 'vitest'
 
 import {globals as flags} from '../../src/command_line/flags.js'
 import type {Entry} from '../../src/command_line/manifest.js'
+import {fakeClock} from '../helpers/clock.js'
 import {notFound} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {text} from '../helpers/names.js'
 import {runAs} from '../helpers/run.js'
 import {manifest} from '../helpers/sources.js'
+
+mockNetwork()
 
 const globals = Object.fromEntries(Object.entries(flags).map(([name, {char, type}]) => [name, {name, char, type}]))
 const read = (file: string) => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8')
@@ -141,6 +145,7 @@ function answerAll([status, body]: (typeof answers)[number]) {
 }
 
 it('no command line causes a stack trace, an internal error or an undocumented exit code', async () => {
+  fakeClock()
   const holds = async (words: string[], given: (typeof answers)[number]) => {
     nock.cleanAll()
     answerAll(given)

@@ -1,7 +1,10 @@
 import {describe, expect, it} from 'vitest'
 
 import {management, overview, whoami} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run, runAs} from '../helpers/run.js'
+
+mockNetwork()
 
 // These tests show how --vhost limits commands that are about all virtual hosts.
 

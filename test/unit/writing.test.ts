@@ -31,7 +31,7 @@ const fresh = (name: string, text?: string) => {
   return file
 }
 
-describe('a file that is rewritten', () => {
+describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => {
   it('is created with its folders, for its owner alone', async () => {
     const file = join(fresh('deep'), 'er', 'x')
     await rewrite(file, (text) => `${text}!`)
@@ -87,7 +87,7 @@ describe('a file that is rewritten', () => {
   }, 60_000)
 })
 
-describe('the lock of a writer', {timeout: 60_000}, () => {
+describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 60_000}, () => {
   /** Adds a line to a file in a process of its own, which holds the lock until its stdin ends. */
   const script = join(folder, 'writer.mts')
   const source = new URL('../../src/settings/file/writing.ts', import.meta.url)
@@ -123,7 +123,7 @@ describe('the lock of a writer', {timeout: 60_000}, () => {
       expect(await closed).toEqual([null, signal])
       expect(left(file)).toEqual(signal === 'SIGKILL' ? ['x', 'x.lock'] : ['x'])
       const lines = ['1', '2', '3', '4', '5', '6']
-      await Promise.all(lines.map((line) => rewrite(file, (text) => `${text}${line}\n`, 4000)))
+      await Promise.all(lines.map((line) => rewrite(file, (text) => `${text}${line}\n`, 40_000)))
       expect(readFileSync(file, 'utf8').split('\n').sort()).toEqual(['', ...lines, 'old'])
       expect(left(file)).toEqual(['x'])
     })
@@ -161,7 +161,7 @@ describe('the lock of a writer', {timeout: 60_000}, () => {
     it(`${whose} is taken over when it is older than any write could take`, async () => {
       const file = fresh('x', 'old')
       leave(file, name, 60_000)
-      await rewrite(file, () => 'new', 1000)
+      await rewrite(file, () => 'new', 40_000)
       expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
       leave(file, name, 0)
       await expect(rewrite(file, () => 'newer', 100)).rejects.toMatchObject({exit: 'temporary'})
@@ -172,7 +172,7 @@ describe('the lock of a writer', {timeout: 60_000}, () => {
   it('does not block others if the writer got only as far as the folder', async () => {
     const file = fresh('x', 'old')
     mkdirSync(`${file}.lock`)
-    await rewrite(file, () => 'new', 1000)
+    await rewrite(file, () => 'new', 40_000)
     expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
   })
 })

@@ -1,5 +1,5 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../../helpers/clock.js'
 import {management, overview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
@@ -14,6 +14,8 @@ const quorum = (leader: string) => ({type: 'quorum', leader})
 const stream = (leader: string) => ({type: 'stream', leader})
 const words = ['queues', 'rebalance', 'all', '--formatter', 'json']
 const value = (...rows: unknown[]) => `${JSON.stringify({node: 'rabbit@one', result: 'ok', value: rows})}\n`
+
+beforeEach(() => void fakeClock())
 
 describe('queues rebalance', () => {
   it('waits until the leaders are spread evenly and counts them', async () => {
@@ -55,7 +57,7 @@ describe('queues rebalance', () => {
     }
   })
 
-  it('counts the leaders when they have stopped moving', {timeout: 10_000}, async () => {
+  it('counts the leaders when they have stopped moving', async () => {
     overview('4.0.5')
     list().reply(200, [quorum('a'), quorum('a'), stream('a')])
     start().reply(204)

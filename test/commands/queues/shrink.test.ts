@@ -1,6 +1,7 @@
-import {describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it} from 'vitest'
 
 import {testList} from '../../helpers/base_commands.js'
+import {fakeClock} from '../../helpers/clock.js'
 import {management, nodes, overview, whoami} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
@@ -20,6 +21,8 @@ const refused = (reason: string) => ({error: 'service_unavailable', reason})
 const words = ['queues', 'shrink', 'rabbit@two']
 const status = (queue: string) => management().get(`/api/queues/quorum/%2F/${queue}/status`)
 const last = 'error: the last node cannot be removed'
+
+beforeEach(() => void fakeClock())
 
 describe('queues shrink', () => {
   testList({

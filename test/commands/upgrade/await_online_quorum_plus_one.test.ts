@@ -1,5 +1,5 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../../helpers/clock.js'
 import {management, notFound, overview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
@@ -16,6 +16,8 @@ const critical = {status: 'failed', reason: 'There are queues that would lose th
 const words = ['upgrade', 'await_online_quorum_plus_one']
 const banner = (seconds: number, queues = 'quorum queues and streams') =>
   `Will wait for a quorum + 1 of nodes to be online for all ${queues} for ${seconds} seconds...\n`
+
+beforeEach(() => void fakeClock())
 
 describe('upgrade await_online_quorum_plus_one', () => {
   it('waits until the node is no longer critical, and prints no progress in a pipe', async () => {

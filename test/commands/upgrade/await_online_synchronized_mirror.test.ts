@@ -1,5 +1,5 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../../helpers/clock.js'
 import {management, overview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
@@ -16,6 +16,8 @@ const words = ['upgrade', 'await_online_synchronized_mirror']
 const banner = (seconds: number) =>
   `Will wait for a synchronised mirror be online for all classic mirrored queues for ${seconds} seconds...\n`
 const complaint = 'time is up, no synchronised mirror came online for at least some classic mirrored queues'
+
+beforeEach(() => void fakeClock())
 
 describe('upgrade await_online_synchronized_mirror', () => {
   it('waits until the mirrors of the node are synchronised', async () => {

@@ -1,0 +1,57 @@
+import {subscribe, unsubscribe} from 'node:diagnostics_channel'
+import {syncBuiltinESMExports} from 'node:module'
+import timers from 'node:timers/promises'
+
+import {onTestFinished, vi} from 'vitest'
+
+import {deadlineTimer} from '../../src/http/clock.js'
+
+/**
+ * Stops the clock until the test ends, so that no timeout depends on the load of the machine. Time passes only when the
+ * program sleeps, which then takes no real time, and with `vi.advanceTimersByTime`.
+ *
+ * The global `setTimeout` stays real, because undici and nock need it.
+ *
+ * @returns the durations of the program's sleeps, in milliseconds
+ */
+export function fakeClock(): number[] {
+  const sleeps: number[] = []
+  vi.useFakeTimers({toFake: ['Date', 'hrtime', 'setInterval', 'clearInterval']})
+  const sleep = vi.spyOn(timers, 'setTimeout').mockImplementation(async (ms = 0) => {
+    sleeps.push(ms)
+    const end = Date.now() + ms
+    // Sleeps that start together overlap.
+    await timers.setImmediate()
+    if (vi.isFakeTimers()) vi.advanceTimersByTime(Math.max(0, end - Date.now()))
+  })
+  const deadline = vi.spyOn(deadlineTimer, 'start').mockImplementation((onEnd, ms) => {
+    const cancel = () => clearInterval(timer)
+    const timer = setInterval(
+      () => {
+        cancel()
+        onEnd()
+      },
+      Math.max(1, ms),
+    )
+    return cancel
+  })
+  syncBuiltinESMExports()
+  onTestFinished(() => {
+    deadline.mockRestore()
+    sleep.mockRestore()
+    vi.useRealTimers()
+    syncBuiltinESMExports()
+  })
+  return sleeps
+}
+
+/** Resolves when undici next publishes on a diagnostics channel, such as `undici:request:headers`. */
+export function nextDiagnostic(channel: string, matches = (_message: never) => true): Promise<void> {
+  return new Promise((resolve) => {
+    const listener = (message: unknown) => {
+      if (matches(message as never)) resolve()
+    }
+    subscribe(channel, listener)
+    onTestFinished(() => void unsubscribe(channel, listener))
+  })
+}

@@ -1,0 +1,3 @@
+import {mockNetwork} from './mocked.js'
+
+mockNetwork()
