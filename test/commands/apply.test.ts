@@ -1,7 +1,6 @@
-import {setTimeout} from 'node:timers/promises'
-
-import {describe, expect, it} from 'vitest'
-
+import {describe, expect, it, vi} from 'vitest'
+import {fakeClock, nextDiagnostic} from '../helpers/clock.js'
+import {FakeBroker, numbered} from '../helpers/fake_broker.js'
 import {management, notFound} from '../helpers/management.js'
 import {brokerWith, classic, comparedWith, definitionsFile} from '../helpers/provisioning.js'
 import {run} from '../helpers/run.js'
@@ -51,6 +50,7 @@ describe('apply', () => {
   })
 
   it('imports few objects first, and more at a time if the broker is fast', async () => {
+    fakeClock()
     const names = Array.from({length: 900}, (_, index) => `q${index}`)
     const sizes: number[] = []
     brokerWith([])
@@ -124,14 +124,79 @@ describe('apply on a broker that becomes unavailable', () => {
       .get(/^\/api\/vhosts/)
       .optionally()
       .reply(200, [{name: '/'}])
+    const hasFailed = nextDiagnostic(
+      'undici:request:trailers',
+      ({request}: {request: {method: string}}) => request.method === 'PUT',
+    )
     let sent = 0
     api.put(/^\/api\/users\//).reply(async () => {
       if (++sent === 1) return [500, {error: 'Internal Server Error', reason: 'down'}]
-      await setTimeout(300)
+      await hasFailed
+      await vi.dynamicImportSettled()
       return [201]
     })
     const {stdout} = await run('apply', definitionsFile(JSON.stringify({users})))
     expect(sent).toBe(8)
     expect(stdout).toContain('32 not started')
+  })
+})
+
+describe('apply on a broker that changes after the plan was made', () => {
+  /** Calls a function once the plan is made: apply then checks the permissions of the user. */
+  function brokerThatChanges(change: (broker: FakeBroker) => void): FakeBroker {
+    fakeClock()
+    const broker = new FakeBroker()
+    for (const name of ['kept', 'orders']) broker.addQueue(name)
+    broker.on(/^GET \/users\/guest\/permissions/, () => {
+      change(broker)
+      return [200, [{vhost: '/', configure: '.*', write: '.*', read: '.*'}]]
+    })
+    return broker
+  }
+
+  const prune = () => run('apply', '--prune', '--yes', definitionsFile('queues: [{name: kept}]'))
+
+  it('prunes a queue that is still empty', async () => {
+    const broker = brokerThatChanges(() => {})
+    expect(await prune()).toMatchObject({exitCode: 0})
+    expect(broker.writes).toEqual(['DELETE /queues/orders'])
+  })
+
+  it('does not prune a queue that was declared again with other arguments', async () => {
+    const broker = brokerThatChanges((changed) => changed.addQueue('orders', [], {'x-max-priority': 5}))
+    expect((await prune()).stdout).toContain('it has changed since the plan was made')
+    expect(broker.writes).toEqual([])
+  })
+
+  it('does not prune a queue that has messages now', async () => {
+    const broker = brokerThatChanges((changed) => changed.addQueue('orders', numbered(1)))
+    expect((await prune()).stdout).toContain('it is in use since the plan was made')
+    expect(broker.writes).toEqual([])
+  })
+})
+
+describe('apply with a policy that limits the length of a queue', () => {
+  const limit = () =>
+    run('apply', definitionsFile('policies: [{name: short, pattern: ^orders$, definition: {max-length: 2}}]'))
+
+  it('changes nothing if the queue would drop messages', async () => {
+    fakeClock()
+    const broker = new FakeBroker()
+    broker.addQueue('orders', numbered(3))
+    expect(await limit()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('--allow-data-loss')})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('changes nothing if the queue has grown beyond the limit since the plan was made', async () => {
+    fakeClock()
+    const broker = new FakeBroker()
+    const queue = broker.addQueue('orders', numbered(1))
+    let counts = 0
+    broker.on(/^GET \/queues$/, () => {
+      if (++counts === 2) queue.messages = numbered(3)
+    })
+    const outcome = await limit()
+    expect(outcome.stdout).toContain('would lose messages by now')
+    expect(broker.writes).toEqual([])
   })
 })

@@ -1,9 +1,41 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+
+let broker: FakeBroker
+beforeEach(() => {
+  broker = new FakeBroker()
+  broker.addExchange('events', 'direct')
+  broker.addQueue('orders')
+})
 
 describe('declare_binding', () => {
   it('exits with 64 without arguments, before any request', async () => {
     expect(await run('declare_binding')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
+  it('creates a binding once', async () => {
+    const declare = () => run('declare_binding', 'events', 'orders', '--routing-key', 'paid')
+    expect(await declare()).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringMatching(/\nThe binding was created\n$/),
+      stderr: '',
+    })
+    expect(await declare()).toMatchObject({exitCode: 0, stdout: expect.stringContaining('already there')})
+    expect(broker.writes).toEqual(['POST /bindings/e/events/q/orders'])
+    expect(broker.bindings).toMatchObject([{routing_key: 'paid'}])
+  })
+
+  it('exits with 65 if the queue does not exist', async () => {
+    expect(await run('-q', 'declare_binding', 'events', 'other')).toEqual({
+      exitCode: 65,
+      stdout: '',
+      stderr: "Error: there is no queue 'other' in vhost '/'.\n",
+    })
+  })
+
+  it('exits with 77 if the broker refuses access', async () => {
+    broker.on(/^POST /, () => accessRefused)
+    expect(await run('-q', 'declare_binding', 'events', 'orders')).toMatchObject({exitCode: 77, stdout: ''})
   })
 })

@@ -1,9 +1,49 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+
+let broker: FakeBroker
+beforeEach(() => {
+  broker = new FakeBroker()
+  broker.addExchange('events', 'direct')
+  broker.addQueue('orders')
+  for (const key of ['paid', 'sent']) broker.bind('events', 'orders', key)
+})
 
 describe('delete_binding', () => {
   it('exits with 64 without arguments, before any request', async () => {
     expect(await run('delete_binding')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
+  it('deletes the binding with the routing key, and no other', async () => {
+    expect(await run('delete_binding', 'events', 'orders', '--routing-key', 'paid')).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
+    expect(broker.bindings).toMatchObject([{routing_key: 'sent'}])
+  })
+
+  it('deletes nothing if several bindings match', async () => {
+    expect(await run('delete_binding', 'events', 'orders')).toMatchObject({
+      exitCode: 64,
+      stderr: expect.stringContaining('2 bindings match'),
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('exits with 69 if the broker responds with 204 and keeps the binding', async () => {
+    broker.on(/^DELETE /, () => [204])
+    expect(await run('delete_binding', 'events', 'orders', '--routing-key', 'paid')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('still has it'),
+    })
+  })
+
+  it('exits with 77 if the broker refuses access', async () => {
+    broker.on(/^DELETE /, () => accessRefused)
+    expect(await run('-q', 'delete_binding', 'events', 'orders', '--routing-key', 'paid')).toMatchObject({
+      exitCode: 77,
+      stdout: '',
+    })
   })
 })

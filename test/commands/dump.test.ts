@@ -1,9 +1,34 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+
+let broker: FakeBroker
+beforeEach(() => {
+  broker = new FakeBroker()
+})
 
 describe('dump', () => {
   it('takes one file', async () => {
     expect(await run('dump', 'a.yaml', 'b.yaml')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
+  it('prints the definitions without built-in objects', async () => {
+    broker.addExchange('amq.topic', 'topic')
+    broker.addExchange('events', 'topic')
+    broker.addQueue('orders', [], {'x-max-length': 10})
+    broker.bind('events', 'orders', 'paid')
+    const {exitCode, stdout, stderr} = await run('dump', '--formatter', 'json')
+    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
+    expect(JSON.parse(stdout)).toMatchObject({
+      exchanges: [{name: 'events', type: 'topic'}],
+      queues: [{name: 'orders', arguments: {'x-max-length': 10}}],
+      bindings: [{source: 'events', destination: 'orders', routing_key: 'paid'}],
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('exits with 77 and prints nothing if the broker refuses access', async () => {
+    broker.on(/^GET \/vhosts/, () => accessRefused)
+    expect(await run('dump')).toMatchObject({exitCode: 77, stdout: ''})
   })
 })

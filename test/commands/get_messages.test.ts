@@ -1,9 +1,69 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {accessRefused, FakeBroker, numbered} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+
+const backup = ['get_messages', 'orders', '--remove', '--formatter', 'json_stream']
+const payloadsIn = (lines: string) =>
+  lines
+    .trimEnd()
+    .split(/\n+/)
+    .map((line) => JSON.parse(line).payload)
+
+let broker: FakeBroker
+beforeEach(() => {
+  broker = new FakeBroker()
+  broker.addQueue('orders', numbered(3))
+})
 
 describe('get_messages', () => {
   it('exits with 64 without arguments, before any request', async () => {
     expect(await run('get_messages')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
+  it('prints messages and leaves them in the queue', async () => {
+    expect(await run('-q', 'get_messages', 'orders', '--count', '2', '--raw')).toEqual({
+      exitCode: 0,
+      stdout: 'm1\nm2',
+      stderr: '',
+    })
+    expect(broker.payloadsOf('orders')).toEqual(['m1', 'm2', 'm3'])
+  })
+
+  it('removes the messages that it has printed', async () => {
+    const {exitCode, stdout} = await run(...backup, '--count', '2')
+    expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 0, printed: ['m1', 'm2']})
+    expect(broker.payloadsOf('orders')).toEqual(['m3'])
+  })
+
+  it('prints a message that it has removed in place of one that a consumer took', async () => {
+    let requests = 0
+    broker.on(/^POST /, () => {
+      if (++requests === 2) broker.queues.get('orders')?.messages.shift()
+    })
+    const {exitCode, stdout, stderr} = await run(...backup)
+    expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 0, printed: ['m1', 'm2']})
+    expect(stderr).toContain("1 of these messages had left 'orders'")
+  })
+
+  it('says that the last message may still be in the queue if its removal fails with 500', async () => {
+    broker.on(/^POST /, ({ackmode}) => (ackmode === 'ack_requeue_false' ? [500, {error: 'internal'}] : undefined))
+    const {exitCode, stdout, stderr} = await run(...backup)
+    expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 69, printed: ['m1']})
+    expect(stderr).toContain("The last message of the output may still be in 'orders' too")
+  })
+
+  it('rejects nothing while the dead-letter queue is down', async () => {
+    broker.addQueue('orders', numbered(1), {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
+    broker.addQueue('failed').reported = {state: 'down'}
+    expect(await run('get_messages', 'orders', '--reject')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining("queue 'failed' in vhost '/' is down"),
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('exits with 77 if the broker refuses access', async () => {
+    broker.on(/^POST /, () => accessRefused)
+    expect(await run('-q', 'get_messages', 'orders')).toMatchObject({exitCode: 77, stdout: ''})
   })
 })

@@ -1,9 +1,132 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
+import {accessRefused, FakeBroker, numbered} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+
+const contents = () => ({a: broker.payloadsOf('a'), b: broker.payloadsOf('b')})
+
+let broker: FakeBroker
+beforeEach(() => {
+  fakeClock()
+  broker = new FakeBroker()
+  broker.addQueue('a', numbered(3))
+  broker.addQueue('b')
+})
 
 describe('move_messages', () => {
   it('exits with 64 without arguments, before any request', async () => {
     expect(await run('move_messages')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
+  it('moves all messages in order, and removes its shovel and exchange', async () => {
+    expect(await run('move_messages', 'a', 'b')).toEqual({
+      exitCode: 0,
+      stdout: "Moving messages from 'a' to 'b' in vhost '/' ...\n3 messages moved\n",
+      stderr: '',
+    })
+    expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('moves no more than --count', async () => {
+    expect(await run('move_messages', 'a', 'b', '--count', '2')).toMatchObject({exitCode: 0})
+    expect(contents()).toEqual({a: ['m3'], b: ['m1', 'm2']})
+  })
+
+  it('starts one shovel for each 1,000 messages', async () => {
+    broker.addQueue('a', numbered(2500))
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
+    expect(broker.startedShovels.map((shovel) => shovel['src-delete-after'])).toEqual([1000, 1000, 500])
+  })
+
+  it.each([
+    [{'x-max-length': 2}, "'b' keeps at most 2 messages and would drop 1 of 3"],
+    [{'x-max-length-bytes': 5}, "'b' keeps at most 5 B"],
+    [{'x-message-ttl': 1000}, "'b' has no consumer and deletes messages after"],
+    [{'x-expires': 60_000}, "'b' is deleted with its messages"],
+  ])('moves nothing to a queue with %j', async (args, reason) => {
+    broker.addQueue('b', [], args)
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 2, stderr: expect.stringContaining(reason)})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('lets the destination drop messages with --allow-data-loss', async () => {
+    broker.addQueue('b', [], {'x-max-length': 2})
+    expect(await run('move_messages', 'a', 'b', '--allow-data-loss')).toMatchObject({exitCode: 0})
+    expect(contents()).toEqual({a: [], b: ['m2', 'm3']})
+  })
+
+  it('stops when a destination with reject-publish is full', async () => {
+    broker.addQueue('b', [], {'x-max-length': 2, 'x-overflow': 'reject-publish'})
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('only 2 of 3 messages could be moved'),
+    })
+    expect(contents()).toEqual({a: ['m3'], b: ['m1', 'm2']})
+  })
+
+  it('loses no message that the destination rejects, because a publisher has filled it meanwhile', async () => {
+    const {messages} = broker.addQueue('b', [], {'x-max-length': 3, 'x-overflow': 'reject-publish'})
+    broker.on(/^POST \/definitions/, () => void messages.push({payload: 'other'}))
+    await run('move_messages', 'a', 'b')
+    expect(contents()).toEqual({a: ['m3'], b: ['other', 'm1', 'm2']})
+  })
+
+  it.each([
+    ['a stream', {type: 'stream'}],
+    ['an auto-delete queue', {auto_delete: true}],
+    ['down', {state: 'down'}],
+  ])('moves nothing if the source is %s', async (text, reported) => {
+    broker.addQueue('a', numbered(3)).reported = reported
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining(`is ${text}`),
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('exits with 3 if the destination goes down during the move', async () => {
+    const destination = broker.addQueue('b')
+    broker.on(/^POST \/definitions/, () => {
+      destination.reported = {state: 'down'}
+    })
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining("the move stopped, since queue 'b'"),
+    })
+  })
+
+  it('publishes to an exchange', async () => {
+    broker.addExchange('events', 'fanout')
+    broker.bind('events', 'b')
+    expect(await run('move_messages', 'a', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
+    expect(contents()).toEqual({a: [], b: ['m1', 'm2', 'm3']})
+  })
+
+  it('keeps unroutable messages in the source', async () => {
+    broker.addQueue('a', [{payload: 'paid', headers: {kind: 'paid'}}, {payload: 'unroutable'}])
+    broker.addExchange('events', 'headers')
+    broker.bind('events', 'b', '', {arguments: {kind: 'paid'}})
+    expect(await run('move_messages', 'a', 'events', '--to-exchange')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('only 1 of 2 messages'),
+    })
+    expect(contents()).toEqual({a: ['unroutable'], b: ['paid']})
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('exits with 69 and removes its exchange if the shovel plugin is disabled', async () => {
+    broker.on(/^POST \/definitions/, () => [400, {error: 'bad_request', reason: 'component shovel not found'}])
+    expect(await run('move_messages', 'a', 'b')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining('enable rabbitmq_shovel'),
+    })
+    expect(contents()).toEqual({a: ['m1', 'm2', 'm3'], b: []})
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('exits with 77 if the broker refuses access', async () => {
+    broker.on(/^PUT \/exchanges/, () => accessRefused)
+    expect(await run('-q', 'move_messages', 'a', 'b')).toMatchObject({exitCode: 77, stdout: ''})
   })
 })

@@ -1,9 +1,62 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
+
+const toFailed = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'}
+const deadLetter = (queue: string) => ({
+  payload: `from ${queue}`,
+  headers: {'x-last-death-queue': queue, 'x-last-death-reason': 'rejected'},
+})
+
+let broker: FakeBroker
+beforeEach(() => {
+  fakeClock()
+  broker = new FakeBroker()
+  for (const name of ['orders', 'mails']) broker.addQueue(name, [], toFailed)
+})
 
 describe('requeue_messages', () => {
   it('exits with 64 without arguments, before any request', async () => {
     expect(await run('requeue_messages')).toMatchObject({exitCode: 64, stdout: ''})
+  })
+
+  it('sends each dead letter back to its queue, and keeps other messages', async () => {
+    broker.addQueue('failed', [deadLetter('orders'), {payload: 'other'}, deadLetter('mails')])
+    const {exitCode, stdout} = await run('requeue_messages', 'failed')
+    expect(exitCode).toBe(0)
+    expect(stdout).toContain(
+      "1 message went back to 'orders'\n1 message went back to 'mails'\n1 message stayed in 'failed'\n",
+    )
+    expect(['orders', 'mails', 'failed'].map(broker.payloadsOf)).toEqual([['from orders'], ['from mails'], ['other']])
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('stops before a queue would drop its oldest messages', async () => {
+    broker.addQueue('orders', [{payload: 'old'}], {'x-dead-letter-exchange': 'missing', 'x-max-length': 2})
+    broker.addQueue('failed', [deadLetter('orders'), deadLetter('orders')])
+    expect(await run('requeue_messages', 'failed')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringContaining('only 1 of 2 messages'),
+    })
+    expect(['orders', 'failed'].map(broker.payloadsOf)).toEqual([['old', 'from orders'], ['from orders']])
+  })
+
+  it('moves nothing while a queue that dead-letters here is down', async () => {
+    broker.addQueue('failed', [deadLetter('orders')])
+    broker.addQueue('orders', [], toFailed).reported = {state: 'down'}
+    expect(await run('requeue_messages', 'failed')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining("queue 'orders' in vhost '/' is down"),
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('exits with 77 and removes its queues and exchanges if the broker refuses a binding', async () => {
+    broker.addQueue('failed', [deadLetter('orders')])
+    broker.on(/^POST \/bindings/, () => accessRefused)
+    expect(await run('-q', 'requeue_messages', 'failed')).toMatchObject({exitCode: 77, stdout: ''})
+    expect(broker.payloadsOf('failed')).toEqual(['from orders'])
+    expect(broker.leftovers).toEqual([])
   })
 })

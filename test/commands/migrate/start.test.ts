@@ -43,6 +43,33 @@ describe('migrate start', () => {
     expect(sent.flatMap(({parameters = []}) => parameters)).toMatchObject([
       {name: 'rmqctl-migrate-b', value: {'src-uri': 'amqp:///%2F', 'dest-uri': 'amqp://guest:s3cret@blue:5673/%2F'}},
     ])
+    // With any other mode, the shovel loses the messages that the other cluster does not confirm.
+    expect(sent.flatMap(({parameters = []}) => parameters)).toMatchObject([{value: {'ack-mode': 'on-confirm'}}])
+  })
+
+  it('gives the shovels a user of their own with --make-user, which may write only to the exchanges of the migration', async () => {
+    const queue = {vhost: '/', name: 'a', type: 'classic', durable: true, arguments: {}, messages: 0}
+    const bound = {'/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}]}
+    const common = {...bound, '/api/vhosts': [{name: '/'}], '/api/queues/%2F': [queue]}
+    clusters({
+      blue: {...common, '/api/overview': {rabbitmq_version: '4.0.5', listeners: [{protocol: 'amqp', port: 5672}]}},
+      green: common,
+    })
+    const imports: {parameters?: {value: Record<string, string>}[]}[] = []
+    for (const name of ['blue', 'green'])
+      nock(`http://${name}:15672`)
+        .persist()
+        .post('/api/definitions', (body) => imports.push(body) > 0)
+        .reply(204, '', {vary: 'origin'})
+    nock('http://blue:15672')
+      .defaultReplyHeaders({vary: 'origin'})
+      .put(/^\/api\/users\/rmqctl-migrate/, ({tags}) => String(tags) === 'impersonator')
+      .reply(201)
+      .put(/^\/api\/permissions\/%2F\/rmqctl-migrate/, {configure: '^$', write: '^rmqctl-migrate-', read: '.*'})
+      .reply(201)
+    expect(await migrate('start', '--make-user')).toMatchObject({exitCode: 0})
+    const [shovel] = imports.flatMap(({parameters = []}) => parameters)
+    expect(shovel?.value['dest-uri']).toMatch(/^amqp:\/\/rmqctl-migrate[^:]*:[0-9a-f]{48}@blue:5672\/%2F$/)
   })
 
   const celery = {vhost: '/', name: 'celery', type: 'classic', durable: true, arguments: {}, messages: 0}

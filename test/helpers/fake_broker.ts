@@ -1,0 +1,313 @@
+import type {Received} from '../../src/api/messages.js'
+import {management, notFound} from './management.js'
+
+type Fields = Record<string, unknown>
+type Reply = [status: number, body?: object]
+
+export interface FakeMessage {
+  payload: string
+  headers?: Fields
+}
+
+export interface FakeQueue {
+  name: string
+  type: string
+  arguments: Fields
+  messages: FakeMessage[]
+  /** How many messages it has ever accepted. */
+  published: number
+  /** Fields that replace those in the API's responses, such as a `state` or a stale count. */
+  reported: Fields
+}
+
+interface Binding {
+  source: string
+  destination: string
+  destination_type: string
+  routing_key: string
+  arguments: Fields
+}
+
+/** Runs before the broker handles a request. A reply replaces that of the broker. */
+type Hook = ((body: Fields) => Reply | undefined) | ((body: Fields) => void)
+
+export const numbered = (count: number, headers?: Fields): FakeMessage[] =>
+  Array.from({length: count}, (_, index) => ({payload: `m${index + 1}`, ...(headers && {headers})}))
+
+/**
+ * Mocks a management API that keeps state, with the virtual host `/`. It is for procedures of many requests, whose tests
+ * check where the messages are in the end. A shovel does all its work when it is created.
+ */
+export class FakeBroker {
+  readonly queues = new Map<string, FakeQueue>()
+  readonly exchanges = new Map<string, Fields>()
+  bindings: Binding[] = []
+  readonly policies = new Map<string, Fields>()
+  readonly globalParameters = new Map<string, unknown>()
+  /** The shovels that have not ended. */
+  readonly shovels = new Map<string, Fields>()
+  /** The definitions of all shovels that were ever created. */
+  readonly startedShovels: Fields[] = []
+  /** The queues that have a consumer. */
+  readonly consumed = new Set<string>()
+  /** Method and path of each request, without `/api`, the virtual host and the query: `DELETE /queues/orders`. */
+  readonly requests: string[] = []
+  readonly #hooks: [RegExp, Hook][] = []
+
+  constructor(readonly version = '4.2.5') {
+    for (const method of ['GET', 'PUT', 'POST', 'DELETE'])
+      management()
+        .persist()
+        .intercept(/^\/api\//, method)
+        .optionally()
+        .reply(async (request: Request) => {
+          const text = await request.text()
+          return this.#handle(method, new URL(request.url), text ? JSON.parse(text) : {})
+        })
+  }
+
+  get writes(): string[] {
+    return this.requests.filter((request) => !request.startsWith('GET '))
+  }
+
+  /** The names of the objects that rmqctl has created for itself and not deleted. */
+  get leftovers(): string[] {
+    const all = [this.queues, this.exchanges, this.policies, this.globalParameters, this.shovels]
+    return all.flatMap((objects) => [...objects.keys()]).filter((name) => name.startsWith('rmqctl-'))
+  }
+
+  addQueue(name: string, messages: FakeMessage[] = [], args: Fields = {}): FakeQueue {
+    const type = String(args['x-queue-type'] ?? 'classic')
+    const queue = {name, type, arguments: args, messages, published: 0, reported: {}}
+    this.queues.set(name, queue)
+    return queue
+  }
+
+  addExchange(name: string, type: string, more: Fields = {}): void {
+    this.exchanges.set(name, {
+      name,
+      vhost: '/',
+      type,
+      durable: true,
+      auto_delete: false,
+      internal: false,
+      arguments: {},
+      ...more,
+    })
+  }
+
+  bind(source: string, destination: string, key = '', more: Partial<Binding> = {}): void {
+    const binding = {source, destination, destination_type: 'queue', routing_key: key, arguments: {}, ...more}
+    if (!this.bindings.some((each) => JSON.stringify(each) === JSON.stringify(binding))) this.bindings.push(binding)
+  }
+
+  payloadsOf = (queue: string) => this.queues.get(queue)?.messages.map(({payload}) => payload)
+
+  /** Adds a hook for the requests that match, in the form of `requests`. */
+  on(request: RegExp, hook: Hook): void {
+    this.#hooks.push([request, hook])
+  }
+
+  #handle(method: string, url: URL, body: Fields): Reply {
+    const path = url.pathname.replace(/^\/api|\/%2F(?=\/|$)/g, '')
+    const request = `${method} ${path}`
+    this.requests.push(request)
+    for (const [pattern, hook] of this.#hooks) {
+      const reply = pattern.test(request) && hook(body)
+      if (reply) return reply
+    }
+    const [kind = '', ...names] = path.slice(1).split('/').map(decodeURIComponent)
+    if (method !== 'GET') return this.#change(`${method} ${kind}`, names, body)
+    if (url.pathname === '/api/vhosts/%2F') return [200, {name: '/'}]
+    const found = this.#read(kind, names)
+    if (found === undefined) return [404, notFound]
+    return [200, url.searchParams.has('page') ? {items: found} : found]
+  }
+
+  #read(kind: string, [name, ...rest]: string[]): object | undefined {
+    const bindings = this.bindings.map((each) => ({...each, vhost: '/', properties_key: each.routing_key || '~'}))
+    switch (kind) {
+      case 'overview':
+        return {node: 'rabbit@one', cluster_name: 'mq', rabbitmq_version: this.version}
+      case 'whoami':
+        return {name: 'guest', tags: ['administrator']}
+      case 'vhosts':
+        return name === undefined ? [{name: '/', cluster_state: {'rabbit@one': 'running'}}] : []
+      case 'queues': {
+        if (name === undefined) return [...this.queues.values()].map((queue) => this.#describe(queue))
+        if (rest[0] === 'bindings') return bindings.filter(({destination}) => destination === name)
+        const queue = this.queues.get(name)
+        return queue && this.#describe(queue)
+      }
+      case 'exchanges':
+        if (name === undefined) return [...this.exchanges.values()]
+        if (rest[0] === 'bindings') return bindings.filter((each) => each[rest[1] as 'source' | 'destination'] === name)
+        return this.exchanges.get(name)
+      case 'bindings':
+        return bindings.filter(
+          (each) => name === undefined || (each.source === rest[0] && each.destination === rest[2]),
+        )
+      case 'consumers':
+        return [...this.consumed].map((queue) => ({
+          queue: {name: queue, vhost: '/'},
+          channel_details: {name: 'worker (1)'},
+        }))
+      case 'policies':
+        return [...this.policies.values()]
+      case 'global-parameters':
+        return [...this.globalParameters].map(([key, value]) => ({name: key, value}))
+      case 'parameters': {
+        const all = [...this.shovels].map(([key, value]) => ({vhost: '/', component: 'shovel', name: key, value}))
+        return rest[0] === undefined ? all : all.find((each) => each.name === rest[0])
+      }
+      default:
+        return []
+    }
+  }
+
+  #describe({name, type, arguments: args, messages, published, reported}: FakeQueue): Fields {
+    return {
+      ...{name, vhost: '/', type, durable: true, auto_delete: false, exclusive: false, arguments: args},
+      ...{state: 'running', node: 'rabbit@one', consumers: this.consumed.has(name) ? 1 : 0},
+      ...{messages: messages.length, messages_ready: messages.length, messages_unacknowledged: 0},
+      ...{message_bytes: messages.map(({payload}) => payload).join('').length, message_stats: {publish: published}},
+      ...reported,
+    }
+  }
+
+  #change(action: string, [name = '', ...rest]: string[], body: Fields): Reply {
+    switch (action) {
+      case 'PUT queues':
+        if (this.queues.has(name)) return [204]
+        this.addQueue(name, [], body.arguments as Fields)
+        return [201]
+      case 'DELETE queues':
+        this.bindings = this.bindings.filter(({destination}) => destination !== name)
+        return this.queues.delete(name) ? [204] : [404, notFound]
+      case 'POST queues':
+        return this.#get(name, body)
+      case 'PUT exchanges':
+        this.addExchange(name, String(body.type), body)
+        return [201]
+      case 'DELETE exchanges':
+        this.bindings = this.bindings.filter(({source, destination}) => source !== name && destination !== name)
+        return this.exchanges.delete(name) ? [204] : [404, notFound]
+      case 'POST exchanges': {
+        const message = {payload: String(body.payload)}
+        return [200, {routed: this.#publish(name, String(body.routing_key), message) !== 'unroutable'}]
+      }
+      case 'POST bindings': {
+        const [source = '', type, destination = ''] = rest
+        this.bind(source, destination, '', {...body, destination_type: type === 'q' ? 'queue' : 'exchange'})
+        return [201]
+      }
+      case 'DELETE bindings':
+        this.bindings = this.bindings.filter(
+          (each) => each.source !== rest[0] || each.destination !== rest[2] || (each.routing_key || '~') !== rest[3],
+        )
+        return [204]
+      case 'PUT policies':
+        this.policies.set(name, {...body, name, vhost: '/'})
+        return [201]
+      case 'DELETE policies':
+        return this.policies.delete(name) ? [204] : [404, notFound]
+      case 'PUT global-parameters':
+        this.globalParameters.set(name, body.value)
+        return [201]
+      case 'DELETE global-parameters':
+        return this.globalParameters.delete(name) ? [204] : [404, notFound]
+      case 'DELETE parameters':
+        return this.shovels.delete(rest[0] ?? '') ? [204] : [404, notFound]
+      case 'POST definitions':
+        this.#import(body as Record<string, Fields[]>)
+        return [204]
+      default:
+        return [405, {error: `the fake broker lacks ${action}`}]
+    }
+  }
+
+  #import({
+    queues = [],
+    exchanges = [],
+    bindings = [],
+    policies = [],
+    parameters = [],
+  }: Record<string, Fields[]>): void {
+    for (const queue of queues) this.addQueue(String(queue.name), [], queue.arguments as Fields)
+    for (const exchange of exchanges) this.addExchange(String(exchange.name), String(exchange.type), exchange)
+    for (const {
+      source,
+      destination,
+      destination_type,
+      routing_key,
+      arguments: args,
+    } of bindings as unknown as Binding[])
+      this.bind(source, destination, routing_key, {destination_type, arguments: args})
+    for (const policy of policies) this.policies.set(String(policy.name), policy)
+    for (const {name, value} of parameters) this.#runShovel(String(name), value as Fields)
+  }
+
+  #get(name: string, {count, ackmode}: Fields): Reply {
+    const queue = this.queues.get(name)
+    if (!queue) return [404, notFound]
+    const found = queue.messages.slice(0, Number(count)).map(
+      ({payload}, index): Omit<Received, 'queue'> => ({
+        ...{exchange: '', routing_key: name, properties: [], redelivered: false},
+        ...{payload, payload_encoding: 'string', payload_bytes: payload.length},
+        message_count: queue.messages.length - index - 1,
+      }),
+    )
+    if (ackmode !== 'ack_requeue_true') queue.messages.splice(0, found.length)
+    return [200, found]
+  }
+
+  /** A message that a queue rejects returns to the source only if the shovel waits for confirms. */
+  #runShovel(name: string, definition: Fields): void {
+    this.startedShovels.push(definition)
+    const {messages} = this.queues.get(String(definition['src-queue'])) as FakeQueue
+    const limit = definition['src-delete-after'] ?? 'never'
+    const size = limit === 'queue-length' ? messages.length : Number(limit)
+    const taken = limit === 'never' ? [] : messages.splice(0, size)
+    const rejected = taken.filter(
+      (message) => this.#publish(String(definition['dest-exchange']), '', message) === 'rejected',
+    )
+    if (definition['ack-mode'] === 'on-confirm') messages.unshift(...rejected)
+    if (taken.length !== size) this.shovels.set(name, definition)
+  }
+
+  #publish(exchange: string, key: string, message: FakeMessage): 'confirmed' | 'rejected' | 'unroutable' {
+    const queues = [...new Set(this.#route(exchange, key, message))].flatMap((name) => this.queues.get(name) ?? [])
+    if (queues.length === 0) return 'unroutable'
+    const accepted = queues.filter((queue) => enqueue(queue, message))
+    return accepted.length === queues.length ? 'confirmed' : 'rejected'
+  }
+
+  #route(exchange: string, key: string, message: FakeMessage): string[] {
+    if (exchange === 'amq.default') return [key]
+    const {type, arguments: args = {}} = this.exchanges.get(exchange) ?? {}
+    const matching = this.bindings.filter((each) => each.source === exchange && matches(type, each, key, message))
+    const alternate = (args as Fields)['alternate-exchange']
+    if (matching.length === 0 && alternate) return this.#route(String(alternate), key, message)
+    return matching.flatMap(({destination, destination_type}) =>
+      destination_type === 'queue' ? [destination] : this.#route(destination, key, message),
+    )
+  }
+}
+
+function matches(type: unknown, binding: Binding, key: string, {headers = {}}: FakeMessage): boolean {
+  if (type !== 'headers') return type === 'fanout' || binding.routing_key === key
+  return Object.entries(binding.arguments).every(([name, value]) => name === 'x-match' || headers[name] === value)
+}
+
+/** @returns whether the queue has accepted the message */
+function enqueue(queue: FakeQueue, message: FakeMessage): boolean {
+  const isFull = queue.messages.length >= Number(queue.arguments['x-max-length'] ?? Number.POSITIVE_INFINITY)
+  if (isFull && queue.arguments['x-overflow'] === 'reject-publish') return false
+  if (isFull) queue.messages.shift()
+  queue.messages.push(message)
+  queue.published++
+  return true
+}
+
+/** What RabbitMQ responds to a user who lacks a permission. */
+export const accessRefused: Reply = [401, {error: 'not_authorised', reason: 'Access refused.'}]
