@@ -12,8 +12,8 @@ import {
   withoutLists,
 } from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {StreamClient} from '../helpers/live/stream_client.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
-import {StreamClient} from './stream_client.js'
 
 const isOld = inject('release') === '3.10.8'
 

@@ -7,11 +7,11 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {freePorts} from '../helpers/broker/ports.js'
+import {openAmqp10} from '../helpers/live/amqp10_client.js'
 import {until} from '../helpers/live/clients.js'
 import {type Case, compareOutcomes, compareRows, withoutLists} from '../helpers/live/compare.js'
 import {mqttConnect} from '../helpers/live/mqtt_client.js'
 import {ours} from '../helpers/live/tools.js'
-import {openAmqp10} from './amqp10_client.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
