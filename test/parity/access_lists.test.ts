@@ -2,7 +2,7 @@ import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {inVhost, nobody, nowhere, stage, user, vhost} from '../helpers/live/access_stage.js'
-import {type Case, compareOutcomes, compareRows} from '../helpers/live/compare.js'
+import {type Case, compareOutcomes, compareRows, printsListsAsCsv} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {ours} from '../helpers/live/tools.js'
 
@@ -38,8 +38,7 @@ describe('lists of permissions and limits', () => {
     broker,
     lists.flatMap((words) => variations.map((options): Case => ({args: [...words, ...options]}))),
   )
-  // The original of 4.3 cannot print tags as CSV.
-  const ofUsers = variations.filter((options) => !options.includes('csv') || !broker.release.startsWith('4.3'))
+  const ofUsers = variations.filter((options) => !options.includes('csv') || printsListsAsCsv)
   compareRows(
     broker,
     ofUsers.map((options): Case => ({args: ['list_users', ...options]})),

@@ -7,7 +7,7 @@ import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {freePorts} from '../helpers/broker/ports.js'
 import {Authority} from '../helpers/certificates.js'
 import {until} from '../helpers/live/clients.js'
-import {type Case, compareOn, sortedJson} from '../helpers/live/compare.js'
+import {type Case, compareOn, compareOnce, sortedJson} from '../helpers/live/compare.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
 
 const release = inject('release')
@@ -91,9 +91,10 @@ describe('a node in trouble', () => {
     const vhost = 'down "b" ä'
     await api(broker, 'PUT', `/vhosts/${encodeURIComponent(vhost)}`, {})
     await inAll(['check_virtual_hosts'])
+    // The reconciliation of 4.x would start it again.
     const {stderr} = await broker.rabbitmqctl(
       'eval',
-      `[Record] = ets:lookup(rabbit_vhost_sup_sup, <<"down \\"b\\" ä"/utf8>>), ${isOld ? 'supervisor2' : 'supervisor'}:terminate_child(rabbit_vhost_sup_sup, element(4, Record)).`,
+      `catch rabbit_vhosts:disable_reconciliation(), [Record] = ets:lookup(rabbit_vhost_sup_sup, <<"down \\"b\\" ä"/utf8>>), ${isOld ? 'supervisor2' : 'supervisor'}:terminate_child(rabbit_vhost_sup_sup, element(4, Record)).`,
     )
     expect(stderr).toBe('')
     await until('lose the virtual host', async () => (await check('virtual-hosts')).status === 503)
@@ -126,7 +127,11 @@ describe('a node in trouble', () => {
     const list = ['list_node_auth_attempt_stats', '--by-source']
     for (const options of [[], ['-s'], ['--formatter', 'json'], ['--formatter', 'csv'], ['--formatter', 'erlang']])
       await compare({args: [...list, ...options], steady: withoutNumbers})
-    await compare({tool, args: ['reset_node_auth_attempt_metrics', ...['--formatter', 'json']], steady: sortedJson})
+    await compareOnce(broker, {
+      tool,
+      args: ['reset_node_auth_attempt_metrics', ...['--formatter', 'json']],
+      steady: sortedJson,
+    })
     await api({...broker, username: 'stranger'}, 'GET', '/whoami')
     const strangers = async () => {
       const {body} = await api(broker, 'GET', `/auth/attempts/${broker.node}/source`)

@@ -2,13 +2,13 @@ import {once} from 'node:events'
 import type {Socket} from 'node:net'
 
 import amqp, {type ChannelModel} from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {noneOpen, openStream, until} from '../helpers/live/clients.js'
 import {type Case, compareChanges, compareOutcomes} from '../helpers/live/compare.js'
-import {ours, ownName, theirs, words} from '../helpers/live/tools.js'
+import {ours, ownName, spawnOurs, theirs, words} from '../helpers/live/tools.js'
 
 // These tests count all connections of a node. On the shared broker, 3.10.8 sometimes goes on listing an internal connection of an
 // earlier test, even after its virtual host was deleted.
@@ -261,9 +261,11 @@ describe('side by side: many connections', () => {
   ] satisfies Case[])
 
   it('waits between two connections', async () => {
-    const start = performance.now()
-    await ours(broker, ['close_all_connections', '-p', vhost, '--per-connection-delay', '400', 'why'])
-    expect(performance.now() - start).toBeGreaterThan(800)
+    const child = spawnOurs(broker, ['close_all_connections', '-p', vhost, '--per-connection-delay', '3600000', 'why'])
+    onTestFinished(() => void child.kill())
+    await expect.poll(() => clients.some(({reason}) => reason !== undefined)).toBe(true)
+    expect((await state()).inVhost.filter((each) => each === 'open')).toHaveLength(2)
+    expect(child.exitCode).toBeNull()
   })
 
   it('closes only own connections of a user with few permissions, and says that there may be others', async () => {

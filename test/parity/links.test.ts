@@ -2,9 +2,10 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {until} from '../helpers/live/clients.js'
-import {aboveUsage, type Case, compareOutcomes, compareRows} from '../helpers/live/compare.js'
+import {aboveUsage, type Case, compareOutcomes, compareRows, pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName, theirs} from '../helpers/live/tools.js'
+import {emptyDefaultVhost} from '../helpers/live/topology.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -76,18 +77,20 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await api(broker, 'DELETE', `/vhosts/${v}`)
+  await emptyDefaultVhost(broker)
 })
 
 /** From 4.x on map keys have no order, so only JSON can be compared. */
 const asObjects = (stdout: string) =>
   (JSON.parse(stdout) as object[]).map((row) => JSON.stringify(Object.fromEntries(Object.entries(row).sort()))).sort()
 
-async function expectSameObjects(args: string[], alike = (text: string) => text) {
-  const [own, original] = await Promise.all([ours(broker, args), theirs(broker, args)])
-  expect(own.exitCode).toBe(original.exitCode)
-  expect(asObjects(alike(own.stdout))).toEqual(asObjects(alike(original.stdout)))
-  return asObjects(own.stdout)
-}
+const expectSameObjects = (args: string[]) =>
+  pollComparison(async () => {
+    const [own, original] = await Promise.all([ours(broker, args), theirs(broker, args)])
+    expect(own.exitCode).toBe(original.exitCode)
+    expect(asObjects(own.stdout)).toEqual(asObjects(original.stdout))
+    return asObjects(own.stdout)
+  })
 
 describe('side by side: no links', () => {
   compareOutcomes(
@@ -204,6 +207,8 @@ describe('side by side: shovels that run', () => {
 describe('delete_shovel', () => {
   it('deletes a shovel whose name looks like a restart request', async () => {
     await startShovel('lnk ä/restart "x"')
+    // The broker leaks the connection of a shovel that is deleted while it connects.
+    await expect.poll(() => get(`/shovels/${v}`)).toMatchObject([{state: 'running'}])
     expect(await ours(broker, ['-q', 'delete_shovel', '-p', vhost, 'lnk ä/restart "x"'])).toMatchObject({exitCode: 0})
     expect(await get('/parameters/shovel')).toEqual([])
   })

@@ -5,7 +5,7 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {type Release, releases} from '../helpers/broker/releases.js'
-import {compareRows, compareRowsOn} from '../helpers/live/compare.js'
+import {compareRows, compareRowsOn, printsListsAsCsv} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {noteDifference, ours, theirs} from '../helpers/live/tools.js'
 import {awkwardVhost, buildTopology, removeTopology} from '../helpers/live/topology.js'
@@ -89,9 +89,8 @@ const variations = [
 
 const hasLists = /\blist_users|^list_queues .* members|^list_vhosts .* tags/
 
-/** The original of 4.3 cannot print lists as CSV, with any command. */
-const isFit = (args: string[]) => release !== '4.3' || !args.includes('csv') || !hasLists.test(args.join(' '))
-const fit = formatters.filter((name) => release !== '4.3' || name !== 'csv')
+const isFit = (args: string[]) => printsListsAsCsv || !args.includes('csv') || !hasLists.test(args.join(' '))
+const fit = formatters.filter((name) => printsListsAsCsv || name !== 'csv')
 
 describe('side by side: lists', () => {
   for (const formatter of formatters) {
@@ -198,8 +197,11 @@ describe('a queue that has just been declared', () => {
         const declare = {durable: true, arguments: {'x-queue-type': type}}
         await api(broker, 'DELETE', '/queues/sbs_new/q')
         expect((await api(broker, 'PUT', '/queues/sbs_new/q', declare)).status).toBe(201)
-        const {stdout} = await compareRowsOn(broker, {args: ['list_queues', '-q', '-p', 'sbs_new', ...columns]})
+        const args = ['list_queues', '-q', '-p', 'sbs_new', ...columns]
+        // The comparison is polled, so it would not notice if the first output lacked the counts.
+        const {stdout} = await ours(broker, args)
         expect(stdout).toMatch(/^q\t0/m)
+        await compareRowsOn(broker, {args, contains: stdout})
       })
     }
   }

@@ -56,7 +56,7 @@ const list = (...args: string[]) => ['list_policies_that_match', '-p', vhost, ..
 const formatters = ['table', 'json', 'csv', 'erlang']
 
 /** This formatter has its own form for definitions, which other tests compare. */
-const odd = {'3.10.8': '', '4.0.5': 'json', '4.3': 'csv'}[inject('release')]
+const odd = {'3.10.8': '', '4.0.5': 'json', '4.2.5': 'csv', '4.3': 'csv'}[inject('release')]
 
 describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   compareRows(

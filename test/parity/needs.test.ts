@@ -3,8 +3,10 @@ import {readFileSync} from 'node:fs'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import type {Manifest} from '../../src/command_line/manifest.js'
 import {api} from '../helpers/broker/api.js'
+import {makeVhost} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
 // The tests check that the permissions in each command's help are sufficient, and that less is not.
 
@@ -30,7 +32,7 @@ const as = (username: string, args: string[]) =>
   ours(broker, args, {env: {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'}, link: linkTo('rmqctl')})
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${v}`, {})
+  await makeVhost(broker, vhost)
   for (const tag of tags) {
     await api(broker, 'PUT', `/users/${nameOf(tag)}`, {password: 's3cret', tags: tag})
     for (const grant of ['all', 'none'] as const) {
@@ -250,7 +252,9 @@ it('has a line for each command that needs a tag', () => {
 
 /** Some releases answer these requests for every user; others do not. */
 const isLenient = (args: string[]) =>
-  release === '4.0.5' && args.some((word) => word === 'quorum_status' || word === 'list_stream_tracking')
+  since('4.0') && !since('4.3') && args.some((word) => word === 'quorum_status' || word === 'list_stream_tracking')
+
+const listShovels = async () => (await api(broker, 'GET', '/shovels')).body
 
 const asAdministrator = (args: string[]) => as(nameOf('administrator', 'all'), args)
 const notAtAll = (exitCode: number) => {
@@ -277,6 +281,8 @@ for (const [tag, grant, all] of lines) {
 
     it.each(all.map((args) => [args.join(' '), args] as const))('is enough for %s', async (_, args) => {
       const {exitCode, stderr} = await as(nameOf(tag, grant), args)
+      // The broker leaks the connection of a shovel that is deleted while it connects.
+      if (args.includes(shovel)) await expect.poll(listShovels).toMatchObject([{state: 'running'}])
       if (exitCode !== 0) expect({exitCode, stderr}).toMatchObject({exitCode: (await asAdministrator(args)).exitCode})
     })
   })

@@ -1,7 +1,14 @@
 import {describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {aboveUsage, type Case, compareOutcomes, compareRows, sortedJson} from '../helpers/live/compare.js'
+import {
+  aboveUsage,
+  type Case,
+  compareOutcomes,
+  compareRows,
+  printsListsAsCsv,
+  sortedJson,
+} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, theirs} from '../helpers/live/tools.js'
 
@@ -83,11 +90,10 @@ describe('side by side: several options at once', () => {
     ['rabbitmqctl', 'list_user_limits', '--global'],
     ['rabbitmqctl', 'list_vhost_limits', '--global'],
   ]
-  /** The original of 4.3 cannot print lists such as tags and arguments as CSV, with any command. */
   const isFit = ({args}: Case) =>
     // With -p rmqctl lists the permissions in one virtual host, the original those in all.
     !(args[0] === 'list_user_permissions' && args.includes('-p')) &&
-    !(inject('release') === '4.3' && /^list_(users|bindings|consumers),-s,--formatter=csv/.test(`${args}`))
+    (printsListsAsCsv || !/^list_(users|bindings|consumers),-s,--formatter=csv/.test(`${args}`))
   compareRows(
     broker,
     [...lists, ...more].flatMap(([tool, ...words]) =>

@@ -1,12 +1,12 @@
 import {readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
+import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {thrifty} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {hasPython} from '../helpers/python.js'
 import {type Case, expectSame, folder, original, own, titleOf} from './rabbitmqadmin_script.js'
 
 /** 4.0 and 4.3 cannot say what is wrong in a virtual host whose name has other characters than ASCII, nor export it. */
@@ -46,6 +46,17 @@ async function prepare() {
 
 type Item = Record<string, unknown>
 
+/** Asks the queues themselves, since the counts of the API lag behind a change. */
+async function countMessages() {
+  const queues = (await get(`/queues/${v}?columns=name&disable_stats=true`)) as {name: string}[]
+  const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
+  const channel = await connection.createChannel()
+  const counts: Record<string, number> = {}
+  for (const {name} of queues) counts[name] = (await channel.checkQueue(name)).messageCount
+  await connection.close()
+  return counts
+}
+
 /** Reads everything that a command may have changed. Hashes of passwords have a salt, so their user logs in instead. */
 async function state() {
   const definitions = (await get('/definitions')) as Record<string, Item[]>
@@ -54,7 +65,6 @@ async function state() {
   const loggedIn = await Promise.all(
     users.map((username) => api({...broker, username, password: 'hunter2'}, 'GET', '/whoami')),
   )
-  const queues = (await get('/queues?disable_stats=true&enable_queue_totals=true')) as Item[]
   const vhosts = (await get('/vhosts')) as Item[]
   return {
     definitions: Object.fromEntries(
@@ -64,7 +74,7 @@ async function state() {
       ]),
     ),
     loggedIn: loggedIn.map(({status}) => status),
-    messages: queues.filter(isOwn).map(({name, messages}) => [name, messages]),
+    messages: await countMessages(),
     vhosts: vhosts.filter(isOwn).map(({name, description, tags, tracing}) => ({name, description, tags, tracing})),
   }
 }
@@ -205,7 +215,7 @@ const loses = /nonsense .*ack_requeue_false/
 
 afterAll(clear)
 
-describe.skipIf(!hasPython)('rabbitmqadmin changes', () => {
+describe('rabbitmqadmin changes', () => {
   const stage = thrifty({prepare, state})
   it.each(cases.map((each) => [titleOf(each), each] as const))('%s', async (title, each) => {
     // A message that was read once looks different the next time, although the state is the same.

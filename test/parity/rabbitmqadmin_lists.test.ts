@@ -2,8 +2,9 @@ import {afterAll, beforeAll, describe, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {openClients} from '../helpers/live/clients.js'
+import {pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {hasPython} from '../helpers/python.js'
+import {emptyDefaultVhost} from '../helpers/live/topology.js'
 import {type Case, compareOutcomes, expectSame, original, own} from './rabbitmqadmin_script.js'
 
 /** The original does not find a virtual host with a space in its name. */
@@ -36,6 +37,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await clients?.close()
   await api(broker, 'DELETE', `/vhosts/${v}`)
+  await emptyDefaultVhost(broker)
 })
 
 /** Columns whose values do not change while the tests run. */
@@ -61,7 +63,7 @@ const formats = ['table', 'tsv', 'long', 'kvp', 'bash', 'raw_json', 'pretty_json
 /** Counters of `list nodes`, and ages. */
 const withoutNumbers = (text: string) => text.replace(/[\d.]+(e-\d+)?/g, '0').replace(/ +| ?-+/g, ' ')
 
-describe.skipIf(!hasPython)('rabbitmqadmin lists', () => {
+describe('rabbitmqadmin lists', () => {
   compareOutcomes(
     broker,
     Object.entries(columns).flatMap(([noun, names]) =>
@@ -70,7 +72,7 @@ describe.skipIf(!hasPython)('rabbitmqadmin lists', () => {
   )
 })
 
-describe.skipIf(!hasPython)('rabbitmqadmin lists the usual columns', () => {
+describe('rabbitmqadmin lists the usual columns', () => {
   const nouns = Object.keys(columns).filter((noun) => !/nodes|vhosts/.test(noun))
   compareOutcomes(broker, [
     ...nouns.map((noun) => ({args: ['list', noun]})),
@@ -81,7 +83,7 @@ describe.skipIf(!hasPython)('rabbitmqadmin lists the usual columns', () => {
   ])
 })
 
-describe.skipIf(!hasPython)('rabbitmqadmin lists a virtual host', () => {
+describe('rabbitmqadmin lists a virtual host', () => {
   const some: Case[] = [
     ...inVhost.map((noun) => ({args: ['-V', vhost, 'list', noun]})),
     ...['exchanges', 'bindings'].flatMap((noun) =>
@@ -100,14 +102,15 @@ describe.skipIf(!hasPython)('rabbitmqadmin lists a virtual host', () => {
   ]
   compareOutcomes(broker, some)
 
-  it('list queues name policy', async () => {
-    const line = {args: ['-V', vhost, 'list', 'queues', 'name', 'policy']}
-    const differs = {
-      reason: 'the original prints a stack trace where a value is null',
-      exitCode: 0,
-      stdout: /\| plain +\| +\|\n/,
-      stderr: /^$/,
-    }
-    expectSame({...line, differs}, await own(broker, line), await original(broker, line))
-  })
+  it('list queues name policy', () =>
+    pollComparison(async () => {
+      const line = {args: ['-V', vhost, 'list', 'queues', 'name', 'policy']}
+      const differs = {
+        reason: 'the original prints a stack trace where a value is null',
+        exitCode: 0,
+        stdout: /\| plain +\| +\|\n/,
+        stderr: /^$/,
+      }
+      expectSame({...line, differs}, await own(broker, line), await original(broker, line))
+    }))
 })

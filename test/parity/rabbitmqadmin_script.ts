@@ -8,6 +8,7 @@ import {expect, inject, it} from 'vitest'
 
 import {type Broker, type Outcome, startBroker} from '../helpers/broker/index.js'
 import type {Release} from '../helpers/broker/releases.js'
+import {pollComparison} from '../helpers/live/compare.js'
 import {linkTo, noteComparison, noteDifference, ours} from '../helpers/live/tools.js'
 
 /** It belongs to these tests, and is empty at first. */
@@ -33,6 +34,7 @@ async function fetchScript(broker: Broker): Promise<string> {
 
 /** A wrapper of some version manager would take longer than the script itself. */
 const python = spawnSync('python3', ['-c', 'import sys; print(sys.executable)'], {encoding: 'utf8'}).stdout?.trim()
+if (!python) throw new Error('rabbitmqadmin needs python3, which is not on the PATH: run `npm run test:setup`.')
 
 let script: Promise<string> | undefined
 
@@ -131,9 +133,11 @@ export const titleOf = ({args, stdin}: Line) =>
 /** Makes one test for each command line that changes nothing. */
 export function compareOutcomes(broker: Broker, cases: Case[]): void {
   for (const each of cases) {
-    it(titleOf(each), async () => {
-      const [mine, its] = await Promise.all([own(broker, each), original(broker, each)])
-      expectSame(each, mine, its)
-    })
+    it(titleOf(each), () =>
+      pollComparison(async () => {
+        const [mine, its] = await Promise.all([own(broker, each), original(broker, each)])
+        expectSame(each, mine, its)
+      }),
+    )
   }
 }

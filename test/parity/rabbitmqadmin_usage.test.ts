@@ -4,7 +4,6 @@ import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 import {broker} from '../helpers/live/shared_broker.js'
-import {hasPython} from '../helpers/python.js'
 import {type Case, compareOutcomes, folder, original, own} from './rabbitmqadmin_script.js'
 
 const {managementPort: port} = broker
@@ -137,7 +136,7 @@ const files: Case[] = [
   },
 ]
 
-describe.skipIf(!hasPython)('rabbitmqadmin reads', () => {
+describe('rabbitmqadmin reads', () => {
   compareOutcomes(broker, [...commandLines.map((args) => ({args})), ...files])
 })
 
@@ -150,7 +149,7 @@ function complete(script: string, words: string[]) {
   return stdout.split('\n').filter(Boolean)
 }
 
-describe.skipIf(!hasPython)('rabbitmqadmin explains', () => {
+describe('rabbitmqadmin explains', () => {
   it('--bash-completion', async () => {
     const line = {args: ['--bash-completion']}
     const [mine, its] = [await own(broker, line), await original(broker, line)]

@@ -3,7 +3,7 @@ import {stripVTControlCharacters} from 'node:util'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import {compareOutcomes} from '../helpers/live/compare.js'
+import {compareOutcomes, pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {noteDifference, ours, ownName, theirs} from '../helpers/live/tools.js'
 
@@ -37,31 +37,32 @@ describe('report', () => {
     {args: ['report', '--formatter', 'json']},
   ])
 
-  it('prints the parts of the original, with the same text where it cannot change', async () => {
-    const [one, other] = await Promise.all([ours(broker, ['report'], ownName), theirs(broker, ['report'])])
-    noteDifference('the API lacks the command line and the environment variables of the node')
-    expect(one.exitCode).toBe(0)
-    expect(one.stdout.split('\n')[0]).toBe(other.stdout.split('\n')[0])
-    const [mine, its] = [one, other].map(({stdout}) => partsOf(stdout)) as [Map<string, string>, Map<string, string>]
-    const missing = [...its.keys()].filter((head) => !mine.has(head))
-    const said = (head: string) => beyond.test(head) || /parameters/.test(head)
-    expect(missing.filter((head) => !said(head))).toEqual([])
-    for (const name of ['command_line_arguments', 'os_env'])
-      expect(one.stderr).toContain(`Warning: the report is without ${name}: `)
-    if (missing.some((head) => /parameters/.test(head)))
-      expect(one.stderr).toContain('the report is without list_parameters')
+  it('prints the parts of the original, with the same text where it cannot change', () =>
+    pollComparison(async () => {
+      const [one, other] = await Promise.all([ours(broker, ['report'], ownName), theirs(broker, ['report'])])
+      noteDifference('the API lacks the command line and the environment variables of the node')
+      expect(one.exitCode).toBe(0)
+      expect(one.stdout.split('\n')[0]).toBe(other.stdout.split('\n')[0])
+      const [mine, its] = [one, other].map(({stdout}) => partsOf(stdout)) as [Map<string, string>, Map<string, string>]
+      const missing = [...its.keys()].filter((head) => !mine.has(head))
+      const said = (head: string) => beyond.test(head) || /parameters/.test(head)
+      expect(missing.filter((head) => !said(head))).toEqual([])
+      for (const name of ['command_line_arguments', 'os_env'])
+        expect(one.stderr).toContain(`Warning: the report is without ${name}: `)
+      if (missing.some((head) => /parameters/.test(head)))
+        expect(one.stderr).toContain('the report is without list_parameters')
 
-    const rows = (text = '') => text.split('\n').filter(Boolean).sort()
-    for (const [head, text] of its) {
-      if (!mine.has(head) || /^(Status|Application|Listing (queues|connections|channels))/.test(head)) continue
-      expect([head, ...rows(mine.get(head))]).toEqual([head, ...rows(text)])
-    }
-    const header = (text = '') => text.split('\n')[1]
-    const queues = `Listing queues for vhost ${vhost} ...`
-    expect(header(mine.get(queues))).toBe(header(its.get(queues)))
-    expect(mine.get(queues)).toMatch(/^a\/b\ttrue\tfalse\t/m)
-    if (release !== '3.10.8') expect([...mine.keys()].join()).toContain('Application environment')
-  })
+      const rows = (text = '') => text.split('\n').filter(Boolean).sort()
+      for (const [head, text] of its) {
+        if (!mine.has(head) || /^(Status|Application|Listing (queues|connections|channels))/.test(head)) continue
+        expect([head, ...rows(mine.get(head))]).toEqual([head, ...rows(text)])
+      }
+      const header = (text = '') => text.split('\n')[1]
+      const queues = `Listing queues for vhost ${vhost} ...`
+      expect(header(mine.get(queues))).toBe(header(its.get(queues)))
+      expect(mine.get(queues)).toMatch(/^a\/b\ttrue\tfalse\t/m)
+      if (release !== '3.10.8') expect([...mine.keys()].join()).toContain('Application environment')
+    }))
 
   it('prints neither banners nor column names with -s', async () => {
     const {stdout, exitCode} = await ours(broker, ['-s', 'report'])

@@ -130,6 +130,9 @@ describe('side by side: cluster_status', () => {
       )
     } finally {
       await alarms('clear')
+      await expect
+        .poll(async () => (await api(broker, 'GET', '/nodes')).body)
+        .toMatchObject([{disk_free_alarm: false, mem_alarm: false}])
     }
   })
 

@@ -1,14 +1,11 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {noClients, openClients, openDirect, openStream} from '../helpers/live/clients.js'
-import {compareOutcomes, compareRows, compareRowsOn, withoutLists} from '../helpers/live/compare.js'
+import {compareOutcomes, compareRows, compareRowsOn, printsListsAsCsv, withoutLists} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asSet, noteDifference, ours, ownName, theirs} from '../helpers/live/tools.js'
 
 const isOld = inject('release').startsWith('3.')
-
-/** Up to 4.0 the original prints addresses in CSV as lists of numbers. 4.3 cannot print them. */
-const csvHasAddresses = inject('release') !== '4.3'
 
 const formatters = ['table', 'json', 'json_stream', 'csv', 'erlang', 'string']
 
@@ -44,7 +41,7 @@ describe('side by side: connections and channels', () => {
 
   for (const formatter of formatters) {
     for (const args of [
-      ...(csvHasAddresses || formatter !== 'csv' ? [['list_connections']] : []),
+      ...(printsListsAsCsv || formatter !== 'csv' ? [['list_connections']] : []),
       ['list_connections', ...withoutLists(formatter, connectionColumns)],
       ['list_connections', 'state,user', ...withoutLists(formatter, ['peer_host'])],
       ['list_channels', ...channelColumns],
@@ -56,7 +53,7 @@ describe('side by side: connections and channels', () => {
       })
     }
 
-    it.runIf(csvHasAddresses || formatter !== 'csv')(
+    it.runIf(printsListsAsCsv || formatter !== 'csv')(
       `prints client_properties whose types JSON can tell apart as ${formatter}`,
       async () => {
         const args = ['list_connections', 'user', 'client_properties', '--formatter', formatter]

@@ -1,6 +1,6 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {type Case, compareOnce, titleOf} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {ours} from '../helpers/live/tools.js'
 
@@ -13,7 +13,7 @@ describe('reset_stats_db', () => {
     {args: ['reset_stats_db', '-n', broker.node, '--dry-run']},
   ]
   // Debian's 3.10.8 does not find the command of its own plugin.
-  if (inject('release') !== '3.10.8') compareOutcomes(broker, cases)
+  if (inject('release') !== '3.10.8') for (const each of cases) it(titleOf(each), () => compareOnce(broker, each))
   else
     it('empties the statistics', async () => {
       for (const {args} of cases) expect(await ours(broker, args)).toMatchObject({exitCode: 0, stderr: ''})

@@ -5,7 +5,7 @@ import {beforeAll, describe, expect, inject, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {noClients, until} from '../helpers/live/clients.js'
-import {type Case, compareOutcomes, type Difference} from '../helpers/live/compare.js'
+import {type Case, compareOutcomes, type Difference, pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, theirs} from '../helpers/live/tools.js'
 
@@ -91,41 +91,43 @@ describe('status', () => {
     ...['bytes', 'KB', 'mb', 'TB', ...(isOld ? [] : ['gib'])].map((unit) => ['rabbitmqctl', '--unit', unit]),
     ['rabbitmq-diagnostics'],
   ] as [string, ...string[]][]) {
-    it(`${tool} status ${options.join(' ')} prints the same sections, if the API has all their data`, async () => {
-      const args = ['status', ...options]
-      const [one, other] = await Promise.all([ours(broker, args, {link: linkTo(tool)}), theirs(broker, args, {tool})])
-      const [mine, its] = [one, other].map(({stdout}) => sectionsOf(steady(stdout))) as [Section[], Section[]]
-      const whole = (sections: Section[]) => sections.filter(([name]) => name === '' || inFull.has(name))
-      expect(whole(mine)).toEqual(whole(its))
-      expect(whole(mine).length).toBeGreaterThan(isOld ? 6 : 9)
-      expect(mine.map(([name]) => name)).toEqual(its.map(([name]) => name))
-      expect(one.exitCode).toBe(other.exitCode)
-    })
+    it(`${tool} status ${options.join(' ')} prints the same sections, if the API has all their data`, () =>
+      pollComparison(async () => {
+        const args = ['status', ...options]
+        const [one, other] = await Promise.all([ours(broker, args, {link: linkTo(tool)}), theirs(broker, args, {tool})])
+        const [mine, its] = [one, other].map(({stdout}) => sectionsOf(steady(stdout))) as [Section[], Section[]]
+        const whole = (sections: Section[]) => sections.filter(([name]) => name === '' || inFull.has(name))
+        expect(whole(mine)).toEqual(whole(its))
+        expect(whole(mine).length).toBeGreaterThan(isOld ? 6 : 9)
+        expect(mine.map(([name]) => name)).toEqual(its.map(([name]) => name))
+        expect(one.exitCode).toBe(other.exitCode)
+      }))
   }
 
-  it('status --formatter json prints the keys of the original, and the values that the API has', async () => {
-    const args = ['status', '--formatter', 'json']
-    const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
-    const [mine, its] = [one, other].map(({stdout}) => JSON.parse(stdout.split('\n').at(-2) ?? '')) as [
-      Record<string, unknown>,
-      Record<string, unknown>,
-    ]
-    expect(Object.keys(mine)).toEqual(expect.arrayContaining(Object.keys(its)))
-    const moving = ['memory', 'disk_free', 'uptime', 'run_queue', 'processes', ...ofObject, ...ofOlder, ...ofOldest]
-    for (const [key, value] of Object.entries(its).filter(([key]) => !moving.includes(key))) {
-      const sort = (list: unknown) => (key === 'active_plugins' ? (list as string[]).toSorted() : list)
-      expect([key, sort(mine[key])]).toEqual([key, sort(value)])
-    }
-    const kinds = (object: unknown) =>
-      Object.fromEntries(Object.entries(object as object).map(([k, v]) => [k, typeof v]))
-    for (const key of ['memory', 'processes']) expect(kinds(mine[key])).toEqual(kinds(its[key]))
-    if (isOld) {
-      expect(Object.keys(mine)).toEqual(Object.keys(its))
-      const {total_used, ...files} = its.file_descriptors as Record<string, number>
-      expect(mine.file_descriptors).toMatchObject(files)
-      expect(total_used).toBeTypeOf('number')
-    }
-  })
+  it('status --formatter json prints the keys of the original, and the values that the API has', () =>
+    pollComparison(async () => {
+      const args = ['status', '--formatter', 'json']
+      const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
+      const [mine, its] = [one, other].map(({stdout}) => JSON.parse(stdout.split('\n').at(-2) ?? '')) as [
+        Record<string, unknown>,
+        Record<string, unknown>,
+      ]
+      expect(Object.keys(mine)).toEqual(expect.arrayContaining(Object.keys(its)))
+      const moving = ['memory', 'disk_free', 'uptime', 'run_queue', 'processes', ...ofObject, ...ofOlder, ...ofOldest]
+      for (const [key, value] of Object.entries(its).filter(([key]) => !moving.includes(key))) {
+        const sort = (list: unknown) => (key === 'active_plugins' ? (list as string[]).toSorted() : list)
+        expect([key, sort(mine[key])]).toEqual([key, sort(value)])
+      }
+      const kinds = (object: unknown) =>
+        Object.fromEntries(Object.entries(object as object).map(([k, v]) => [k, typeof v]))
+      for (const key of ['memory', 'processes']) expect(kinds(mine[key])).toEqual(kinds(its[key]))
+      if (isOld) {
+        expect(Object.keys(mine)).toEqual(Object.keys(its))
+        const {total_used, ...files} = its.file_descriptors as Record<string, number>
+        expect(mine.file_descriptors).toMatchObject(files)
+        expect(total_used).toBeTypeOf('number')
+      }
+    }))
 
   /** Splits an Erlang term into its members by name, each as text. */
   const membersOf = (text: string) =>
@@ -138,38 +140,39 @@ describe('status', () => {
         .map((member) => [/^ \{(\w+)/.exec(member)?.[1] ?? member, member]),
     )
 
-  it('status --formatter erlang prints the members that the API has', async () => {
-    const args = ['status', '-q', '--formatter', 'erlang']
-    const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
-    const [mine, its] = [membersOf(one.stdout), membersOf(other.stdout)]
-    const lacking = [...its.keys()].filter((name) => !mine.has(name))
-    expect([...mine.keys()].filter((name) => !its.has(name))).toEqual([])
-    expect(lacking.sort()).toEqual(['crypto_lib_info', 'os', 'vm_memory_high_watermark', ...ofOldest].sort())
-    const withoutNumbers = (text = '') => text.replace(/\s/g, '').replace(/\d+/g, 'N').split(',')
-    const withoutOrder = (text = '') =>
-      text
-        .replace(/\s+/g, ' ')
-        .split(/, ?(?=\{)|[[\],]/)
-        .map((word) => word.trim())
-        .sort()
-    const forms: Record<string, (text?: string) => unknown> = {
-      ...Object.fromEntries(
-        ['memory', 'processes', 'run_queue', 'uptime', 'disk_free'].map((name) => [name, withoutNumbers]),
-      ),
-      ...Object.fromEntries(
-        ['running_applications', 'active_plugins', 'log_files'].map((name) => [name, withoutOrder]),
-      ),
-      // The API has no host names and options.
-      listeners: (text = '') => text.match(/'[^']+',\w+(?=,)/g),
-      // The API has no number of files that RabbitMQ itself has opened.
-      file_descriptors: (text = '') => text.match(/\{(total_limit|sockets_\w+),\d+\}/g)?.sort(),
-    }
-    for (const [name, text] of mine) {
-      const {[name]: form = (text?: string) => text} = forms
-      expect([name, form(text)]).toEqual([name, form(its.get(name))])
-    }
-    expect(mine.size).toBeGreaterThan(20)
-  })
+  it('status --formatter erlang prints the members that the API has', () =>
+    pollComparison(async () => {
+      const args = ['status', '-q', '--formatter', 'erlang']
+      const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
+      const [mine, its] = [membersOf(one.stdout), membersOf(other.stdout)]
+      const lacking = [...its.keys()].filter((name) => !mine.has(name))
+      expect([...mine.keys()].filter((name) => !its.has(name))).toEqual([])
+      expect(lacking.sort()).toEqual(['crypto_lib_info', 'os', 'vm_memory_high_watermark', ...ofOldest].sort())
+      const withoutNumbers = (text = '') => text.replace(/\s/g, '').replace(/\d+/g, 'N').split(',')
+      const withoutOrder = (text = '') =>
+        text
+          .replace(/\s+/g, ' ')
+          .split(/, ?(?=\{)|[[\],]/)
+          .map((word) => word.trim())
+          .sort()
+      const forms: Record<string, (text?: string) => unknown> = {
+        ...Object.fromEntries(
+          ['memory', 'processes', 'run_queue', 'uptime', 'disk_free'].map((name) => [name, withoutNumbers]),
+        ),
+        ...Object.fromEntries(
+          ['running_applications', 'active_plugins', 'log_files'].map((name) => [name, withoutOrder]),
+        ),
+        // The API has no host names and options.
+        listeners: (text = '') => text.match(/'[^']+',\w+(?=,)/g),
+        // The API has no number of files that RabbitMQ itself has opened.
+        file_descriptors: (text = '') => text.match(/\{(total_limit|sockets_\w+),\d+\}/g)?.sort(),
+      }
+      for (const [name, text] of mine) {
+        const {[name]: form = (text?: string) => text} = forms
+        expect([name, form(text)]).toEqual([name, form(its.get(name))])
+      }
+      expect(mine.size).toBeGreaterThan(20)
+    }))
 })
 
 describe('a node with alarms', () => {

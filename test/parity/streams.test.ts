@@ -14,6 +14,7 @@ import {
 import {broker} from '../helpers/live/shared_broker.js'
 import {StreamClient} from '../helpers/live/stream_client.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -325,7 +326,7 @@ describe('side by side: set_stream_retention_policy', () => {
   })
 
   const others = {reason: 'the API can set the retention only by a policy', exitCode: 69, stderr: /only with a policy/}
-  // The newest release does not have the command.
+  // The original lacks the command from 4.2 on.
   const cases: Case[] = [
     {args: [command, '-p', vhost, 'kept ä', '24h']},
     {args: [command, '-p', vhost, 'kept ä', '1D', '--formatter', 'json']},
@@ -340,7 +341,7 @@ describe('side by side: set_stream_retention_policy', () => {
     {args: [command, 'one']},
     {args: [command, 'one', '1D', 'more']},
   ]
-  if (inject('release') !== '4.3')
+  if (!since('4.2'))
     compareOutcomes(
       broker,
       cases.map((each) => ({tool, ...each})),

@@ -1,12 +1,11 @@
 import type {ChannelModel} from 'amqplib'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {compareRows, compareRowsOn} from '../helpers/live/compare.js'
+import {compareRows, compareRowsOn, printsListsAsCsv} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
 import {buildRouting, removeRouting, routing} from '../helpers/live/topology.js'
 
-const release = inject('release')
 let connections: ChannelModel[] = []
 
 beforeAll(async () => {
@@ -55,7 +54,7 @@ const variations = [
     ['list_policies', '-p', vhost, '--formatter', 'json'],
   ]),
   ['list_exchanges', ...inVhost],
-  ...(release === '4.3' ? [] : [['list_bindings', ...inPlain, '--formatter', 'CSV']]),
+  ...(printsListsAsCsv ? [['list_bindings', ...inPlain, '--formatter', 'CSV']] : []),
   ['list_policies', '-p', routing.empty, '--formatter', 'csv'],
   ['list_exchanges', ...inVhost, 'type,name', ' durable '],
   ['list_bindings', ...inVhost, 'routing_key,', 'routing_key', ',source_name'],
@@ -91,8 +90,7 @@ const groups = (text: string) =>
 
 const hasLists = (args: string[]) => args.includes('arguments') || (args[0] === 'list_bindings' && args.length < 6)
 
-/** The original of 4.3 cannot print lists as CSV, with any command. */
-const isFit = (formatter: string, args: string[]) => release !== '4.3' || formatter !== 'csv' || !hasLists(args)
+const isFit = (formatter: string, args: string[]) => printsListsAsCsv || formatter !== 'csv' || !hasLists(args)
 
 describe('side by side: lists of a topology', () => {
   for (const formatter of formatters) {

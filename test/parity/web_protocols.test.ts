@@ -12,6 +12,7 @@ import {until} from '../helpers/live/clients.js'
 import {type Case, compareOutcomes, compareRows, withoutLists} from '../helpers/live/compare.js'
 import {mqttConnect} from '../helpers/live/mqtt_client.js'
 import {ours} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -52,7 +53,7 @@ const formatters = ['table', 'json', 'csv', 'erlang']
 describe('side by side: list_web_mqtt_connections', () => {
   const command = 'list_web_mqtt_connections'
   // The command came with 3.13.1. The tool of 4.0.5 finds only a listener on all addresses.
-  if (release === '4.3') {
+  if (since('4.2')) {
     const columns = ['conn_name', 'port', 'peer_port', 'host', 'peer_host', 'ssl', 'connection_state', 'user', 'vhost']
     compareRows(
       broker,

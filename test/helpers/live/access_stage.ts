@@ -87,12 +87,13 @@ export const stage = (broker: Broker) => {
   return {create, prepare, state, clear}
 }
 
-/** Starts a stopped virtual host. 4.x sometimes starts it by itself, so this tries again. */
+/** Stops a virtual host and calls `restart`. Meanwhile the reconciliation of 4.x is off, which would start it first. */
 export async function restarted(broker: Broker, vhost: string, restart: () => Promise<Outcome>): Promise<Outcome> {
   const stop = `rabbit_vhost_sup_sup:stop_and_delete_vhost(<<${[...Buffer.from(vhost)]}>>).`
-  for (let attempt = 1; ; attempt++) {
-    await theirs(broker, ['eval', stop])
-    const outcome = await restart()
-    if (attempt === 5 || !outcome.stdout.includes('already running')) return outcome
+  await theirs(broker, ['eval', `catch rabbit_vhosts:disable_reconciliation(), ${stop}`])
+  try {
+    return await restart()
+  } finally {
+    await theirs(broker, ['eval', 'catch rabbit_vhosts:enable_reconciliation().'])
   }
 }

@@ -1,10 +1,12 @@
+import {setTimeout as sleep} from 'node:timers/promises'
 import {isDeepStrictEqual} from 'node:util'
 
-import {beforeEach, expect, inject, it} from 'vitest'
+import {beforeEach, expect, inject, it, TestRunner} from 'vitest'
 
 import type {Broker, Outcome} from '../broker/index.js'
 import type {Release} from '../broker/releases.js'
 import {asSet, difference, inKeyOrder, linkTo, noDifference, noteDifference, ours, theirs, words} from './tools.js'
+import {since} from './version.js'
 
 /** Why the tools differ, and what rmqctl does instead. Everything that is not given must be the same. */
 export interface Difference {
@@ -24,6 +26,8 @@ export interface Case {
   differs?: Difference
   /** removes from stdout and stderr what changes each time, such as an age or a counter */
   steady?: (text: string) => string
+  /** text that rmqctl must print, so that two empty lists do not pass as equal */
+  contains?: string
 }
 
 const release = inject('release')
@@ -95,27 +99,57 @@ function expectSameRows(each: Case, one: Outcome, other: Outcome) {
 
 const onBoth = (broker: Broker, each: Case) => Promise.all([own(broker, each), original(broker, each)])
 
+/** Long enough for three refreshes of the statistics at RabbitMQ's default interval. */
+const pollTimeoutMs = 15_000
+
 /**
- * Runs a command line that changes nothing, and expects the same stdout, stderr and exit code, byte for byte.
- *
- * @returns the outcome of rmqctl
+ * Polls a read-only comparison until its assertions hold: the original asks the node, while the API reports statistics that lag
+ * behind. Unlike `vi.waitFor`, it lets a slow tool finish, and stops at any error that is not a failed assertion.
  */
-export async function compareOn(broker: Broker, each: Case): Promise<Outcome> {
-  const [one, other] = await onBoth(broker, each)
-  expectSame(each, one, other)
-  return one
+export async function pollComparison<Result>(compare: () => Promise<Result>): Promise<Result> {
+  const test = TestRunner.getCurrentTest()
+  const meta = {...test?.meta}
+  let deadline: number | undefined
+  for (;;) {
+    try {
+      return await compare()
+    } catch (error) {
+      deadline ??= Date.now() + pollTimeoutMs
+      if ((error as Error).name !== 'AssertionError' || Date.now() > deadline) throw error
+    }
+    // docs/parity.md counts the command lines in `meta`, so only the last poll may add to it.
+    if (test) test.meta = {...meta}
+    await sleep(500)
+  }
 }
 
 /**
- * Runs a command line that lists, and expects the same rows and exit code. The order of the rows does not matter.
+ * Runs a command line once with each tool, and expects the same stdout, stderr and exit code, byte for byte.
  *
  * @returns the outcome of rmqctl
  */
-export async function compareRowsOn(broker: Broker, each: Case): Promise<Outcome> {
+export async function compareOnce(broker: Broker, each: Case): Promise<Outcome> {
   const [one, other] = await onBoth(broker, each)
-  expectSameRows(each, one, other)
+  expectSame(each, one, other)
+  expect(one.stdout).toContain(each.contains ?? '')
   return one
 }
+
+/** Polls `compareOnce`, so the command line must change nothing. */
+export const compareOn = (broker: Broker, each: Case) => pollComparison(() => compareOnce(broker, each))
+
+/**
+ * Polls a command line that lists, and expects the same rows and exit code. The order of the rows does not matter.
+ *
+ * @returns the outcome of rmqctl
+ */
+export const compareRowsOn = (broker: Broker, each: Case) =>
+  pollComparison(async () => {
+    const [one, other] = await onBoth(broker, each)
+    expectSameRows(each, one, other)
+    expect(one.stdout).toContain(each.contains ?? '')
+    return one
+  })
 
 /** Makes one test for each command line that changes nothing. */
 export function compareOutcomes(broker: Broker, cases: Case[]) {
@@ -127,10 +161,12 @@ export function compareRows(broker: Broker, cases: Case[]) {
   for (const each of cases) it(titleOf(each), () => compareRowsOn(broker, each))
 }
 
-/** The original of 4.3 crashes at a list in CSV, or prints it as characters. */
+/** From 4.2 on, the original crashes at a list in CSV, or prints it as characters. */
+export const printsListsAsCsv = !since('4.2')
+
 export const csvOfLists: Difference = {
-  reason: 'the original of 4.3 cannot print a list as CSV',
-  on: '4.3',
+  reason: 'from 4.2 on, the original cannot print a list as CSV',
+  on: ['4.2.5', '4.3'],
   exitCode: 0,
   stdout: /^.*"\[.*\]".*$/m,
 }
@@ -141,9 +177,9 @@ export interface Stage {
   state: () => Promise<unknown>
 }
 
-/** Leaves out columns that the original of 4.3 cannot print as CSV: tuples and lists. */
+/** Leaves out columns that the original cannot print as CSV from 4.2 on: tuples and lists. */
 export const withoutLists = (formatter: string, columns: string[]) =>
-  formatter === 'csv' && release === '4.3'
+  formatter === 'csv' && !printsListsAsCsv
     ? columns.filter((name) => !/^((peer_)?(host|addr)|client_properties|properties|protocol)$/.test(name))
     : columns
 
@@ -178,9 +214,9 @@ export function compareChanges(broker: Broker, stage: Stage, cases: Case[]) {
     it(titleOf(each), async () => {
       const [other, left] = [await original(broker, each), await state()]
       await prepare()
-      const [one, mine] = [await own(broker, each), await state()]
+      const one = await own(broker, each)
+      await expect.poll(state, {timeout: pollTimeoutMs}).toEqual(left)
       expectSame(each, one, other)
-      expect(mine).toEqual(left)
     })
   }
 }
