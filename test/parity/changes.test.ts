@@ -16,7 +16,8 @@ const [nobody, nowhere] = [`${own}_nobody`, `${own}_nowhere`]
 
 /** Creates the state that each command line starts from: a user with password and tags, a virtual host, and permissions. */
 async function prepare() {
-  await clear(broker)
+  // Creating a virtual host is slow, and the requests below restore this one.
+  await clear(broker, [vhost])
   const [u, v] = [user, vhost].map(encodeURIComponent)
   await api(broker, 'PUT', `/users/${u}`, {password: 's3cret', tags: 'monitoring,custom tag'})
   await api(broker, 'PUT', `/users/${own}_nopassword`, {password_hash: '', tags: ''})
@@ -46,7 +47,7 @@ const cases: Case[] = [
     args: ['add_vhost', `${own}_v`, '--default-queue-type', 'bogus'],
     differs: {
       reason: 'rmqctl checks it before the banner, as 4.3 does',
-      on: ['3.10.8', '4.0.5'],
+      on: ['3.10.8', '4.0.5', '4.2.5'],
       exitCode: 65,
       stdout: '',
       stderr: /Default queue type must be one of/,

@@ -3,9 +3,9 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
 import {until} from '../helpers/live/clients.js'
 import {aboveUsage, type Case, compareOutcomes, compareRows, pollComparison} from '../helpers/live/compare.js'
+import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName, theirs} from '../helpers/live/tools.js'
-import {emptyDefaultVhost} from '../helpers/live/topology.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -77,7 +77,8 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await api(broker, 'DELETE', `/vhosts/${v}`)
-  await emptyDefaultVhost(broker)
+  // The federation links have declared queues there.
+  await emptyVhost(broker, '/')
 })
 
 /** From 4.x on map keys have no order, so only JSON can be compared. */

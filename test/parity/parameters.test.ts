@@ -3,6 +3,8 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {type Case, compareChanges, compareOutcomes, compareRows} from '../helpers/live/compare.js'
+import {emptyVhost} from '../helpers/live/empty_vhost.js'
+import {makeVhost} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportedByTheirs, ours} from '../helpers/live/tools.js'
 
@@ -25,15 +27,14 @@ const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b
 const globals = async () =>
   (await api(broker, 'GET', '/global-parameters')).body.filter(({name}: {name: string}) => own(name)).sort(byText)
 
-async function clear() {
-  for (const name of [vhost, empty]) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+async function clearGlobals() {
   for (const {name} of await globals()) await api(broker, 'DELETE', `/global-parameters/${encodeURIComponent(name)}`)
 }
 
 /** Creates upstreams, limits, operator policies and global parameters, also with unusual names. */
 async function prepare() {
-  await clear()
-  for (const name of [vhost, empty]) await api(broker, 'PUT', `/vhosts/${encodeURIComponent(name)}`, {})
+  await clearGlobals()
+  await emptyVhost(broker, vhost)
   for (const name of ['old', awkward]) {
     const own = `${segment}/${encodeURIComponent(name)}`
     await api(broker, 'PUT', `/parameters/federation-upstream/${own}`, {value: upstream})
@@ -57,7 +58,13 @@ async function state() {
   ]
 }
 
-afterAll(clear)
+beforeAll(async () => {
+  for (const name of [vhost, empty]) await makeVhost(broker, name)
+})
+afterAll(async () => {
+  for (const name of [vhost, empty]) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  await clearGlobals()
+})
 
 const path = {reason: 'the name cannot be sent in a path', exitCode: 65, stderr: /cannot be addressed/}
 

@@ -6,6 +6,7 @@ import {afterAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {thrifty} from '../helpers/live/compare.js'
+import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {type Case, expectSame, folder, original, own, titleOf} from './rabbitmqadmin_script.js'
 
@@ -18,16 +19,16 @@ const users = ['adm-user', 'adm ü "new"']
 const get = async (path: string) => (await api(broker, 'GET', path)).body
 const put = (path: string, body: object) => api(broker, 'PUT', path, body)
 
-async function clear() {
-  for (const name of [vhost, ...others]) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+async function clear(vhosts = [vhost, ...others]) {
+  for (const name of vhosts) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
   for (const name of users) await api(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
 }
 
 async function prepare() {
-  await clear()
-  await put(`/vhosts/${v}`, {description: 'of the tests', tags: 'adm'})
-  await put('/vhosts/adm-other', {})
+  await clear(others)
+  await put(`/vhosts/${v}`, {description: 'of the tests', tags: 'adm', tracing: false})
   await put(`/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await emptyVhost(broker, vhost)
   await put('/users/adm-user', {password: 's3cret', tags: 'monitoring'})
   await put(`/permissions/${v}/adm-user`, {configure: '', write: '', read: '.*'})
   await put(`/queues/${v}/orders`, {durable: true})
@@ -213,13 +214,18 @@ const cases: Case[] = [
 /** Cases that lose something with the original, or take it. */
 const loses = /nonsense .*ack_requeue_false/
 
-afterAll(clear)
+afterAll(() => clear())
 
 describe('rabbitmqadmin changes', () => {
   const stage = thrifty({prepare, state})
   it.each(cases.map((each) => [titleOf(each), each] as const))('%s', async (title, each) => {
     // A message that was read once looks different the next time, although the state is the same.
-    const reset = each.args.includes('get') ? prepare : stage.prepare
+    const restore = each.args.includes('get') ? prepare : stage.prepare
+    const reset = async () => {
+      await restore()
+      // Creating a virtual host is slow, and few cases need a second one.
+      if (each.args.includes('name=adm-other')) await put('/vhosts/adm-other', {})
+    }
     await reset()
     const [its, left] = [await original(broker, each), await stage.state()]
     await reset()

@@ -3,8 +3,8 @@ import {afterAll, beforeAll, describe, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
 import {openClients} from '../helpers/live/clients.js'
 import {pollComparison} from '../helpers/live/compare.js'
+import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {emptyDefaultVhost} from '../helpers/live/topology.js'
 import {type Case, compareOutcomes, expectSame, original, own} from './rabbitmqadmin_script.js'
 
 /** The original does not find a virtual host with a space in its name. */
@@ -37,7 +37,8 @@ beforeAll(async () => {
 afterAll(async () => {
   await clients?.close()
   await api(broker, 'DELETE', `/vhosts/${v}`)
-  await emptyDefaultVhost(broker)
+  // The shovel has declared queues there.
+  await emptyVhost(broker, '/')
 })
 
 /** Columns whose values do not change while the tests run. */

@@ -1,8 +1,10 @@
 import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
-import {afterAll, beforeEach, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished, vi} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {type Case, compareChanges, compareOutcomes} from '../helpers/live/compare.js'
+import {emptyVhost} from '../helpers/live/empty_vhost.js'
+import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportedByTheirs, noteDifference, ours, theirs} from '../helpers/live/tools.js'
 
@@ -14,20 +16,19 @@ const inVhost = ['-p', vhost]
 const awkward = 'it\'s ä/b "c" (x)[y]\\E*+?{1}^$|#%2F'
 const json = ['--formatter', 'json']
 
-let connection: ChannelModel | undefined
+let connection: ChannelModel
 let channel: ConfirmChannel
 
-async function clear() {
+beforeAll(async () => {
+  await makeVhost(broker, vhost)
+  connection = await amqp.connect(`${broker.amqpUrl}/${segment}`)
+  channel = await connection.createConfirmChannel()
+  await channel.prefetch(2)
+})
+afterAll(async () => {
   await connection?.close()
-  connection = undefined
   await api(broker, 'DELETE', `/vhosts/${segment}`)
-}
-
-async function prepareVhost() {
-  await clear()
-  await api(broker, 'PUT', `/vhosts/${segment}`, {})
-  await api(broker, 'PUT', `/permissions/${segment}/guest`, {configure: '.*', write: '.*', read: '.*'})
-}
+})
 
 const policy = {
   pattern: '^old',
@@ -37,40 +38,45 @@ const policy = {
 }
 
 async function preparePolicies() {
-  await prepareVhost()
+  await emptyVhost(broker, vhost)
   await api(broker, 'PUT', `/policies/${segment}/old`, policy)
   await api(broker, 'PUT', `/policies/${segment}/${encodeURIComponent(awkward)}`, policy)
 }
 
-/** Creates queues of all types: empty, with four messages, with two of four unacknowledged, and with only a consumer. */
-async function prepareQueues() {
-  await prepareVhost()
-  connection = await amqp.connect(`${broker.amqpUrl}/${segment}`)
-  channel = await connection.createConfirmChannel()
-  const kinds = {classic: {}, quorum: {'x-queue-type': 'quorum'}, stream: {'x-queue-type': 'stream'}}
-  const names: string[] = [awkward]
-  await channel.assertQueue(awkward)
-  await channel.assertQueue('exclusive', {exclusive: true})
-  for (const [kind, args] of Object.entries(kinds)) {
-    for (const name of ['empty', 'full', 'busy', 'used']) {
-      if (kind === 'stream' && /busy|used/.test(name)) continue
-      await channel.assertQueue(`${kind} ${name}`, {arguments: args})
-      if (/full|busy/.test(name)) names.push(`${kind} ${name}`)
-    }
-  }
-  for (const name of names) for (let i = 0; i < 4; i++) channel.sendToQueue(name, Buffer.from('x'))
+/** Queues of all types: empty, with four messages, with two of four unacknowledged, and with only a consumer. */
+const readyCounts: Record<string, number | 'there'> = {
+  [awkward]: 4,
+  exclusive: 0,
+  'classic empty': 0,
+  'classic full': 4,
+  'classic busy': 2,
+  'classic used': 0,
+  'quorum empty': 0,
+  'quorum full': 4,
+  'quorum busy': 2,
+  'quorum used': 0,
+  'stream empty': 'there',
+  'stream full': 'there',
+}
+
+async function createQueue(name: string) {
+  const [type] = name.match(/^(quorum|stream)/) ?? []
+  await channel.assertQueue(name, {exclusive: name === 'exclusive', arguments: type ? {'x-queue-type': type} : {}})
+  if (name === awkward || /full|busy/.test(name))
+    for (let i = 0; i < 4; i++) channel.sendToQueue(name, Buffer.from('x'))
   await channel.waitForConfirms()
-  await channel.prefetch(2)
-  for (const kind of ['classic', 'quorum']) {
-    let received = 0
-    await new Promise((resolve) =>
-      channel.consume(`${kind} busy`, () => {
-        received += 1
-        if (received === 2) resolve(undefined)
-      }),
-    )
-    await channel.consume(`${kind} used`, () => {})
+  if (/busy|used/.test(name)) await channel.consume(name, () => {})
+}
+
+/** Creates the queues that are missing or were purged, and waits until they show their messages. */
+async function prepareQueues() {
+  const found = await queues()
+  for (const [name, count] of Object.entries(readyCounts)) {
+    if (found[name] === count) continue
+    if (name in found) await channel.deleteQueue(name)
+    await createQueue(name)
   }
+  await vi.waitFor(async () => expect(await queues()).toEqual(readyCounts), {timeout: 60_000})
 }
 
 const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)
@@ -83,16 +89,11 @@ async function policies() {
 /** Reads ready and unacknowledged messages from the broker itself. */
 async function queues() {
   const {body} = await api(broker, 'GET', `/queues/${segment}?disable_stats=true`)
-  const names = body.map(({name}: {name: string}) => name).sort() as string[]
-  return Promise.all(
-    names.map(async (name) => [
-      name,
-      name.startsWith('stream') ? 'there' : (await channel.checkQueue(name)).messageCount,
-    ]),
-  )
+  const counts: typeof readyCounts = {}
+  for (const {name} of body as {name: string}[])
+    counts[name] = name.startsWith('stream') ? 'there' : (await channel.checkQueue(name)).messageCount
+  return counts
 }
-
-afterAll(clear)
 
 const set = (definition: string, ...more: string[]) => ['set_policy', ...inVhost, 'p', '^x', definition, ...more]
 const one = '{"max-length":5}'
@@ -146,8 +147,10 @@ const policyCases: Case[] = [
   {args: ['clear_policy', '-p', 'tpc none', 'old']},
 ]
 
-describe('side by side: policies', () =>
-  compareChanges(broker, {prepare: preparePolicies, state: policies}, policyCases))
+describe('side by side: policies', () => {
+  afterAll(() => emptyVhost(broker, vhost))
+  compareChanges(broker, {prepare: preparePolicies, state: policies}, policyCases)
+})
 
 const refusedOnQuorum = {
   args: ['delete_queue', ...inVhost, 'quorum full', '-e'],
@@ -218,7 +221,9 @@ describe('known differences', () => {
 
   for (const command of ['purge_queue', 'delete_queue']) {
     it(`${command} names the missing permission on the virtual host`, async () => {
-      await api(broker, 'DELETE', `/permissions/${segment}/guest`)
+      const path = `/permissions/${segment}/guest`
+      await api(broker, 'DELETE', path)
+      onTestFinished(() => sendTo(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'}))
       const before = await api(broker, 'GET', `/queues/${segment}?columns=name`)
       const {exitCode, stderr} = await ours(broker, [command, ...inVhost, 'classic full'])
       expect(exitCode).toBe(77)

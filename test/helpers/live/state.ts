@@ -59,10 +59,10 @@ export async function snapshot(broker: Broker) {
 }
 
 /** Deletes everything that these tests have created, by the names in the API, since the tool of 3.10.8 garbles some. */
-export async function clear(broker: Broker): Promise<void> {
+export async function clear(broker: Broker, keep: string[] = []): Promise<void> {
   for (const kind of ['vhosts', 'users']) {
     const {body} = await api(broker, 'GET', `/${kind}?columns=name`)
-    const names = (body as {name: string}[]).map(({name}) => name).filter(isOwn)
+    const names = (body as {name: string}[]).map(({name}) => name).filter((name) => isOwn(name) && !keep.includes(name))
     for (const name of names) await api(broker, 'DELETE', `/${kind}/${encodeURIComponent(name)}`)
   }
 }

@@ -159,15 +159,6 @@ export async function removeTopology(broker: Broker): Promise<void> {
   }
 }
 
-/** Deletes the queues and exchanges that shovels and federation links have declared in the virtual host `/`. */
-export async function emptyDefaultVhost(broker: Broker): Promise<void> {
-  for (const kind of ['queues', 'exchanges']) {
-    const {body} = await api(broker, 'GET', `/${kind}/%2F?columns=name&disable_stats=true`)
-    for (const {name} of body as {name: string}[])
-      if (!/^(amq\.|$)/.test(name)) await api(broker, 'DELETE', `/${kind}/%2F/${encodeURIComponent(name)}`)
-  }
-}
-
 /** Virtual hosts with exchanges, bindings, consumers and policies. */
 export const routing = {
   awkward: 'rte ä/b "c"',
