@@ -146,6 +146,12 @@ describe('definitions', () => {
     ].map(({stdout}) => JSON.parse(stdout) as Record<string, Record<string, unknown>[]>) as [Defs, Defs]
     expect(Object.keys(one).sort()).toEqual(Object.keys(other).sort())
     if (isLossy) noteDifference('the original writes limits and operator policies as lists of pairs')
+    if (release === '4.2.5') {
+      noteDifference('the original of 4.2 exports the built-in exchange amq.rabbitmq.log')
+      const exchanges = other.exchanges as {name: string}[]
+      other.exchanges = exchanges.filter(({name}) => name !== 'amq.rabbitmq.log')
+      expect(other.exchanges).toHaveLength(exchanges.length - 1)
+    }
     for (const category of Object.keys(one)) {
       const [mine, its] = [one, other].map((each) => comparable(each[category], category))
       expect(mine).toEqual(its)

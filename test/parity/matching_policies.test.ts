@@ -1,9 +1,10 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {api} from '../helpers/broker/api.js'
 import {until} from '../helpers/live/clients.js'
-import {type Case, compareRows} from '../helpers/live/compare.js'
+import {type Case, compareRows, printsListsAsCsv} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -55,8 +56,8 @@ const list = (...args: string[]) => ['list_policies_that_match', '-p', vhost, ..
 /** The default, pretty_table, is left out, because rmqctl draws it with other lines. */
 const formatters = ['table', 'json', 'csv', 'erlang']
 
-/** This formatter has its own form for definitions, which other tests compare. */
-const odd = {'3.10.8': '', '4.0.5': 'json', '4.2.5': 'csv', '4.3': 'csv'}[inject('release')]
+/** With these formatters the original prints definitions in a form of its own, or crashes. */
+const odd = [...(since('4.3') ? [] : ['json']), ...(printsListsAsCsv ? [] : ['csv'])]
 
 describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   compareRows(
@@ -75,7 +76,7 @@ describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
         ['list_policies_that_match', '-p', 'mat none', 'e', ...ofExchange],
       ]
       return [
-        ...(formatter === odd ? [] : matched).map((args) => ({tool, args})),
+        ...(odd.includes(formatter) ? [] : matched).map((args) => ({tool, args})),
         ...unmatched.map((args) => ({tool, args})),
       ]
     }),

@@ -10,6 +10,7 @@ import {until} from '../helpers/live/clients.js'
 import {type Case, compareOutcomes, compareRows, withoutLists} from '../helpers/live/compare.js'
 import {mqttConnect} from '../helpers/live/mqtt_client.js'
 import {ours} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -61,10 +62,10 @@ async function expectClosing(command: string, column: string, count: number) {
 const formatters = ['table', 'json', 'csv', 'erlang']
 const columns = ['conn_name', 'port', 'peer_port', 'host', 'peer_host', 'ssl', 'connection_state', 'channel_max']
 
-const hasProperties = release !== '4.3'
+const hasProperties = !since('4.2')
 const noProperties = {
-  reason: 'the API of 4.3 lacks the client properties of STOMP connections',
-  on: '4.3' as const,
+  reason: 'from 4.2 on, the API lacks the client properties of STOMP connections',
+  on: ['4.2.5', '4.3'],
   exitCode: 0,
   stdout: /^.*\b1\b.*\[\]/m,
 }

@@ -1,7 +1,6 @@
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
-import type {Release} from '../helpers/broker/releases.js'
 import {noClients, until} from '../helpers/live/clients.js'
 import {
   aboveUsage,
@@ -121,7 +120,7 @@ describe('side by side: clients of streams', () => {
   ]
   const crashes = {
     reason: 'the original of 4.x crashes if a cell contains a map',
-    on: ['4.0.5', '4.3'] as Release[],
+    on: ['4.0.5', '4.2.5', '4.3'],
     exitCode: 0,
     stdout: /#\{name => group ä, x => y\}/,
   }
@@ -249,7 +248,9 @@ describe('side by side: super streams', () => {
     {
       ...add('sup new', '--partitions', '1', '--formatter', 'json'),
       differs: {
-        reason: 'the original prints the sentence as a list of numbers',
+        reason: 'the original prints the sentence as a list of numbers, or crashes on it in 4.2',
+        exitCode: 0,
+        stderr: /^$/,
         stdout: '{"message":"Super stream sup new has been created"}\n',
       },
     },
