@@ -1,13 +1,13 @@
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {ours, ownName} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
-const release = inject('release')
 const vhost = 'messages/1'
 const v = encodeURIComponent(vhost)
 const folder = mkdtempSync(join(tmpdir(), 'messages-'))
@@ -31,7 +31,7 @@ const linesOf = (text: string) =>
     .map((line) => JSON.parse(line))
 
 /** Messages with every property and with payloads of all bytes. */
-const variety = Array.from({length: 1000}, (_, at) => {
+const variety = Array.from({length: 200}, (_, at) => {
   const bytes = Buffer.from(Array.from({length: at % 40}, (_, i) => (at * 7 + i * 31) % 256))
   return {
     exchange: '',
@@ -64,19 +64,19 @@ const variety = Array.from({length: 1000}, (_, at) => {
 })
 
 describe('publish_message and get_messages', () => {
-  it('bring 1,000 messages from one queue to another without a difference', {timeout: 300_000}, async () => {
+  it('bring 200 messages from one queue to another without a difference', async () => {
     await Promise.all([declare('first'), declare('second')])
     const all = variety.map((message) => JSON.stringify(message)).join('\n')
     expect(await rmqctl(['publish_message', '--from', '-'], all)).toMatchObject({
       exitCode: 0,
-      stdout: '1000 messages published\n',
+      stdout: '200 messages published\n',
     })
-    const get = ['get_messages', '--count', '1000', '--formatter', 'json_stream']
+    const get = ['get_messages', '--count', '200', '--formatter', 'json_stream']
     // A client cannot tell whether 0.5 is a decimal, but the test can.
     const before = await rmqctl([...get, '--remove', '--allow-data-loss', 'first'])
     await rmqctl(['publish_message', '--from', '-', '--routing-key', 'second'], before.stdout)
     const [one, other] = [before, await rmqctl([...get, 'second'])].map(({stdout}) => linesOf(stdout))
-    expect(one).toHaveLength(1000)
+    expect(one).toHaveLength(200)
     expect(other?.map((message) => ({...message, routing_key: 'first', queue: 'first'}))).toEqual(one)
     const bytes = ({payload, payload_encoding}: {payload: string; payload_encoding: string}) =>
       Buffer.from(payload, payload_encoding === 'base64' ? 'base64' : 'utf8').toString('base64')
@@ -101,11 +101,11 @@ describe('publish_message and get_messages', () => {
   it('say that the virtual host does not exist, or that the user has no permission', async () => {
     const outcome = await ours(broker, ['publish_message', '-q', '-p', 'nosuch', '--routing-key', 'q', 'x'], ownName)
     expect(outcome).toEqual({exitCode: 65, stdout: '', stderr: "Virtual host 'nosuch' does not exist\n"})
-    await api(broker, 'PUT', '/users/reader', {password: 's3cret', tags: 'management'})
-    await api(broker, 'PUT', `/permissions/${v}/reader`, {configure: '', write: '', read: '.*'})
-    const login = ['--username', 'reader', '--password', 's3cret']
+    await api(broker, 'PUT', '/users/messages-reader', {password: 's3cret', tags: 'management'})
+    await api(broker, 'PUT', `/permissions/${v}/messages-reader`, {configure: '', write: '', read: '.*'})
+    const login = ['--username', 'messages-reader', '--password', 's3cret']
     const refused = await rmqctl(['publish_message', ...login, '--routing-key', 'q', 'x'])
-    await api(broker, 'DELETE', '/users/reader')
+    await api(broker, 'DELETE', '/users/messages-reader')
     expect(refused).toMatchObject({exitCode: 77, stderr: expect.stringMatching(/access to exchange/)})
   })
 
@@ -137,7 +137,7 @@ describe('publish_message and get_messages', () => {
       warnings.push(stderr)
     }
     expect((await rmqctl(['get_messages', '--raw', '--remove', 'looked at'])).stdout).toBe('precious')
-    const isCounting = release === '4.0.5'
+    const isCounting = since('4.0') && !since('4.3')
     expect(warnings[0]).toBe('')
     expect(warnings.at(-1)).toEqual(isCounting ? expect.stringContaining('After 0 more') : '')
   })

@@ -9,7 +9,8 @@ import {linkTo, ours, ownName, startedOurs} from '../helpers/live/tools.js'
 const {commands}: Manifest = JSON.parse(readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'))
 
 /** These commands wait, or change something without an argument. */
-const others = /^(await_|force_gc$|reset_stats_db$|upgrade:|batch$|wait$|check_port|enable_|trace_)/
+const others =
+  /^(await_|force_gc$|reset_stats_db$|upgrade:|batch$|wait$|check_port|enable_|trace_|remove_classic_|diagnostics:reset_)/
 
 /** All commands that use the API and need no argument. */
 const callable = Object.values(commands).filter(

@@ -1,5 +1,5 @@
 import {once} from 'node:events'
-import {afterAll, beforeAll, describe, expect, it, vi} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import {drain} from '../helpers/live/filled_queue.js'
@@ -31,13 +31,14 @@ async function tail(args: string[], act: () => Promise<unknown>, signal?: NodeJS
     stdout += text
   })
   const closed = once(child, 'close')
+  onTestFinished(() => void child.kill())
   const bindings = async () => (await api(broker, 'GET', `/bindings/${v}`)).body
-  await vi.waitFor(async () => expect(await queueNames()).toHaveLength(before + 1), {timeout: 30_000})
+  await expect.poll(queueNames).toHaveLength(before + 1)
   const isOurs = ({source, destination}: Record<string, string>) => source !== '' && destination?.startsWith('rmqctl-')
-  await vi.waitFor(async () => expect((await bindings()).some(isOurs)).toBe(true), {timeout: 30_000})
+  await expect.poll(async () => (await bindings()).some(isOurs)).toBe(true)
   await act()
   if (signal) {
-    await vi.waitFor(() => expect(stdout).not.toBe(''), {timeout: 30_000})
+    await expect.poll(() => stdout).not.toBe('')
     child.kill(signal)
   }
   const [exitCode, endedBy] = await closed
