@@ -1,4 +1,4 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {definitionsFile} from '../helpers/definitions_file.js'
 import {Front} from '../helpers/front.js'
@@ -6,6 +6,7 @@ import {drain, fill} from '../helpers/live/filled_queue.js'
 import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {ours, ownName} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 import {ctl, eventually, outages, takeDown} from './nodes.js'
 
 const ids = Array.from({length: 100}, (_, id) => `${id}`)
@@ -177,7 +178,8 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     }
   })
 
-  const canDelete = !(outage === 'shutdown' && inject('release') === '4.2.5')
+  // After a shutdown, 4.x answers a deletion with `badrpc,nodedown`.
+  const canDelete = !(outage === 'shutdown' && since('4.0'))
 
   it.runIf(!canDelete)('nothing is changed where RabbitMQ itself cannot delete the queue', async () => {
     const deletion = ['delete_queue', '-p', allowed('deleted'), 'orders']

@@ -185,21 +185,27 @@ describe('migrate', {timeout: 600_000}, () => {
     expect(wrong).toMatchObject({exitCode: 69, text: expect.stringContaining('cannot carry messages')})
     const start = () => migrate('start', '-p', 'full', '--from-amqp', `amqp://127.0.0.1:${blue.amqpPort}`)
     expect(await start()).toMatchObject({exitCode: 0})
-    const limit = {pattern: '^jobs$', definition: {'max-length': 10, overflow: 'reject-publish'}}
-    await sendTo(green, 'PUT', '/policies/full/narrow', limit)
-    await fill(blue, 'full', 'jobs', 50)
-    expect(await migrate('switch', '-p', 'full', 'jobs')).toMatchObject({exitCode: 0})
+    /** With more than 20 redeliveries for each message, some are beyond the default delivery limit of 4.x. */
+    const waitForRedeliveries = (broker: Broker, name: string) => {
+      const count = async () => (await sendTo(broker, 'GET', `/queues/full/${name}`)).message_stats?.redeliver ?? 0
+      return expect.poll(count, {timeout: 120_000, interval: 1000, message: name}).toBeGreaterThan(20 * 50)
+    }
     // An application deletes its queue, and declares it again.
     await sendTo(blue, 'DELETE', '/queues/full/anew')
     await sendTo(blue, 'PUT', '/queues/full/anew', {durable: true})
     await fill(green, 'full', 'anew', 50)
-    // With more than 20 redeliveries for each message, some are beyond the default delivery limit of 4.x.
-    for (const [broker, name] of [[blue, 'jobs'] as const, [green, 'anew'] as const]) {
-      const countRedeliveries = async () =>
-        (await sendTo(broker, 'GET', `/queues/full/${name}`)).message_stats?.redeliver ?? 0
-      await expect.poll(countRedeliveries, {timeout: 180_000, interval: 1000, message: name}).toBeGreaterThan(20 * 50)
-    }
+
+    expect(await migrate('switch', '-p', 'full', 'jobs')).toMatchObject({exitCode: 0})
+    // A quorum queue accepts all messages that are in flight when it becomes full, so it has to be full beforehand.
+    const filler = {routing_key: 'jobs', payload: 'filler', payload_encoding: 'string', properties: {}}
+    for (let count = 0; count < 2; count++) await sendTo(green, 'POST', '/exchanges/full/amq.default/publish', filler)
+    const limit = {pattern: '^jobs$', definition: {'max-length': 1, overflow: 'reject-publish'}}
+    await sendTo(green, 'PUT', '/policies/full/narrow', limit)
+    await fill(blue, 'full', 'jobs', 50)
+    await waitForRedeliveries(blue, 'jobs')
     await sendTo(green, 'DELETE', '/policies/full/narrow')
+
+    await waitForRedeliveries(green, 'anew')
     expect(await start()).toMatchObject({exitCode: 0})
     const numbers = Array.from({length: 50}, (_, at) => `${at}`)
     for (const [broker, name] of [

@@ -1,11 +1,12 @@
 import amqp from 'amqplib'
-import {expect} from 'vitest'
+import {expect, vi} from 'vitest'
 
 import type {Broker} from '../helpers/broker/index.js'
 import {sendTo} from '../helpers/live/send.js'
+import {eventually} from './nodes.js'
 
 /** Asks a queue itself, over AMQP, how many messages are ready. */
-export async function countReady(broker: Broker, vhost: string, queue: string): Promise<number> {
+async function countReady(broker: Broker, vhost: string, queue: string): Promise<number> {
   const connection = await amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`)
   try {
     const channel = await connection.createChannel()
@@ -19,7 +20,8 @@ export async function countReady(broker: Broker, vhost: string, queue: string): 
 
 /** Waits for messages that the broker routes by itself, such as dead letters. The statistics may not have them yet. */
 export const waitForMessages = (broker: Broker, vhost: string, queue: string, count: number): Promise<void> =>
-  expect.poll(() => countReady(broker, vhost, queue)).toBe(count)
+  // Unlike expect.poll, this works in concurrent tests too.
+  vi.waitFor(async () => expect(await countReady(broker, vhost, queue)).toBe(count), eventually)
 
 interface Consumer {
   queue: {name: string}

@@ -6,6 +6,7 @@ import {Gate} from '../helpers/gate.js'
 import {startNode} from '../helpers/live/own_brokers.js'
 import {sendTo} from '../helpers/live/send.js'
 import {ours, ownName} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 import {eventually} from './nodes.js'
 import {behindProxy} from './proxy.js'
 
@@ -15,15 +16,17 @@ const permissionsIn = (vhost: string) => send('GET', `/vhosts/${vhost}/permissio
 const asOps = {env: {RMQCTL_USERNAME: 'ops', RMQCTL_PASSWORD: 's3cret'}}
 const defaults = {user: 'ops', vhost: 'team-a', configure: '^ops\\.', write: '.*', read: '^r'}
 
+/** 3.10.8 does not have the setting `default_users`. */
+const hasDefaultUsers = since('3.13')
+
 beforeAll(async () => {
-  const config = [
-    'vhost_max = 3',
+  const defaultUser = [
     'default_users.ops.vhost_pattern = ^team-',
     'default_users.ops.password = s3cret',
     'default_users.ops.configure = ^ops\\.',
     'default_users.ops.read = ^r',
   ]
-  broker = await startNode({config})
+  broker = await startNode({config: ['vhost_max = 3', ...(hasDefaultUsers ? defaultUser : [])]})
 })
 afterAll(() => broker?.stop())
 
@@ -36,7 +39,7 @@ beforeEach(async () => {
 const importAsOps = (definitions: object, ...args: string[]) =>
   ours(broker, ['import_definitions', ...args], {...asOps, stdin: JSON.stringify(definitions)})
 
-describe('the permissions from default_users', () => {
+describe.runIf(hasDefaultUsers)('the permissions from default_users', () => {
   it('stay after add_vhost, where their pattern matches', async () => {
     for (const vhost of ['team-a', 'other'])
       expect(await ours(broker, ['add_vhost', vhost], asOps)).toMatchObject({exitCode: 0, stderr: ''})

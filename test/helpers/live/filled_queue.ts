@@ -2,7 +2,9 @@ import amqp, {type ConsumeMessage, type Options} from 'amqplib'
 
 import type {Broker} from '../broker/index.js'
 
-const connect = (broker: Broker, vhost: string) => amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`)
+/** Without `noDelay`, a request that follows an acknowledgement waits 40 ms. */
+const connect = (broker: Broker, vhost: string) =>
+  amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`, {noDelay: true})
 
 /** Publishes numbered messages, which can be told apart later. */
 export async function fill(
