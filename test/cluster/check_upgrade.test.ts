@@ -91,13 +91,13 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
       const list = async (path: string) => (await api(broker, 'GET', path)).body
       await until('see all consumers', async () => (await list('/consumers')).length === 3)
       await until('see all connections', async () => (await list('/connections')).length === 3)
-      const isGlobal = ({global_prefetch_count: count}: {global_prefetch_count?: number}) => count
-      await until('see the prefetch', async () => (await list('/channels')).some(isGlobal))
       if (!isOld) return
       const definition = {'ha-mode': 'all', 'message-ttl': 86_400_000}
       await api(broker, 'PUT', '/policies/%2F/ha', {pattern: '^(emails|invoices)$', definition})
       const isSynchronised = ({synchronised_slave_nodes: nodes}: {synchronised_slave_nodes?: string[]}) => nodes?.length
       await until('mirror both', async () => (await list('/queues')).filter(isSynchronised).length === 2)
+      const isGlobal = ({global_prefetch_count: count}: {global_prefetch_count?: number}) => count
+      await until('see the prefetch', async () => (await list('/channels')).some(isGlobal))
     })
 
     it('finds what stops a node or breaks one of them, and which', async () => {

@@ -127,7 +127,9 @@ describe('doctor', () => {
 
   it('finds each trouble with the application that causes it, and nothing else', async () => {
     const readFindings = async () =>
-      (await doctor(troubled)).findings.map(({rule, objects: [object], clients}) => [rule, object?.name, clients[0]?.name]).sort()
+      (await doctor(troubled)).findings
+        .map(({rule, objects: [object], clients}) => [rule, object?.name, clients[0]?.name])
+        .sort()
     const expected = troubles.map(({rule, object = troubled, client}) => [rule, object, client])
     // Some need samples of more than a minute.
     await expect.poll(readFindings, {timeout: 180_000, interval: 1000}).toEqual(expected.sort())
