@@ -1,9 +1,14 @@
-/** Writes the generated files in `docs`. They are committed, and a test checks that they are up to date. */
-import {writeFileSync} from 'node:fs'
+/**
+ * Writes the generated files in `docs`, which are committed. parity.md and faults.md need the results that a whole
+ * `npm run test:matrix` has saved.
+ */
+import {existsSync, readFileSync, writeFileSync} from 'node:fs'
 
 import {register} from 'tsx/esm/api'
 
 import {commandsPage} from './commands_page.js'
+import {faultsPage} from './faults.js'
+import {parityPage} from './parity.js'
 import {inRoot} from './setup.js'
 import {createSourceManifest} from './sources.js'
 
@@ -13,3 +18,21 @@ writeFileSync(inRoot('docs/commands.md'), commandsPage(commands))
 
 const {schema} = await import('../src/provisioning/schema.ts')
 writeFileSync(inRoot('docs/definitions.schema.json'), `${JSON.stringify(schema, null, 2)}\n`)
+
+const {default: matrix} = await import('../vitest.matrix.config.ts')
+const {comparedReleases} = await import('../test/helpers/broker/releases.ts')
+const {resultsFile} = await import('../test/helpers/summary_reporter.ts')
+
+const readJson = (file) => JSON.parse(readFileSync(inRoot(file), 'utf8'))
+const projects = matrix.test.projects.map(({test}) => ({name: test.name, release: test.provide.release}))
+const missing = projects.filter(({name}) => !existsSync(inRoot(resultsFile(name))))
+if (missing.length > 0) {
+  const advice = 'run npm run test:matrix to update docs/parity.md and docs/faults.md'
+  console.error(`${missing.length} of ${projects.length} projects have no results: ${advice}.`)
+} else {
+  const results = comparedReleases.map((release) =>
+    projects.filter((project) => project.release === release).flatMap(({name}) => readJson(resultsFile(name))),
+  )
+  writeFileSync(inRoot('docs/parity.md'), parityPage(readJson('test/data/catalogue.json'), comparedReleases, results))
+  writeFileSync(inRoot('docs/faults.md'), faultsPage(results.flat()))
+}

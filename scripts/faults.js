@@ -15,7 +15,7 @@ export function faultsPage(tests) {
     })
   return `# Faults
 
-A whole \`npm test\` writes this page: do not edit it by hand.
+\`npm run docs\` writes this page from the results of \`npm run test:matrix\`: do not edit it by hand.
 
 The tests put a faulty endpoint between rmqctl and a real broker. Then they run a command that reads and one that
 changes something, with one retry and with \`--trace-http\`. The table shows the exit code, the message and the state of

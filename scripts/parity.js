@@ -70,7 +70,7 @@ export function parityPage(catalogue, releases, testsOf) {
   const head = ['Command', 'Tools', 'Over HTTP', ...releases, 'What differs, and why']
   return `# Parity
 
-A whole \`npm test\` writes this page: do not edit it by hand.
+\`npm run docs\` writes this page from the results of \`npm run test:matrix\`: do not edit it by hand.
 
 For each comparison, the release's own tool and rmqctl ran the same command line on one broker. The test compared their
 output, their exit codes and the state that they left. A cell such as \`3 of 4\` means that 3 of 4 comparisons agree; the
