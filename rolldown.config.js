@@ -1,11 +1,11 @@
-import {relative} from 'node:path'
+import {join, relative} from 'node:path'
 
 import {defineConfig} from 'rolldown'
 import {viteImportGlobPlugin} from 'rolldown/experimental'
 
 import {trimming} from './scripts/trimming.js'
 
-const commands = `${import.meta.dirname}/src/commands/`
+const commands = join(import.meta.dirname, 'src/commands/')
 
 /** Bundles the program into `dist`, with the packages that it needs. Each `import()`, and so each command, has a file of its own. */
 export default defineConfig({
@@ -27,7 +27,9 @@ export default defineConfig({
     entryFileNames: '[name].cjs',
     // oclif expects the file of a command at the path that its name says.
     chunkFileNames: ({facadeModuleId: file}) =>
-      file?.startsWith(commands) ? `commands/${relative(commands, file).replace(/\.ts$/, '.cjs')}` : '[name].cjs',
+      file?.startsWith(commands)
+        ? `commands/${relative(commands, file).replaceAll('\\', '/').replace(/\.ts$/, '.cjs')}`
+        : '[name].cjs',
     // V8 reads ASCII faster.
     charset: 'ascii',
     comments: false,
