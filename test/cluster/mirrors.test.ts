@@ -6,6 +6,7 @@ import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.j
 import {until} from '../helpers/live/clients.js'
 import {drain} from '../helpers/live/filled_queue.js'
 import {noteDifference, ours, ownName, startedOurs, theirs, words} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 
 const release = inject('release')
 const vhost = '/'
@@ -110,8 +111,9 @@ describe('a cluster of two nodes', () => {
         .sort()
     const [original, own] = await Promise.all([theirs(one, ['cluster_status']), ours(one, ['cluster_status'], ownName)])
     expect(lines(own.stdout)).toEqual(lines(original.stdout))
+    const maintenance = since('3.13') ? '' : `, nor whether ${two.node} is under maintenance`
     expect(own.stderr).toBe(
-      `Warning: the management API does not tell the Erlang version of ${two.node}, nor whether ${two.node} is under maintenance.\n`,
+      `Warning: the management API does not tell the Erlang version of ${two.node}${maintenance}.\n`,
     )
   })
 
