@@ -53,7 +53,7 @@ function rabbitmq(directory: string, version: string) {
 
 function micromamba() {
   const create = 'mkdir -p $4 $6/lib/rabbitmq/sbin $6/lib/rabbitmq/plugins/rabbit_common-${10#*=}'
-  const record = `echo "register=$MAMBA_REGISTER_ENVS $7 $8 $9 \${10}" >>${root}/log`
+  const record = `echo "$HOME $7 $8 $9 \${10}" >>${root}/log`
   tool('bin/micromamba', `${record}\n${create}\ntouch $6/lib/rabbitmq/sbin/rabbitmq-server`)
 }
 
@@ -111,7 +111,9 @@ describe('any version', () => {
     expect(locateHere().version).toBe('4.2.5')
     rmSync(join(root, 'bin/micromamba'))
     expect(locateHere().version).toBe('4.2.5')
-    expect(log()).toEqual(['register=false --override-channels -c conda-forge rabbitmq-server=4.2.5'])
+    expect(log()).toEqual([
+      `${machine.cache}/conda-forge-rabbitmq-4.2.5@${process.pid}/root --override-channels -c conda-forge rabbitmq-server=4.2.5`,
+    ])
     expect(said).toEqual([expect.stringContaining(join(root, 'cache'))])
   })
 

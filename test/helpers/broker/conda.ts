@@ -1,4 +1,5 @@
 import {rmSync} from 'node:fs'
+import {homedir} from 'node:os'
 import {delimiter, join} from 'node:path'
 
 import {installOnce} from './cache.js'
@@ -15,8 +16,9 @@ import type {Release} from './releases.js'
 export function createEnvironment(machine: Machine, directory: string, spec: string) {
   const root = join(directory, 'root')
   const places = ['--root-prefix', root, '--prefix', join(directory, 'env')]
-  // micromamba would add the environment to ~/.conda/environments.txt.
-  const env = {MAMBA_REGISTER_ENVS: 'false'}
+  // micromamba writes to ~/.conda and ~/.mamba. It gets another home, but the user's settings, such as a proxy.
+  const {CONDARC = join(homedir(), '.condarc'), MAMBARC = join(homedir(), '.mambarc')} = process.env
+  const env = {HOME: root, CONDARC, MAMBARC}
   run(machine, ['micromamba', 'create', '--yes', ...places, '--override-channels', '-c', 'conda-forge', spec], {env})
   rmSync(root, {recursive: true, force: true})
 }
