@@ -38,6 +38,7 @@ const onlyOn: Record<string, readonly Release[]> = {
   'system/ansible': ['3.10.8'],
   'system/compile_cache': ['3.10.8'],
   'system/curl': ['3.10.8'],
+  'system/curl_references': ['3.10.8'],
   'system/harness': ['3.10.8'],
   'system/man_pages': ['3.10.8'],
   'system/name_servers': ['3.10.8'],

@@ -1,7 +1,6 @@
-import {createHash} from 'node:crypto'
+import {createHash, randomUUID} from 'node:crypto'
 import {once} from 'node:events'
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
-import type {Socket} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
@@ -455,13 +454,16 @@ const streams: Record<string, Test> = {
 async function openClient() {
   await createUser()
   await send('PUT', `/permissions/${v}/${user}`, {configure: '', write: '', read: '.*'})
-  const connection = await amqp.connect(`${broker.amqpUrl}/${v}`, {credentials: amqp.credentials.plain(user, 's3cret')})
+  const id = randomUUID()
+  const connection = await amqp.connect(`${broker.amqpUrl}/${v}`, {
+    credentials: amqp.credentials.plain(user, 's3cret'),
+    clientProperties: {connection_name: id},
+  })
   const closed = new Promise<Error | undefined>((resolve) => connection.on('close', resolve).on('error', () => {}))
   onTestFinished(() => connection.close().catch(() => {}))
   await (await connection.createChannel()).consume('quorum', () => {}, {consumerTag: 'worker'})
-  const {localPort} = (connection.connection as unknown as {stream: Socket}).stream
   const find = async () =>
-    (await get('/connections')).find((each: {peer_port?: number}) => each.peer_port === localPort)
+    (await get('/connections')).find((each: {user_provided_name?: string}) => each.user_provided_name === id)
   await expect.poll(find).toMatchObject({user, vhost})
   return {name: (await find()).name as string, closed}
 }
@@ -498,7 +500,7 @@ const clients: Record<string, Test> = {
     if (!since('4.0')) return omitsAmqpClient(run)
     const socket = await openAmqp10(broker.amqpPort, prefix)
     onTestFinished(async () => void (await once(socket.destroy(), 'close')))
-    await expectRow(run, ['peer_port'], {peer_port: socket.localPort})
+    await expectRow(run, ['port'], {port: broker.amqpPort})
   },
   close_connection: closes((name) => [name]),
   close_all_connections: closes(() => inVhost),
@@ -740,7 +742,8 @@ const impossible = {
 
 /** The commands that this version of RabbitMQ cannot serve, with arguments. They must say so. */
 const unsupported: Record<string, string[]> = {
-  ...(!since('3.10.13') && {environment: []}),
+  ...(!since('3.10.8') && {close_all_user_connections: [user, 'maintenance']}),
+  ...(!since(since('3.11') ? '3.11.5' : '3.10.13') && {environment: []}),
   ...(!since('3.13') && {
     list_deprecated_features: [],
     check_if_any_deprecated_features_are_used: [],
