@@ -16,17 +16,18 @@ const permissionsIn = (vhost: string) => send('GET', `/vhosts/${vhost}/permissio
 const asOps = {env: {RMQCTL_USERNAME: 'ops', RMQCTL_PASSWORD: 's3cret'}}
 const defaults = {user: 'ops', vhost: 'team-a', configure: '^ops\\.', write: '.*', read: '^r'}
 
-/** 3.10.8 does not have the setting `default_users`. */
-const hasDefaultUsers = since('3.13')
+/** 3.10.8 has neither `vhost_max` nor `default_users`. */
+const hasSettings = since('3.13')
 
 beforeAll(async () => {
-  const defaultUser = [
+  const config = [
+    'vhost_max = 3',
     'default_users.ops.vhost_pattern = ^team-',
     'default_users.ops.password = s3cret',
     'default_users.ops.configure = ^ops\\.',
     'default_users.ops.read = ^r',
   ]
-  broker = await startNode({config: ['vhost_max = 3', ...(hasDefaultUsers ? defaultUser : [])]})
+  broker = await startNode({config: hasSettings ? config : []})
 })
 afterAll(() => broker?.stop())
 
@@ -39,7 +40,7 @@ beforeEach(async () => {
 const importAsOps = (definitions: object, ...args: string[]) =>
   ours(broker, ['import_definitions', ...args], {...asOps, stdin: JSON.stringify(definitions)})
 
-describe.runIf(hasDefaultUsers)('the permissions from default_users', () => {
+describe.runIf(hasSettings)('the permissions from default_users', () => {
   it('stay after add_vhost, where their pattern matches', async () => {
     for (const vhost of ['team-a', 'other'])
       expect(await ours(broker, ['add_vhost', vhost], asOps)).toMatchObject({exitCode: 0, stderr: ''})
@@ -99,7 +100,7 @@ describe('add_vhost', () => {
     }
   })
 
-  it('gives the reason if the broker has reached vhost_max', async () => {
+  it.runIf(hasSettings)('gives the reason if the broker has reached vhost_max', async () => {
     for (const vhost of ['a', 'b']) await send('PUT', `/vhosts/${vhost}`, {})
     expect(await ours(broker, ['add_vhost', 'c'])).toMatchObject({
       exitCode: 65,
