@@ -99,14 +99,17 @@ describe('__complete', () => {
     expect(await complete({}, 'streams', 'restart_stream', '-p', 'orders', '')).toEqual(printed('s\n:4\n'))
   })
 
-  it('asks only once for the same names, and keeps them for the user alone', async () => {
-    const api = queues(['q'])
-    for (const _ of [1, 2]) expect(await complete({}, 'purge_queue', '-p', 'orders', '')).toEqual(printed('q\n:4\n'))
-    api.done()
-    const folder = join(home, 'rmqctl', 'names')
-    const [file = ''] = readdirSync(folder)
-    expect(statSync(join(folder, file)).mode & 0o777).toBe(0o600)
-  })
+  it.skipIf(process.platform === 'win32')(
+    'asks only once for the same names, and keeps them for the user alone',
+    async () => {
+      const api = queues(['q'])
+      for (const _ of [1, 2]) expect(await complete({}, 'purge_queue', '-p', 'orders', '')).toEqual(printed('q\n:4\n'))
+      api.done()
+      const folder = join(home, 'rmqctl', 'names')
+      const [file = ''] = readdirSync(folder)
+      expect(statSync(join(folder, file)).mode & 0o777).toBe(0o600)
+    },
+  )
 
   it('remembers a failure', async () => {
     const api = management()

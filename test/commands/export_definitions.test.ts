@@ -139,7 +139,7 @@ describe('export_definitions', () => {
     expect(stdout).toContain('{"name":"n","value":[1.0,9007199254740993]}')
   })
 
-  it('replaces a link, and keeps the file that it names', async () => {
+  it.skipIf(process.platform === 'win32')('replaces a link, and keeps the file that it names', async () => {
     const target = join(folder, 'target.json')
     const link = join(folder, 'link.json')
     writeFileSync(target, 'kept')

@@ -231,7 +231,7 @@ bindings:
     })
   })
 
-  it('exits with 65 for a folder that contains itself', async () => {
+  it.skipIf(process.platform === 'win32')('exits with 65 for a folder that contains itself', async () => {
     mkdirSync(join(folder, 'endless'))
     symlinkSync('.', join(folder, 'endless', 'again'))
     const {exitCode, stderr} = await run('validate', join(folder, 'endless'))

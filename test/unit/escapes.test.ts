@@ -102,6 +102,7 @@ it('traces, warnings and stack traces are escaped too', async () => {
 
 it('few modules write to the streams of the process: that for all text, and those that move the cursor', () => {
   const writing = readdirSync('src', {recursive: true, encoding: 'utf8'})
+    .map((file) => file.replaceAll('\\', '/'))
     .filter((name) => name.endsWith('.ts'))
     .filter((name) =>
       /\b(?:stdout|stderr|stream)(?:\(\))?\.write\b|\bconsole\./.test(readFileSync(join('src', name), 'utf8')),

@@ -53,9 +53,9 @@ describe('text input', () => {
   it('is read by no other module', () => {
     const reads =
       /import [^;]*?\b(readFile|readFileSync|readSync|createReadStream)\b[^']*'node:fs|\.(readFile|readLines|createReadStream|setEncoding)\(|'node:(stream\/consumers|readline)|TextDecoder|of (process\.stdin|stdin\(\))|stdin(\(\))?\.(on|once|read|pipe)\(/
-    const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'}).filter((file) =>
-      file.endsWith('.ts'),
-    )
+    const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'})
+      .map((file) => file.replaceAll('\\', '/'))
+      .filter((file) => file.endsWith('.ts'))
     expect(files.filter((file) => reads.test(readFileSync(join(root, 'src', file), 'utf8'))).sort()).toEqual([
       'command_line/built.ts', // files of the build
       'command_line/input.ts',
@@ -80,8 +80,12 @@ interface Source {
   refused: number
 }
 
+const printFile = 'process.stdout.write(fs.readFileSync(process.argv[1]))'
 const withCommand = (file: string, url: string) =>
-  temporaryFile('config.toml', `[default]\nurl = "${url}"\nusername = "app"\npassword_command = ["cat", "${file}"]\n`)
+  temporaryFile(
+    'config.toml',
+    `[default]\nurl = "${url}"\nusername = "app"\npassword_command = ${JSON.stringify([process.execPath, '-e', printFile, file])}\n`,
+  )
 
 /** Each of these sends the secret to the broker. */
 const sources: Record<string, Source> = {

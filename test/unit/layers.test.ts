@@ -37,7 +37,9 @@ const layers = [
 ]
 
 const source = fileURLToPath(new URL('../../src', import.meta.url))
-const files = readdirSync(source, {recursive: true, encoding: 'utf8'}).filter((file) => file.endsWith('.ts'))
+const files = readdirSync(source, {recursive: true, encoding: 'utf8'})
+  .map((file) => file.replaceAll('\\', '/'))
+  .filter((file) => file.endsWith('.ts'))
 
 const layerOf = (file: string) => layers.indexOf(file.replace(/\.ts$/, '').split('/', 1)[0] ?? '')
 

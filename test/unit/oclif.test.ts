@@ -1,10 +1,9 @@
 import {readdirSync} from 'node:fs'
 import {createRequire} from 'node:module'
-
+import {devNull} from 'node:os'
 import {Command} from '@oclif/core/command'
 import nock from 'nock'
 import {afterAll, afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
-
 import type {BaseCommand} from '../../src/base_commands/base.js'
 import {OclifCommand} from '../../src/base_commands/oclif.js'
 import type ListVhosts from '../../src/commands/list_vhosts.js'
@@ -24,7 +23,7 @@ const err = vi.spyOn(process.stderr, 'write')
 beforeEach(() => {
   out.mockReset().mockReturnValue(true)
   err.mockReset().mockReturnValue(true)
-  vi.stubEnv('RMQCTL_CONFIG', '/dev/null')
+  vi.stubEnv('RMQCTL_CONFIG', devNull)
 })
 afterEach(() => vi.unstubAllEnvs())
 afterAll(() => vi.restoreAllMocks())

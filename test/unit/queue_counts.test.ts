@@ -38,9 +38,9 @@ describe('the count of a queue', () => {
 
   it('has no default anywhere in the source', () => {
     const defaulted = /(?<!#)\b(?:messages|message_bytes)(?:: \w+)? (?:= 0[,}]|(?:\?\?|\|\|) 0)/
-    const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'}).filter((file) =>
-      file.endsWith('.ts'),
-    )
+    const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'})
+      .map((file) => file.replaceAll('\\', '/'))
+      .filter((file) => file.endsWith('.ts'))
     expect(files.filter((file) => defaulted.test(readFileSync(join(root, 'src', file), 'utf8')))).toEqual([])
   })
 })

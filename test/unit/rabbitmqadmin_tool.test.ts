@@ -177,7 +177,7 @@ describe('rabbitmqadmin keeps bytes', () => {
     expect(stdout).toBe('routing_key="" exchange="e" message_count="" payload_bytes="6" redelivered=""\n')
   })
 
-  it('of exported definitions, for their owner alone', async () => {
+  it.skipIf(process.platform === 'win32')('of exported definitions, for their owner alone', async () => {
     const definitions = '{"users":[],"a":1.0,"b":12345678901234567890}'
     const {listener} = api((_, response) => response.writeHead(200, json).end(definitions))
     await admin(['-P', String(await servers.http(listener)), 'export', 'definitions.json'])

@@ -225,7 +225,7 @@ describe('a value that cannot be used', () => {
     [{password: 's3cret', 'password-file': '/nope'}, {}, 'usage', /Only one of --password and --password-file/],
     [{username: 'a:b', password: 's3cret'}, {}, 'config', /colon/],
     [{'password-file': '/nope'}, {}, 'config', /\/nope of --password-file cannot be read \(ENOENT\)/],
-    [{'password-file': '/dev/null'}, {}, 'config', /of --password-file has no password/],
+    [{'password-file': devNull}, {}, 'config', /of --password-file has no password/],
     [{username: 'alice'}, {}, 'config', /no password for the user "alice" at http:\/\/localhost:15672/],
     [{url: ['https://mq'], cacert: '/nope'}, {}, 'config', /\/nope of --cacert/],
   ]

@@ -10,7 +10,7 @@ const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
 beforeEach(() => config.remove())
 
 describe('config add', () => {
-  it('creates the file with mode 0600 and settings of every kind', async () => {
+  it.skipIf(process.platform === 'win32')('creates the file with mode 0600 and settings of every kind', async () => {
     const words = ['url=https://mq:15671', 'username=alice', 'timeout=30', 'insecure=true', 'password_command=pass mq']
     expect(await config.run('add', 'prod', ...words)).toMatchObject({
       exitCode: 0,

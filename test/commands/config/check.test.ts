@@ -134,7 +134,7 @@ token_command = ["sh", "-c", "false"]`
     expect(only).toMatchObject({exitCode: 0, rows: [['d', '', 'ok', '']]})
   })
 
-  it('names a file that cannot be read', async () => {
+  it.skipIf(process.platform === 'win32')('names a file that cannot be read', async () => {
     config.write('[a\n')
     expect(await config.run('check')).toMatchObject({exitCode: 78, stderr: expect.stringContaining('not valid TOML')})
     chmodSync(config.file, 0o600)

@@ -22,19 +22,22 @@ timeout=5
 `
 
 describe('config edit', () => {
-  it('changes, adds and removes settings, and keeps comments and order', async () => {
-    config.write(text, 0o644)
-    const words = ['url=http://localhost:4', 'vhost=orders', '--unset', 'timeout']
-    expect(await config.run('edit', 'prod', ...words)).toEqual({
-      exitCode: 0,
-      stdout: `Changing profile "prod" in ${config.file} ...\n`,
-      stderr: '',
-    })
-    expect(config.read()).toBe(
-      text.replace('"http://localhost:3"  #', '"http://localhost:4"  #').replace('timeout=5\n', 'vhost = "orders"\n'),
-    )
-    expect(config.mode()).toBe(0o600)
-  })
+  it.skipIf(process.platform === 'win32')(
+    'changes, adds and removes settings, and keeps comments and order',
+    async () => {
+      config.write(text, 0o644)
+      const words = ['url=http://localhost:4', 'vhost=orders', '--unset', 'timeout']
+      expect(await config.run('edit', 'prod', ...words)).toEqual({
+        exitCode: 0,
+        stdout: `Changing profile "prod" in ${config.file} ...\n`,
+        stderr: '',
+      })
+      expect(config.read()).toBe(
+        text.replace('"http://localhost:3"  #', '"http://localhost:4"  #').replace('timeout=5\n', 'vhost = "orders"\n'),
+      )
+      expect(config.mode()).toBe(0o600)
+    },
+  )
 
   it('replaces values that span several lines', async () => {
     config.write(text)

@@ -17,7 +17,7 @@ describe('config remove', () => {
     ['with tables of its own', '[a]\n[a.x]\ny = 1\n[b]\n[a.z]\n', '[b]\n'],
     ['on one line', 'a = {vhost = "a"}\nb.vhost = "b"\n', 'b.vhost = "b"\n'],
   ]
-  it.each(cases)('removes a profile %s', async (_name, before, after) => {
+  it.skipIf(process.platform === 'win32').each(cases)('removes a profile %s', async (_name, before, after) => {
     config.write(before)
     expect(await config.run('remove', 'a')).toEqual({
       exitCode: 0,
