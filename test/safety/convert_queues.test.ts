@@ -6,6 +6,7 @@ import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 import {libraries, PythonWorker} from './python_worker.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
@@ -92,8 +93,8 @@ describe('convert_queues', {timeout: 600_000}, () => {
     expect(first.stdout).toContain('keeps out clients of worker meanwhile')
     if (isOld)
       expect(first.stderr).toMatch(/"jobs" stays classic: worker \(.*\) would have to declare it with x-queue-type/)
-    // 4.0.5 does not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
-    const isSuspect = release === '4.0.5'
+    // 4.0 to 4.2 do not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
+    const isSuspect = since('4.0') && !since('4.3')
     if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) has a prefetch/)
     const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
     expect(done.exitCode, done.stdout + done.stderr).toBe(0)
