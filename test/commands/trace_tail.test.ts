@@ -1,5 +1,6 @@
-import {describe, expect, it} from 'vitest'
-
+import {beforeEach, describe, expect, it} from 'vitest'
+import {fakeClock} from '../helpers/clock.js'
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
 describe('trace_tail', () => {
@@ -11,4 +12,72 @@ describe('trace_tail', () => {
     it(`exits with 64 for ${args.join(' ')}, before any request`, async () => {
       expect(await run('trace_tail', ...args)).toMatchObject({exitCode: 64, stdout: ''})
     })
+})
+
+describe('trace_tail on a broker', () => {
+  let broker: FakeBroker
+  beforeEach(() => {
+    fakeClock()
+    broker = new FakeBroker()
+    broker.addExchange('events', 'topic')
+  })
+
+  const copy = (routing_key: string, payload: string, headers = {}) => ({
+    ...{exchange: 'events', routing_key, properties: {headers}},
+    ...{payload, payload_encoding: 'string'},
+  })
+
+  it('prints what an exchange receives, and deletes its queue', async () => {
+    const keys: unknown[] = []
+    broker.on(/^POST \/bindings/, ({routing_key}) => void keys.push(routing_key))
+    broker.on(/^POST \/queues/, () => [200, [copy('invoice.paid', 'two\nlines')]])
+    const outcome = await run('-q', 'trace_tail', '--exchange', 'events:invoice.#', '--count', '1')
+    expect(outcome).toEqual({exitCode: 0, stdout: 'published  events  invoice.paid  "two\\nlines"\n', stderr: ''})
+    expect(keys).toEqual(['invoice.#'])
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('prints publishes and deliveries if tracing is on', async () => {
+    const original = {exchange_name: 'events', routing_keys: ['paid']}
+    broker.on(/^GET \/vhosts$/, () => [200, [{name: '/', tracing: true}]])
+    broker.on(/^POST \/queues/, () => [
+      200,
+      [copy('publish.events', 'm1', {...original, routed_queues: ['orders']}), copy('deliver.orders', 'm1', original)],
+    ])
+    expect(await run('-q', 'trace_tail', '--count', '2')).toEqual({
+      exitCode: 0,
+      stdout: 'published  events  paid  -> orders  m1\ndelivered  events  paid  <- orders  m1\n',
+      stderr: '',
+    })
+  })
+
+  it('exits with 75 and deletes its queue if too few messages pass in time', async () => {
+    const outcome = await run('trace_tail', '--exchange', 'events', '--count', '1', '--timeout', '2')
+    expect(outcome).toMatchObject({exitCode: 75, stderr: 'Error: only 0 of 1 messages passed in 2 seconds.\n'})
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('changes nothing if tracing is off', async () => {
+    expect(await run('trace_tail')).toMatchObject({exitCode: 69, stderr: expect.stringContaining('tracing is off')})
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    ['x-consistent-hash', {}, 'of type x-consistent-hash'],
+    ['topic', {arguments: {'alternate-exchange': 'rest'}}, 'has an alternate exchange'],
+    ['topic', {auto_delete: true}, 'is auto-delete'],
+  ])('binds no queue that would affect an exchange of type %s with %j', async (type, more, reason) => {
+    broker.addExchange('events', type, more)
+    expect(await run('trace_tail', '--exchange', 'events')).toMatchObject({
+      exitCode: 69,
+      stderr: expect.stringContaining(reason),
+    })
+    expect(broker.writes).toEqual([])
+  })
+
+  it('exits with 77 and deletes its queue if the broker refuses the binding', async () => {
+    broker.on(/^POST \/bindings/, () => accessRefused)
+    expect(await run('trace_tail', '--exchange', 'events')).toMatchObject({exitCode: 77})
+    expect(broker.leftovers).toEqual([])
+  })
 })

@@ -1,7 +1,7 @@
-import {beforeEach, describe, expect, it} from 'vitest'
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {Redactor} from '../../src/output/hidden.js'
-import {redactor, speakAs} from '../../src/output/streams.js'
+import {complain, print, printLine, redactor, speakAs, tell} from '../../src/output/streams.js'
 import {sharedProcess} from '../helpers/process.js'
 import {stubBroker, temporaryFile} from '../helpers/stub_broker.js'
 
@@ -41,6 +41,19 @@ describe('a hidden text', () => {
     expect(secrets.isQuotedIn('<<"abcd"\n  "efgh!">>')).toBe(true)
     expect(secrets.isQuotedIn('<<97,98,99,100,\n 101,102,103,104,33>>')).toBe(true)
     expect(secrets.isQuotedIn('abcdefg')).toBe(false)
+  })
+
+  it.each([
+    ['an error', complain, 'stderr'],
+    ['a note', tell, 'stderr'],
+    ['a banner', printLine, 'stdout'],
+    ['a result', print, 'stdout'],
+  ] as const)('is redacted in %s', (_, write, stream) => {
+    const written = vi.spyOn(process[stream], 'write').mockReturnValue(true)
+    onTestFinished(() => written.mockRestore())
+    redactor().add('hunter2')
+    write('the broker refused "hunter2"')
+    expect(written.mock.calls.join('').trimEnd()).toBe('the broker refused "****"')
   })
 
   it('is forgotten when another command line begins', () => {
