@@ -1,4 +1,4 @@
-import {execFileSync} from 'node:child_process'
+import {execFileSync, spawnSync} from 'node:child_process'
 import {
   chmodSync,
   chownSync,
@@ -33,6 +33,9 @@ beforeEach(() => {
 })
 
 const isRoot = process.getuid?.() === 0
+/** Most Linux systems give each user a group of the same name. macOS does not. */
+const hasPrivateGroup =
+  process.platform === 'linux' && `${spawnSync('id', ['-gn']).stdout}` === `${spawnSync('id', ['-un']).stdout}`
 const nobody = 65534
 
 /** Makes a file, or a folder if there is no text, with exactly this mode. */
@@ -61,7 +64,7 @@ describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
     expect(await why(join(folder, 'secrets/config.toml'))).toBeUndefined()
   })
 
-  it('in a folder of a group with no other members', async () => {
+  it.runIf(hasPrivateGroup)('in a folder of a group with no other members', async () => {
     make('home', 0o775)
     expect(await why(make('home/x', 0o600, ''))).toBeUndefined()
   })

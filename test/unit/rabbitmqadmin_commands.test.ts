@@ -50,7 +50,7 @@ describe('rabbitmqadmin', () => {
 
   it.each([
     ['-f bogus get queue=orders ackmode=ack_requeue_false', 'Format bogus not recognised'],
-    ['declare queue', 'mandatory argument "name" required'],
+    ['declare queue', 'mandatory argument "name" is required'],
     ['delete bogus name=x', 'Type bogus not recognised'],
   ])('refuses %s before any change', async (line, reason) => {
     expect(await admin(line)).toMatchObject({exitCode: 1, stderr: expect.stringContaining(reason)})

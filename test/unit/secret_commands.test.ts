@@ -75,7 +75,7 @@ describe.skipIf(process.platform === 'win32')('a command', () => {
   })
 
   it('gets an empty stdin, and none of our passwords in its environment', async () => {
-    const looks = script('looks', `cat; env | grep -c 's3cret' || true`)
+    const looks = script('looks', 'cat; case $(env) in *s3cret*) echo 1;; *) echo 0;; esac')
     const env = {...process.env, RMQCTL_CONFIG: config}
     expect(await login(`password_command = "${looks}"\nkey_passphrase = "s3cret"`, env)).toHaveProperty('password', '0')
   })
