@@ -12,15 +12,19 @@ export interface Wish extends Omit<Order, 'save' | 'findObstacle'> {
   print: (messages: Received[]) => Promise<void>
   /** Whether to stop before a message that could not be restored. */
   isBackup: boolean
+  /** Whether to stop before a message that has others behind it, since those would be removed in its place. */
+  isOrderUnsafe: boolean
 }
 
 /** Takes messages out of a queue, each of them after it was printed, and says what was taken if it ends early. */
-export async function withdraw(http: Http, {print, isBackup, ...wish}: Wish): Promise<void> {
+export async function withdraw(http: Http, {print, isBackup, isOrderUnsafe, ...wish}: Wish): Promise<void> {
   const {name} = wish
   const taking = new Taking(http, {
     ...wish,
     save: (found) => print(found).then(deliver),
     findObstacle: async (message) => {
+      if (isOrderUnsafe && message.message_count > 0)
+        return `the quorum queue '${name}' has no delivery limit, so it requeues messages at its tail, and others would be removed before they are printed. Move them to a classic queue with move_messages, set a delivery-limit, or add --allow-data-loss.`
       const why = isBackup && (await whyNotRestorable(message, async () => (await session.whoami(http)).name))
       return why
         ? `the next message of '${name}' could not be restored: ${why}. It stays there: keep it in the broker with move_messages, or add --allow-data-loss.`

@@ -3,6 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {QueueNotFound} from '../api/broker_errors.js'
 import * as messages from '../api/messages.js'
 import * as queues from '../api/queues.js'
+import {requeuesAtTail} from '../backup/requeue_order.js'
 import {withdraw} from '../backup/withdraw.js'
 import {BrokerCommand} from '../base_commands/broker.js'
 import {timeout, vhost} from '../command_line/flags.js'
@@ -37,7 +38,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     }),
     'allow-data-loss': Flags.boolean({
       summary:
-        'Also remove messages that cannot be published again as they were (with JSON), or reject them while their dead-letter queue is down',
+        'Also remove messages that cannot be published again as they were (with JSON), take them from a quorum queue without a delivery limit, or reject them while their dead-letter queue is down',
     }),
     raw: Flags.boolean({summary: 'Print the payloads alone, byte for byte'}),
     truncate: Flags.integer({min: 0, helpValue: '<bytes>', summary: 'Show only the first bytes of each payload'}),
@@ -70,7 +71,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
     if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.http, vhost, {...queue, name})
     const fate = remove ? 'remove' : reject ? 'reject' : 'keep'
-    if (fate !== 'keep' && !this.rehearsal) return this.take(fate)
+    if (fate !== 'keep' && !this.rehearsal) return this.take(queue, fate)
     const found = await messages.get(this.http, {vhost, name}, {count, fate, truncate})
     await this.show(found)
     const left = fate === 'keep' ? await looksLeft(this.http, queue, found) : undefined
@@ -98,13 +99,14 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
   }
 
   /** Removes messages, each of them after it was printed. */
-  private async take(fate: 'remove' | 'reject'): Promise<void> {
+  private async take(queue: queues.Queue, fate: 'remove' | 'reject'): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = raw || this.isText ? 'text' : this.formatterName
     await withdraw(this.http, {
       ...{vhost, name: this.args.queue, count, fate},
       isInParts: ['text', 'table', 'json_stream'].includes(format),
       isBackup: fate === 'remove' && format.startsWith('json') && !isLossy,
+      isOrderUnsafe: !isLossy && (await requeuesAtTail(this.http, queue)),
       print: (found) => this.show(found),
     })
     if (this.printed === 0 && (this.wantsObject || this.isText)) await this.show([])
