@@ -3,15 +3,16 @@ import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import amqp, {type Options} from 'amqplib'
-import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
 import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
 import {startNode} from '../helpers/live/own_brokers.js'
-import {sendTo} from '../helpers/live/send.js'
 import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
+import {ctl} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForMessages} from './statistics.js'
 import {outcomeOf, Tripwire} from './tripwire.js'
@@ -37,7 +38,9 @@ const rmqctl = (...args: string[]) => ours(broker, ['-q', '-p', vhost, ...args],
 
 async function declare(name: string, type = 'classic') {
   await api(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
-  await rmqctl('declare_queue', '--type', type, name)
+  // This is the default from 4.0 on. 3.10.8 does not need a limit.
+  const needsLimit = type === 'quorum' && since('3.13') && !since('4.0')
+  await rmqctl('declare_queue', '--type', type, ...(needsLimit ? ['--argument', 'x-delivery-limit=20'] : []), name)
 }
 
 const backup = ['get_messages', '-q', '-p', vhost, '--remove', '--formatter', 'json_stream', '--count']
@@ -121,10 +124,15 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
       // The messages are taken in 16 portions, with two requests each.
       const {moment, stderr} = await killer.kill(child, 28, signal)
       expect(moment, stderr).toBeDefined()
-      await closeAbandonedConnections()
-      const left = await drain(broker, vhost, 'killed')
+      if (signal === 'SIGKILL') await closeAbandonedConnections()
       const saved = payloadsIn(file)
-      expect(distinct([...saved, ...left]), moment).toEqual(numbers(1000))
+      const left: string[] = []
+      // The queue requeues what a closed connection has held a moment later.
+      const listAll = async () => {
+        left.push(...(await drain(broker, vhost, 'killed')))
+        return distinct([...saved, ...left])
+      }
+      await expect.poll(listAll, {message: `${signal} ${moment}`}).toEqual(numbers(1000))
       // At most one portion is in both, and a signal that can be caught leaves no doubt.
       expect(saved.length + left.length).toBeLessThanOrEqual(1100)
       const taken = /^(\d+) messages? w\w+ taken/m.exec(stderr)?.[1]
@@ -175,6 +183,28 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
   })
 })
 
+describe.runIf(since('3.13'))('get_messages --remove from a quorum queue without a delivery limit', () => {
+  beforeEach(async () => {
+    await api(broker, 'DELETE', `/queues/${v}/unlimited`)
+    const limit = since('4.0') ? ['--argument', 'x-delivery-limit=-1'] : []
+    await rmqctl('declare_queue', '--type', 'quorum', ...limit, 'unlimited')
+    await fill(broker, vhost, 'unlimited', 1000)
+  })
+
+  it('removes nothing, since a full disk would lose messages', async () => {
+    const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '1000', 'unlimited'])
+    expect((await drain(broker, vhost, 'unlimited')).sort(byNumber)).toEqual(numbers(1000))
+    expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('has no delivery limit')})
+  })
+
+  it('saves all messages with --allow-data-loss', async () => {
+    const args = [...backup, '2000', '--allow-data-loss', 'unlimited']
+    expect(await inShell('"$@" > "$file"', args)).toMatchObject({exitCode: 0})
+    expect(payloadsIn(file).sort(byNumber)).toEqual(numbers(1000))
+    expect(await drain(broker, vhost, 'unlimited')).toEqual([])
+  })
+})
+
 async function withClient<T>(use: (channel: amqp.ConfirmChannel) => Promise<T>): Promise<T> {
   const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
   const channel = await connection.createConfirmChannel()
@@ -190,12 +220,12 @@ const send = (exchange: string, key: string, options: Options.Publish, payload =
   withClient(async (channel) => void channel.publish(exchange, key, Buffer.from(payload), options))
 
 /**
- * Closes the connection that the broker keeps if the client of `POST /api/queues/{vhost}/{name}/get` goes away. It holds the messages
- * that the request has read so far.
+ * Closes the connection that the broker may keep if the client of `POST /api/queues/{vhost}/{name}/get` goes away, so that no request
+ * of a killed process holds or removes messages while they are counted.
  */
 async function closeAbandonedConnections(): Promise<void> {
-  await sendTo(broker, 'DELETE', '/connections/username/guest')
-  await expect.poll(() => sendTo(broker, 'GET', '/connections?disable_stats=true')).toEqual([])
+  // `DELETE /api/connections/username/{user}` leaves it listed on 3.10.8.
+  await ctl(broker, 'eval', '[catch amqp_connection:close(Pid) || Pid <- rabbit_direct:list_local()].')
 }
 
 const receive = (queue: string) =>

@@ -16,6 +16,7 @@ import {drain, fill} from '../helpers/live/filled_queue.js'
 import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
 import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
+import {since} from '../helpers/live/version.js'
 import {settings} from '../helpers/settings.js'
 import {findPid} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
@@ -270,7 +271,9 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const http = Http.connect(settings(broker.url, {password: broker.password}))
     await inParallel([...young, ...halves], (queue) => removeRemains(http, 'halves', {action: 'create', queue}))
     await http.close()
-    expect(await drain(broker, 'halves', 'full')).toEqual(['0', '1', '2'])
+    // rmqctl has read the first message, which 3.13 requeues at the tail of a queue without a delivery limit.
+    const isRotated = since('3.13') && !since('4.0')
+    expect(await drain(broker, 'halves', 'full')).toEqual(isRotated ? ['1', '2', '0'] : ['0', '1', '2'])
     // All that are left answer.
     const left: {name: string}[] = await send('GET', '/queues/halves?columns=name')
     expect(left.map(({name}) => name)).toEqual(expect.arrayContaining(young))
