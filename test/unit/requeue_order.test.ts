@@ -1,7 +1,10 @@
 import {describe, expect, it} from 'vitest'
 
 import {management, overview} from '../helpers/management.js'
+import {mockNetwork} from '../helpers/mocked.js'
 import {run} from '../helpers/run.js'
+
+mockNetwork()
 
 /** Mocks a quorum queue whose first message has `behind` others behind it. Returns the `ackmode` of each request for messages. */
 function mockQueue(release: string | undefined, queue: object, behind = 1): string[] {
@@ -14,8 +17,8 @@ function mockQueue(release: string | undefined, queue: object, behind = 1): stri
     .post('/api/queues/%2F/jobs/get')
     .times(2)
     .optionally()
-    .reply(200, (_, body) => {
-      ackModes.push((body as {ackmode: string}).ackmode)
+    .reply(200, async (request: Request) => {
+      ackModes.push(((await request.json()) as {ackmode: string}).ackmode)
       const message = {exchange: '', routing_key: 'jobs', properties: [], payload: 'one', payload_encoding: 'string'}
       return [{...message, message_count: behind}]
     })
