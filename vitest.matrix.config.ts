@@ -78,8 +78,8 @@ const project = (suite: string, release: Release) => ({
 /** The projects of `npm run test:matrix`, such as `4.2.5 safety`. */
 export default defineConfig({
   test: {
-    // Each worker runs brokers of its own.
-    maxWorkers: availableParallelism(),
+    // Each worker runs brokers of its own, and mostly waits for their statistics.
+    maxWorkers: availableParallelism() + 1,
     reporters,
     projects: Object.entries(suites).flatMap(([suite, on]) => on.map((release) => project(suite, release))),
   },
