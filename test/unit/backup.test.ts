@@ -45,7 +45,16 @@ describe('a backup to a file', () => {
     })
 
     const print = async () => void events.push('print')
-    await withdraw(http, {vhost: '/', name: 'orders', count: 1, fate: 'remove', isInParts: true, isBackup: true, print})
+    await withdraw(http, {
+      vhost: '/',
+      name: 'orders',
+      count: 1,
+      fate: 'remove',
+      isInParts: true,
+      isBackup: true,
+      isOrderUnsafe: false,
+      print,
+    })
 
     expect(events).toEqual(['read', 'print', 'flush', 'fsync', 'remove'])
   })
