@@ -1,4 +1,4 @@
-import {rmSync} from 'node:fs'
+import {existsSync, rmSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {delimiter, join} from 'node:path'
 
@@ -17,8 +17,9 @@ export function createEnvironment(machine: Machine, directory: string, spec: str
   const root = join(directory, 'root')
   const places = ['--root-prefix', root, '--prefix', join(directory, 'env')]
   // micromamba writes to ~/.conda and ~/.mamba. It gets another home, but the user's settings, such as a proxy.
-  const {CONDARC = join(homedir(), '.condarc'), MAMBARC = join(homedir(), '.mambarc')} = process.env
-  const env = {HOME: root, CONDARC, MAMBARC}
+  const files = {CONDARC: join(homedir(), '.condarc'), MAMBARC: join(homedir(), '.mambarc')}
+  const settings = Object.entries(files).filter(([name, file]) => !process.env[name] && existsSync(file))
+  const env = {HOME: root, ...Object.fromEntries(settings)}
   run(machine, ['micromamba', 'create', '--yes', ...places, '--override-channels', '-c', 'conda-forge', spec], {env})
   rmSync(root, {recursive: true, force: true})
 }
