@@ -129,6 +129,15 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     })
   }
 
+  it('has another name for each writer, also if they have the same process ID', async () => {
+    const file = fresh('x', '')
+    const addName = (text: string) => `${text}${readdirSync(`${file}.lock`)}\n`
+    await rewrite(file, addName)
+    await rewrite(file, addName)
+    const [first, second] = readFileSync(file, 'utf8').split('\n')
+    expect(first).not.toBe(second)
+  })
+
   it('is waited for while the writer is at work', async () => {
     const file = fresh('x', 'old\n')
     const {child, closed} = await holder(file)

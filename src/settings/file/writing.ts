@@ -1,3 +1,4 @@
+import {randomUUID} from 'node:crypto'
 import {rmSync} from 'node:fs'
 import {lstat, mkdir, open, readdir, readlink, realpath, rename, rm, rmdir, stat} from 'node:fs/promises'
 import {hostname} from 'node:os'
@@ -66,7 +67,8 @@ async function replace(target: string, lock: string, edit: Edit): Promise<boolea
     await removeAbandoned(lock)
     return false
   }
-  const own = join(lock, `${process.pid}@${hostname()}`)
+  // Writers may have the same process ID and host name, for example in containers. One must not move or remove another's file.
+  const own = join(lock, `${process.pid}@${hostname()}@${randomUUID()}`)
   const stopWatching = whenInterrupted(() => rmSync(lock, {recursive: true, force: true}))
   try {
     const handle = await open(own, 'wx', 0o600)
