@@ -7,11 +7,12 @@ import {expect, it, onTestFinished} from 'vitest'
 
 import {root} from '../helpers/built.js'
 
+/** The project that the reporter runs on. It has a test with each outcome, so that every count of the summary is checked. */
 const files = {
   'good.test.js': `
     it('agrees', ({task}) => { task.meta.compared = [['rabbitmqctl', 'status']]; task.meta.searched = 2 })
     it('passes', () => {})
-    it.skip('is skipped', () => {})`,
+    it('is skipped', ({skip}) => skip('the summary must count a skipped test'))`,
   'bad.test.js': `
     it('fails', () => expect(1).toBe(2))
     describe('with a broken hook', () => { beforeAll(() => { throw new Error('hook') }); it('never runs', () => {}) })`,
