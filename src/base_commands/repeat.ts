@@ -2,6 +2,7 @@ import {setTimeout} from 'node:timers/promises'
 import type {Invocation} from '../command_line/invocation.js'
 import {type CommandClass, createCommand} from '../command_line/load.js'
 import {type Exit, ToolError} from '../errors.js'
+import {now} from '../http/clock.js'
 import {Capture, captured} from '../output/capture.js'
 import {BrokerCommand} from './broker.js'
 import {CheckCommand} from './check.js'
@@ -36,22 +37,22 @@ export async function repeatUntilPassed(
   seconds: number,
   say: (reason: string) => void,
 ): Promise<Capture> {
-  const end = performance.now() + seconds * 1000
+  const end = now() + seconds * 1000
   let reason = ''
   let passedAt: number | undefined
   for (;;) {
     let waitMs = pauseMs
-    const left = Math.max(1, Math.ceil((end - performance.now()) / 1000))
+    const left = Math.max(1, Math.ceil((end - now()) / 1000))
     const options = new Map([...invocation.options, ['timeout', [`${left}`]]])
     const command = createCommand(Class, {...invocation, options})
     const capture = new Capture()
-    const start = performance.now()
+    const start = now()
     const error = await captured(capture, () => command.start()).catch((thrown: unknown) => thrown)
     if (error === undefined) {
       passedAt ??= start
       const lasting = command instanceof CheckCommand ? command.secondsToLast : 0
       if (start - passedAt >= lasting * 1000) return capture
-      waitMs = Math.min(pauseMs, passedAt + lasting * 1000 - performance.now())
+      waitMs = Math.min(pauseMs, passedAt + lasting * 1000 - now())
       say(`it passes now, and must still pass after ${lasting} seconds`)
     } else {
       if (!(error instanceof ToolError) || !mayPass.has(error.exit)) throw error
@@ -59,7 +60,7 @@ export async function repeatUntilPassed(
       reason = error.message.replace(/^Error: /, '')
       say(reason)
     }
-    if (performance.now() + waitMs >= end) throw tooLate(invocation.name, seconds, passedAt === undefined ? reason : '')
+    if (now() + waitMs >= end) throw tooLate(invocation.name, seconds, passedAt === undefined ? reason : '')
     await setTimeout(waitMs)
   }
 }

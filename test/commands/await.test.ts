@@ -33,6 +33,44 @@ describe('await', () => {
     })
   })
 
+  describe('with a condition on a count, which may be five seconds old', () => {
+    /** Mocks a queue whose count depends on the seconds since now. Returns a function that reads these seconds. */
+    function queueWith(messagesAt: (seconds: number) => number) {
+      const start = Date.now()
+      const elapsed = () => (Date.now() - start) / 1000
+      const api = management().persist()
+      api.get('/api/overview').query(true).reply(200, {node: 'rabbit@one', rabbitmq_version: '4.3.6'})
+      api
+        .get('/api/queues/%2F')
+        .query(true)
+        .reply(200, () => ({items: [{name: 'q', state: 'running', messages: messagesAt(elapsed())}]}))
+      return elapsed
+    }
+
+    it.each([
+      ['six seconds after it first passes', (seconds: number) => (seconds < 2 ? 1 : 0), 8],
+      ['six seconds after it last failed', (seconds: number) => (seconds === 5 ? 1 : 0), 11.5],
+    ])('ends %s', async (_, messagesAt, end) => {
+      const elapsed = queueWith(messagesAt)
+      expect(await run('await', 'check_queue', 'q', 'messages=0')).toMatchObject({exitCode: 0, stderr: ''})
+      expect(elapsed()).toBe(end)
+    })
+
+    it('ends with 75 if the timeout is shorter', async () => {
+      queueWith(() => 0)
+      expect(await run('await', '-t', '3', 'check_queue', 'q', 'messages=0')).toMatchObject({
+        exitCode: 75,
+        stderr: expect.stringContaining('it has passed only just now'),
+      })
+    })
+
+    it('does not wait for other conditions', async () => {
+      const elapsed = queueWith(() => 0)
+      expect(await run('await', 'check_queue', 'q', 'state=running')).toMatchObject({exitCode: 0})
+      expect(elapsed()).toBe(0)
+    })
+  })
+
   it('ends at once if the user may not ask', async () => {
     management().get('/api/overview').query(true).reply(401, {error: 'not_authorized', reason: 'Login failed'})
     expect(await run('await', 'check_queue', 'q')).toMatchObject({exitCode: 77, stdout: ''})
