@@ -204,6 +204,17 @@ async function answers({amqpPort, ...endpoint}: Endpoint, size: number): Promise
   }
 }
 
+/**
+ * Waits for the last step of the boot, which the API does not show. A node accepts clients before that step, but its peers
+ * leave it out when they start a new virtual host. On 3.10.8, `PUT /api/vhosts/NAME` then times out.
+ */
+async function awaitBoot(nodes: Broker[]): Promise<void> {
+  if (nodes.length === 1) return
+  const outcomes = await Promise.all(nodes.map((node) => node.rabbitmqctl('await_startup')))
+  const failure = outcomes.find(({exitCode}) => exitCode !== 0)
+  if (failure) throw new Error(`rabbitmqctl await_startup failed: ${failure.stderr}`)
+}
+
 async function start(installation: Installation, ports: Ports[], options: StartOptions): Promise<Cluster> {
   const {home, settings, commands, nodes, died, stop, again} = launch(installation, ports, options)
   let trouble: string | undefined
@@ -242,7 +253,9 @@ async function start(installation: Installation, ports: Ports[], options: StartO
         await sleep(100)
       }
     }
+    await awaitBoot(brokers)
   }
+  trouble ??= await awaitBoot(brokers).then(() => undefined, String)
   const [first, ...others] = brokers
   if (first && !trouble) return {nodes: [first, ...others], died, stop, revive, startAs}
   const log = readFileSync(join(home, 'output.log'), 'utf8')
