@@ -1,7 +1,6 @@
 import {mkdtempSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import {setTimeout as sleep} from 'node:timers/promises'
 
 import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vitest'
 
@@ -12,12 +11,22 @@ import {Http, path} from '../../src/http/client.js'
 import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, type Outcome, startCluster} from '../helpers/broker/index.js'
 import {Gate} from '../helpers/gate.js'
+import {sendTo} from '../helpers/live/send.js'
 import {ours, startedOurs} from '../helpers/live/tools.js'
 import {settings} from '../helpers/settings.js'
 import {changeOf, hasParameter, hasTag, isChange, isDoubt, judge, readOf, type Turn, usersOf} from './losses.js'
 
 const turns = 500
 const isRead = (request: string) => !isChange(request)
+
+/** Exports the definitions of a node as text that does not depend on their order. */
+async function definitionsOf(node: Broker): Promise<string> {
+  const definitions = Object.values(await sendTo(node, 'GET', '/definitions')).flat()
+  return definitions
+    .map((each) => JSON.stringify(each))
+    .sort()
+    .join('\n')
+}
 
 // Each test uses the cluster as the one before has left it. On a slow disk, every change takes three nodes a long time.
 describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, () => {
@@ -87,7 +96,8 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     const fault = faults[number]
     if (!fault) return
     // A change that one node has acknowledged may not have reached the others yet.
-    await sleep(100)
+    const running = cluster.nodes.filter((_, index) => !killed.has(index))
+    await expect.poll(async () => new Set(await Promise.all(running.map(definitionsOf))).size).toBe(1)
     fault()
   }
 
