@@ -87,13 +87,13 @@ export const stage = (broker: Broker) => {
   return {create, prepare, state, clear}
 }
 
-/** Stops a virtual host and calls `restart`. Meanwhile the reconciliation of 4.x is off, which would start it first. */
+/** Stops a virtual host and calls `restart`. Meanwhile the reconciliation of 4.x is off, since that of any node would start it first. */
 export async function restarted(broker: Broker, vhost: string, restart: () => Promise<Outcome>): Promise<Outcome> {
   const stop = `rabbit_vhost_sup_sup:stop_and_delete_vhost(<<${[...Buffer.from(vhost)]}>>).`
-  await theirs(broker, ['eval', `catch rabbit_vhosts:disable_reconciliation(), ${stop}`])
+  await theirs(broker, ['eval', `rpc:multicall(rabbit_vhosts, disable_reconciliation, []), ${stop}`])
   try {
     return await restart()
   } finally {
-    await theirs(broker, ['eval', 'catch rabbit_vhosts:enable_reconciliation().'])
+    await theirs(broker, ['eval', 'rpc:multicall(rabbit_vhosts, enable_reconciliation, []).'])
   }
 }
