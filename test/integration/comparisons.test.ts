@@ -152,7 +152,7 @@ describe('errors', () => {
     ['set_policy', ...inVhost, 'limit', '^x', '{"max-length":-1}'],
     ['clear_policy', ...inVhost, 'missing'],
     ['clear_parameter', ...inVhost, 'federation-upstream', 'missing'],
-    ['clear_permissions', ...inVhost, nobody],
+    ['set_topic_permissions', ...inVhost, nobody, 'amq.topic', '.*', '.*'],
     ['list_queues', 'nosuch'],
     ['list_queues', '--bogus'],
     ['delete_user'],
