@@ -274,6 +274,11 @@ describe('an entry of the cache', () => {
     expect([ofKilled, ofRunning].map(existsSync)).toEqual([false, true])
   })
 
+  it('is refused before the download if its path has a space', () => {
+    const install = () => installOnce(join(root, 'my cache/thing'), () => expect.unreachable())
+    expect(install).toThrow('has a space, so set XDG_CACHE_HOME')
+  })
+
   it('is that of another run that installed it meanwhile', () => {
     installOnce(entry(), (directory) => {
       mkdirSync(entry())

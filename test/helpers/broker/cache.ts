@@ -1,6 +1,8 @@
 import {existsSync, mkdirSync, readdirSync, rmSync, symlinkSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
 
+import {SourceUnavailable} from './machine.js'
+
 function isRunning(pid: number) {
   try {
     return process.kill(pid, 0)
@@ -23,8 +25,10 @@ function removeIncomplete(entry: string) {
  * because Erlang and conda write their own path into their files and cannot be moved. Processes may do this at the same time.
  *
  * @param install fills an empty directory
+ * @throws SourceUnavailable if the path has whitespace, which RabbitMQ's scripts do not quote
  */
 export function installOnce(entry: string, install: (directory: string) => void): void {
+  if (/\s/.test(entry)) throw new SourceUnavailable(`the path '${dirname(entry)}' has a space, so set XDG_CACHE_HOME`)
   if (existsSync(entry)) return
   mkdirSync(dirname(entry), {recursive: true})
   removeIncomplete(entry)
