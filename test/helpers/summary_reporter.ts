@@ -33,10 +33,11 @@ export default class SummaryReporter implements Reporter {
   }
 
   async onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[], reason: string) {
+    if (reason === 'interrupted') return console.log('The run was interrupted.')
     for (const project of new Set(modules.map((module) => module.project))) {
       const own = modules.filter((module) => module.project === project)
       console.log(`${project.name}: ${count(own)} (${secondsOf(own)} s)`)
-      if (reason !== 'interrupted') await this.#save(project, own)
+      await this.#save(project, own)
     }
     const searched = testsOf(modules).reduce((sum, test) => sum + (test.meta().searched ?? 0), 0)
     console.log(`${searched} outputs were searched for secrets.\n${count(modules, errors.length)}`)
