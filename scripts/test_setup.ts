@@ -8,7 +8,7 @@ import {existsSync, rmSync, writeFileSync} from 'node:fs'
 
 import {codenameOf} from '../test/helpers/broker/apt.js'
 import {createDebianTree} from '../test/helpers/broker/chroot.js'
-import {locateOrExit} from '../test/helpers/broker/locate.js'
+import {locate, NoInstallation} from '../test/helpers/broker/locate.js'
 import {outputOf, run, SourceUnavailable, thisMachine, which} from '../test/helpers/broker/machine.js'
 import {debianSuites, type Release, releases} from '../test/helpers/broker/releases.js'
 
@@ -45,10 +45,21 @@ function installPackages() {
   if (added.length > 0 && existsSync('/run/systemd/system')) run(machine, ['systemctl', 'disable', ...added])
 }
 
+/** Installs a version, or says why it cannot and sets the exit code. */
 function installBroker(release: Release) {
   const suite = debianSuites[release]
-  if (suite && suite !== codenameOf(machine) && machine.isRoot) createDebianTree(suite, console.error, machine)
-  console.error(`RabbitMQ ${locateOrExit(release).version} is ready.`)
+  const needsTree = suite !== undefined && suite !== codenameOf(machine)
+  try {
+    if (needsTree && machine.isRoot) createDebianTree(suite, console.error, machine)
+    console.error(`RabbitMQ ${locate(console.error, release).version} is ready.`)
+  } catch (error) {
+    if (!(error instanceof NoInstallation || error instanceof SourceUnavailable)) throw error
+    // The second line of a NoInstallation advises to run this script.
+    const reason =
+      needsTree && !machine.isRoot ? `only root can install Debian ${suite}.` : error.message.split('\n')[0]
+    console.error(`RabbitMQ ${release} is not installed: ${reason}`)
+    process.exitCode = 1
+  }
 }
 
 try {
