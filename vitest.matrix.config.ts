@@ -17,8 +17,6 @@ const suites: Record<string, readonly Release[]> = {
 /** The files that run on fewer versions than their suite, because their subject is the same on all or exists only on some. */
 const onlyOn: Record<string, readonly Release[]> = {
   'safety/cut_requests': ['4.2.5'],
-  // On a cluster of 3.10.8, the setup fails: PUT /api/vhosts times out.
-  'safety/degraded_cluster': ['3.13.7', '4.0.5', '4.2.5', '4.3'],
   'safety/faults': ['4.2.5'],
   'safety/interrupted_conversions': ['4.3'],
   'safety/interrupted_migrations': ['4.2.5'],

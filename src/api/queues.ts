@@ -215,8 +215,8 @@ export async function exists(http: Http, vhost: string, name: string): Promise<b
   }
 }
 
-/** The properties of a new queue. Its type is the argument `x-queue-type`. */
-export type Declaration = Pick<Queue, 'durable' | 'auto_delete' | 'arguments'>
+/** The properties of a new queue. Its type is the argument `x-queue-type`. The default `node` is the one that gets the request. */
+export type Declaration = Pick<Queue, 'durable' | 'auto_delete' | 'arguments' | 'node'>
 
 /** Creates a queue, or does nothing if it exists. @throws AmqpError if it exists with other properties */
 export async function declare(http: Http, vhost: string, name: string, queue: Declaration): Promise<number> {

@@ -2,6 +2,7 @@ import type {Http} from '../http/client.js'
 import {groupBy} from '../output/words.js'
 import * as bindings from './bindings.js'
 import * as exchanges from './exchanges.js'
+import {listWithHiddenBindings} from './unavailable_queues.js'
 
 type Binding = Pick<bindings.Binding, 'source' | 'destination' | 'destination_type' | 'routing_key'>
 
@@ -13,18 +14,30 @@ const toOne = ['x-consistent-hash', 'x-modulus-hash', 'x-random', 'x-local-rando
 export class Routing {
   readonly #types: ReadonlyMap<string, string>
   readonly #bindings: ReadonlyMap<string, Binding[]>
+  readonly #hidden: readonly string[]
 
-  constructor(types: readonly Pick<exchanges.Exchange, 'name' | 'type'>[], all: readonly Binding[]) {
+  /** @param hidden the queues whose bindings are unknown, so that any exchange may lead to them */
+  constructor(
+    types: readonly Pick<exchanges.Exchange, 'name' | 'type'>[],
+    all: readonly Binding[],
+    hidden: readonly string[] = [],
+  ) {
+    this.#hidden = hidden
     this.#types = new Map(types.map(({name, type}) => [name, type]))
     this.#bindings = groupBy(all, ({source}) => source)
   }
 
   static async read(http: Http, vhost: string): Promise<Routing> {
-    const [types, all] = await Promise.all([
+    const [types, all, hidden] = await Promise.all([
       exchanges.list(http, vhost, ['name', 'type']),
       bindings.listDeclared(http, vhost, ['source', 'destination', 'destination_type', 'routing_key']),
+      listWithHiddenBindings(http, vhost),
     ])
-    return new Routing(types, all)
+    return new Routing(
+      types,
+      all,
+      hidden.map(({name}) => name),
+    )
   }
 
   /** Whether every message that comes to an exchange also comes to a queue. */
@@ -42,7 +55,7 @@ export class Routing {
    */
   queuesBehind(exchange: string, key?: string): Set<string> {
     if (exchange === '') return new Set(key === undefined ? [] : [key])
-    const found = new Set<string>()
+    const found = new Set(this.#hidden)
     const passed = new Set([exchange])
     // A set is read to its end, also while it grows.
     for (const each of passed)

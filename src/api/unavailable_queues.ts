@@ -4,6 +4,7 @@ import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
 import {availabilityFields, isAvailable, QueueUnavailable} from './queue_counts.js'
 import {listBothWays} from './queues.js'
+import {isSince} from './releases.js'
 import * as vhosts from './vhosts.js'
 
 /**
@@ -22,6 +23,18 @@ export async function listUnavailable(http: Http, vhost: string): Promise<Queue[
     vhost,
   })
   return all.map(withoutDrained).filter((queue) => !isAvailable(queue))
+}
+
+/**
+ * Whether the broker treats a classic queue whose node is down as missing, as it does before 3.13 (seen on 3.10.8). The queue is
+ * listed as `down`, but cannot be read or deleted. Until the node is back, its bindings route nothing and are in no list or export.
+ */
+export const hidesDownQueues = async (http: Http): Promise<boolean> => !(await isSince(http, '3.13'))
+
+/** Lists the queues whose bindings are unknown. See `hidesDownQueues`. */
+export async function listWithHiddenBindings(http: Http, vhost: string): Promise<Queue[]> {
+  if (!(await hidesDownQueues(http))) return []
+  return (await listUnavailable(http, vhost)).filter(({type, state}) => type === 'classic' && state === 'down')
 }
 
 /** Lists the nodes in maintenance mode. Only users with the monitoring tag see them, and 3.10.8 does not report it. */

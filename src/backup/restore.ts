@@ -85,7 +85,7 @@ export class Restoration {
     if (this.#closing) await endOfProgram()
     // The same name each time, so that the next command removes what a killed one has left.
     const name = `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
-    const route = Route.toQueue(http, vhost, queue, name)
+    const route = Route.toQueue(http, undefined, {vhost, name: queue}, name)
     this.#opened.push(route)
     return (await route).exchange
   }

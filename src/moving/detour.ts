@@ -36,7 +36,7 @@ export class Detour {
     private readonly source: Place,
     origins: Origins,
   ) {
-    this.route = new Route(http, source.vhost)
+    this.route = new Route(http, source, source.vhost)
     const names = [source.name, ...origins.queues.map(({name}) => name)]
     this.#counters = new Map(names.map((name, at) => [name, `${this.route.exchange}-${at}`]))
   }

@@ -1,5 +1,5 @@
 import * as bindings from '../api/bindings.js'
-import {QueueNotFound} from '../api/broker_errors.js'
+import {ifThere, QueueNotFound} from '../api/broker_errors.js'
 import * as exchanges from '../api/exchanges.js'
 import type {Queue} from '../api/queue.js'
 import * as queues from '../api/queues.js'
@@ -9,6 +9,7 @@ import {assertAvailable} from '../api/unavailable_queues.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
 import {countBytes, countIfKnown, type Place} from './counts.js'
+import {findSourceNodes, isExposed} from './node_failures.js'
 import {findKeepers, isLimited, type Keeper, mayBeTooLarge, roomInAll, whyLost} from './room.js'
 import {Route} from './route.js'
 
@@ -98,7 +99,7 @@ export async function openQueue(
     receivers: [name],
     room: () => roomInAll(http, [keeper]),
     mayReturn: !keeper.keeps.dropsOldest,
-    route: await Route.toQueue(http, vhost, name),
+    route: await Route.toQueue(http, source, place),
   }
 }
 
@@ -128,6 +129,14 @@ export function expectNoReturns({name, isFragile}: Source, {mayReturn}: Destinat
     throw lossError(`some messages may come back, and '${name}' drops them, since it has delivered them too often`)
 }
 
+/** A route cannot guard the queues behind somebody else's exchange. @throws ToolError (2) if one of them needs it */
+async function assertNotExposed(http: Http, source: Source, vhost: string, names: ReadonlySet<string>): Promise<void> {
+  const nodes = await findSourceNodes(http, source)
+  for (const name of names)
+    if (await ifThere(isExposed(http, {vhost, name}, nodes)))
+      throw lossError(`before 3.13, RabbitMQ drops the messages for '${name}' if its node stops during the move`)
+}
+
 /** Of these types a copy routes as the original does. */
 const copied = ['direct', 'fanout', 'topic', 'headers']
 
@@ -152,21 +161,23 @@ export async function openExchange(
     await bindings.list(http, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments'])
   ).filter((binding) => binding.source === name)
   const alternate = await exchanges.alternateOf(http, vhost, exchange)
+  const routing = await Routing.read(http, vhost)
+  const behind = new Set([name, alternate ?? name].flatMap((each) => [...routing.queuesBehind(each)]))
+  await assertAvailable(http, vhost, [...behind])
   if (own.length === 0 && alternate === undefined)
     throw new ToolError(
       `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
       'unavailable',
     )
-  const routing = await Routing.read(http, vhost)
-  const behind = new Set([name, alternate ?? name].flatMap((each) => [...routing.queuesBehind(each)]))
-  await assertAvailable(http, vhost, [...behind])
   const reached = (
     await queues.list(http, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
   ).filter((queue) => behind.has(queue.name))
   const keepers = await findKeepers(http, vhost, reached)
-  if (!isLossAllowed)
+  if (!isLossAllowed) {
+    await assertNotExposed(http, source, vhost, behind)
     await Promise.all(keepers.map((keeper, at) => expectRoom(http, keeper, reached[at] as Queue, source, total)))
-  const route = new Route(http, vhost)
+  }
+  const route = new Route(http, source, vhost)
   const mayRefuse = keepers.some(({keeps}) => !keeps.dropsOldest)
   const destination = {name, route, receivers: [...behind], room: () => roomInAll(http, keepers), mayReturn: mayRefuse}
   const passesOn = own.every(({destination: to, destination_type: type}) => type === 'queue' || routing.passesAll(to))

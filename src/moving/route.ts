@@ -1,9 +1,12 @@
 import * as bindings from '../api/bindings.js'
 import {ifThere} from '../api/broker_errors.js'
 import * as exchanges from '../api/exchanges.js'
+import * as queues from '../api/queues.js'
 import type {JsonObject} from '../erlang/json.js'
 import {ToolError} from '../errors.js'
 import type {Http} from '../http/client.js'
+import type {Place} from './counts.js'
+import {declareRejecting, findSourceNodes, isExposed} from './node_failures.js'
 import {isAbandoned, temporaryName} from './temporary.js'
 
 /** Where a binding leads. */
@@ -17,22 +20,31 @@ export interface Target {
  * routing key, and a header `CC` sends copies to other queues. A fanout exchange does neither.
  *
  * If the queue behind a fanout exchange is deleted, the exchange goes too. The shovel then fails, and the messages stay
- * where they are.
+ * where they are. They also stay if the node of the queue goes down: see `#guard`.
  */
 export class Route {
   readonly #made: string[] = []
+  readonly #madeQueues: string[] = []
+  #sourceNodes: readonly string[] = []
+  /** By the name of an exposed queue, the exchange before it. */
+  readonly #guards = new Map<string, Promise<string>>()
+  #rejecting: Promise<string> | undefined
 
-  /** @param exchange the name of the first one, to which the shovel publishes */
+  /**
+   * @param source the queue that the shovel reads; none for a publisher that is told about unroutable messages
+   * @param exchange the name of the first one, to which the shovel publishes
+   */
   constructor(
     private readonly http: Http,
+    private readonly source: Place | undefined,
     readonly vhost: string,
     readonly exchange = temporaryName('move'),
   ) {}
 
   /** Makes a route to one queue. */
-  static async toQueue(http: Http, vhost: string, queue: string, exchange?: string): Promise<Route> {
-    const route = new Route(http, vhost, exchange)
-    await route.open(async () => route.bind(await route.add('fanout'), {name: queue, type: 'queue'}))
+  static async toQueue(http: Http, source: Place | undefined, {vhost, name}: Place, exchange?: string): Promise<Route> {
+    const route = new Route(http, source, vhost, exchange)
+    await route.open(async () => route.bind(await route.add('fanout'), {name, type: 'queue'}))
     return route
   }
 
@@ -40,6 +52,7 @@ export class Route {
   async open(make: () => Promise<unknown>): Promise<void> {
     const all = await exchanges.list(this.http, this.vhost, ['name'])
     for (const {name} of all) if (isAbandoned(name, 'move')) await this.remove(name)
+    if (this.source) this.#sourceNodes = await findSourceNodes(this.http, this.source)
     try {
       await make()
     } catch (error) {
@@ -62,13 +75,49 @@ export class Route {
     return name
   }
 
-  bind(source: string, {name, type}: Target, key = '', match: JsonObject = {}): Promise<unknown> {
+  async bind(source: string, target: Target, key = '', match: JsonObject = {}): Promise<void> {
+    const {name, type} = target
+    // A queue that is named after the route only counts messages.
+    const isReceiver = type === 'queue' && !name.startsWith(this.exchange)
+    const needsGuard = isReceiver && (await isExposed(this.http, {vhost: this.vhost, name}, this.#sourceNodes))
+    await this.#bind(source, needsGuard ? {name: await this.#guard(target), type: 'exchange'} : target, key, match)
+  }
+
+  /**
+   * Puts an exchange before a queue that may become unroutable. Its alternate exchange leads to queues that reject every message, so
+   * that the shovel returns them to the source.
+   */
+  #guard(queue: Target): Promise<string> {
+    const add = async (part: string) => {
+      this.#rejecting ??= this.#addRejecting()
+      const guard = await this.add('fanout', {part, rest: await this.#rejecting})
+      await this.#bind(guard, queue)
+      return guard
+    }
+    const guard = this.#guards.get(queue.name) ?? add(`guard-${this.#guards.size}`)
+    this.#guards.set(queue.name, guard)
+    return guard
+  }
+
+  async #addRejecting(): Promise<string> {
+    const exchange = await this.add('fanout', {part: 'reject'})
+    for (const [index, node] of this.#sourceNodes.entries()) {
+      const name = `${exchange}-${index}`
+      this.#madeQueues.push(name)
+      await declareRejecting(this.http, {vhost: this.vhost, name}, node)
+      await this.#bind(exchange, {name, type: 'queue'})
+    }
+    return exchange
+  }
+
+  #bind(source: string, {name, type}: Target, key = '', match: JsonObject = {}): Promise<void> {
     const ends = {vhost: this.vhost, source, destination: name, destination_type: type}
     return bindings.create(this.http, {...ends, routing_key: key, arguments: match})
   }
 
   async close(): Promise<void> {
     for (const name of this.#made.splice(0)) await this.remove(name)
+    for (const name of this.#madeQueues.splice(0)) await ifThere(queues.remove(this.http, this.vhost, name, []))
   }
 
   private async remove(name: string): Promise<void> {

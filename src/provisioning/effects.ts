@@ -2,10 +2,10 @@ import * as clients from '../api/clients.js'
 import * as exchanges from '../api/exchanges.js'
 import {unpublishable} from '../api/message_losses.js'
 import * as overview from '../api/overview.js'
-import {sumOf} from '../api/queue_counts.js'
+import {describeOutage, sumOf} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
-import {isAtLeast} from '../api/releases.js'
 import * as session from '../api/session.js'
+import {listWithHiddenBindings} from '../api/unavailable_queues.js'
 import type {JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
 import {findKeepers} from '../moving/room.js'
@@ -25,7 +25,6 @@ export async function addEffects(http: Http, {changes, losses}: Plan): Promise<v
     if (removed.length > 0 || isGone) {
       const usage = await usageOf(http, name)
       for (const change of removed) addLosses(change, usage.get(String(change.item.name)))
-      await addOutageObjections(http, removed)
       const replaced = removed.filter(({action}) => action === 'replace')
       if (replaced.length > 0) await addClients(http, name, replaced)
       for (const change of own)
@@ -37,6 +36,7 @@ export async function addEffects(http: Http, {changes, losses}: Plan): Promise<v
     if (isShaped && !isGone && !isNew) losses.push(...(await addPolicyEffects(http, name, own)))
     const moved = own.filter(({kind, action}) => action !== 'create' && (kind === exchange || kind === queue))
     if (moved.length > 0) await addBindings(http, name, moved)
+    await addOutageObjections(http, name, moved)
     const replaced = own.filter(({action}) => action === 'replace')
     if (replaced.length > 0) await addRisks(http, name, replaced)
   }
@@ -50,13 +50,20 @@ function addLosses(change: Change, usage: Usage | undefined): void {
   if (!keepsMessages(change) && isLoss(known)) change.needs.push('allow-data-loss')
 }
 
-/** Before 3.13, the API treats a classic queue whose node is down as missing, and hides its bindings (seen on 3.10.8). */
-async function addOutageObjections(http: Http, changes: readonly Change[]): Promise<void> {
-  const down = changes.filter(({outage, live}) => outage && live?.type === 'classic')
-  if (down.length === 0) return
+/** Refuses the changes that need a queue whose node is down, on versions that hide such a queue. */
+async function addOutageObjections(http: Http, vhost: string, changes: readonly Change[]): Promise<void> {
+  const affected = changes.filter(({kind, action, outage}) => (kind === exchange ? action === 'replace' : outage))
+  if (affected.length === 0) return
+  const hidden = await listWithHiddenBindings(http, vhost)
+  const [first] = hidden
+  if (!first) return
   const {rabbitmq_version: release} = await overview.get(http)
-  if (isAtLeast(release, '3.13')) return
-  for (const change of down) change.objection ??= `RabbitMQ ${release} cannot delete a queue while its node is down`
+  for (const change of affected) {
+    if (change.kind === exchange)
+      change.objection ??= `RabbitMQ ${release} does not list all bindings while ${describeOutage(first)}`
+    else if (hidden.some(({name}) => name === change.item.name))
+      change.objection ??= `RabbitMQ ${release} cannot delete a queue while its node is down`
+  }
 }
 
 /**

@@ -3,6 +3,8 @@ import {ifThere} from '../api/broker_errors.js'
 import * as bulk from '../api/bulk.js'
 import * as exchanges from '../api/exchanges.js'
 import * as permissions from '../api/permissions.js'
+import {QueueUnavailable} from '../api/queue_counts.js'
+import {listWithHiddenBindings} from '../api/unavailable_queues.js'
 import {canonical, type JsonObject} from '../erlang/json.js'
 import type {Http} from '../http/client.js'
 import {replaceOrUndo} from './attempt.js'
@@ -43,6 +45,8 @@ async function takeAway(http: Http, item: Item, holder: Item): Promise<void> {
   await copyPermissions(http, item, holder.name)
   // Somebody may have bound it since.
   await copyBindings(http, item, holder.name)
+  const [hidden] = await listWithHiddenBindings(http, item.vhost)
+  if (hidden) throw new QueueUnavailable(hidden)
   await remove(http, item)
 }
 

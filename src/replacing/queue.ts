@@ -104,7 +104,7 @@ async function takeAway(work: Work, queue: Queue): Promise<void> {
   const {http, item, holder} = work
   if (!(await find(http, holder)))
     await create(work, holder.name, await prepareHolder(http, holder, {...queue, vhost: item.vhost}))
-  const route = await Route.toQueue(http, holder.vhost, holder.name, `${holder.name}-out`)
+  const route = await Route.toQueue(http, item, holder, `${holder.name}-out`)
   await through(route, async () => {
     await pass(work, queue, route)
     for (let end = Date.now() + patienceMs; ; await setTimeout(250)) {
@@ -137,7 +137,7 @@ async function bringBack(work: Work, definition: Definition): Promise<void> {
   for (const binding of item.bindings ?? []) await bindings.create(http, binding)
   if (await find(http, holder)) {
     await assertAvailable(http, vhost, [name, holder.name])
-    const route = await Route.toQueue(http, vhost, name, `${holder.name}-back`)
+    const route = await Route.toQueue(http, holder, item, `${holder.name}-back`)
     await through(route, async () => {
       await pass(work, {name: holder.name, type: 'quorum'}, route)
       await passBindings(http, {...holder, kind: 'queue'}, name)

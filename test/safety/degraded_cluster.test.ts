@@ -37,6 +37,16 @@ async function prepare(vhost: string): Promise<void> {
   await sendTo(first, 'POST', `/bindings/${vhost}/e/amq.fanout/q/orders`, {})
 }
 
+/** Like `prepare`, and binds `orders` to the direct exchange `events` too. */
+async function prepareExchange(vhost: string): Promise<void> {
+  await prepare(vhost)
+  await sendTo(first, 'PUT', `/exchanges/${vhost}/events`, {type: 'direct', durable: true})
+  await sendTo(first, 'POST', `/bindings/${vhost}/e/events/q/orders`, {routing_key: 'paid'})
+}
+
+const awaitBinding = (vhost: string) =>
+  expect.poll(() => sendTo(first, 'GET', `/bindings/${vhost}/e/events/q/orders`), eventually).toHaveLength(1)
+
 const listQueues = async (vhost: string): Promise<{name: string; type: string; state: string}[]> =>
   sendTo(first, 'GET', `/queues/${vhost}?disable_stats=true&columns=name,type,state`)
 
@@ -51,6 +61,10 @@ const pruneQueues = (vhost: string) => ['apply', '-p', vhost, '--prune', file({q
 const replaceQueue = (vhost: string) => [
   ...['apply', '-p', vhost, '--replace'],
   file({queues: [{name: 'orders', arguments: {'x-max-length': 500}}]}),
+]
+const replaceExchange = (vhost: string) => [
+  ...['apply', '-p', vhost, '--replace'],
+  file({exchanges: [{name: 'events', type: 'topic'}]}),
 ]
 const limitLength = (vhost: string) => [
   ...['apply', '-p', vhost],
@@ -111,6 +125,7 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
 
   beforeAll(async () => {
     for (const name of ['pruned', 'converted', 'deleted']) await prepare(allowed(name))
+    await prepareExchange(allowed('rebound'))
     await takeDown(third, outage, first)
   })
 
@@ -157,7 +172,9 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     expect((await rmqctl('-s', 'list_queues', '-p', 'observed', 'name', 'messages', 'state')).stdout).toBe(
       'orders\t\tdown\n',
     )
-    expect((await rmqctl('describe_queue', '-p', 'observed', 'orders')).stdout).toMatch(/^ +messages +unknown$/m)
+    const described = await rmqctl('describe_queue', '-p', 'observed', 'orders')
+    if (since('3.13')) expect(described.stdout).toMatch(/^ +messages +unknown$/m)
+    else expect(described).toMatchObject({exitCode: 69, stderr: expect.stringContaining(third.node)})
     const {stderr} = await rmqctl('delete_queue', '-p', 'observed', '--match', '^orders$')
     expect(stderr).toContain('1 of them holds an unknown number of messages.')
   })
@@ -178,18 +195,25 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     }
   })
 
-  // After a shutdown, 4.x answers a deletion with `badrpc,nodedown`.
-  const canDelete = !(outage === 'shutdown' && since('4.0'))
+  it('apply --replace of an exchange is refused if the binding of the queue is hidden', async () => {
+    const {exitCode, stderr} = await rmqctl(...replaceExchange(allowed('rebound')))
+    if (!since('3.13')) expect(stderr).toContain(`is down on node ${third.node}`)
+    expect(exitCode).toBe(since('3.13') ? 0 : 2)
+  })
+
+  // Before 3.13 the queue is "not found". After a shutdown, 4.x answers a deletion with `badrpc,nodedown`.
+  const canDelete = since('3.13') && !(outage === 'shutdown' && since('4.0'))
 
   it.runIf(!canDelete)('nothing is changed where RabbitMQ itself cannot delete the queue', async () => {
     const deletion = ['delete_queue', '-p', allowed('deleted'), 'orders']
-    expect(await first.rabbitmqctl(...deletion)).toMatchObject({exitCode: 69})
-    expect(await ours(first, deletion)).toMatchObject({exitCode: 69, stderr: expect.stringContaining('until its node')})
+    const [exitCode, reason] = since('3.13') ? [69, 'until its node'] : [64, 'Queue not found']
+    expect(await first.rabbitmqctl(...deletion)).toMatchObject({exitCode})
+    expect(await ours(first, deletion)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
 
     const vhost = allowed('converted')
     expect(await rmqctl('convert_queues', '-p', vhost, '--allow-data-loss')).toMatchObject({exitCode: 2})
     expect(await listQueues(vhost)).toMatchObject([{name: 'orders', type: 'classic'}])
-    expect(await sendTo(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
+    if (since('3.13')) expect(await sendTo(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
     expect(await ours(first, ['delete_vhost', vhost])).toMatchObject({exitCode: 0})
   })
 
@@ -237,6 +261,7 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
       expect(await peek(vhost, 'orders'), title).toEqual(ids)
       if (hasSpare) expect(await peek(vhost, 'spare'), title).toEqual(ids)
     }
+    await awaitBinding(allowed('rebound'))
   })
 })
 
@@ -283,6 +308,13 @@ describe('a node that stops while a command runs', () => {
     expect(exitCode).toBe(2)
   })
 
+  it('keeps the binding of its queue when apply --replace replaces the exchange', async () => {
+    await prepareExchange('unbound')
+    const {exitCode} = await runStopping(/^PUT \/api\/exchanges\/unbound/, replaceExchange('unbound'))
+    await awaitBinding('unbound')
+    expect(exitCode).toBe(since('3.13') ? 0 : 2)
+  })
+
   it.each([
     ['classic', {}],
     ['quorum', {'x-queue-type': 'quorum', 'x-delivery-limit': 20}],
@@ -296,6 +328,35 @@ describe('a node that stops while a command runs', () => {
     const {exitCode, stderr} = await runStopping(/^POST \/api\/definitions/, move)
     expect([...(await idsIn(vhost, 'spare')), ...(await idsIn(vhost, 'orders'))].sort()).toEqual(many.sort())
     expect(stderr).toContain(`is down on node ${third.node}`)
+    expect(exitCode).toBe(3)
+  })
+
+  it('ends move_messages to another virtual host with 3', async () => {
+    await makeVhost(first, 'there')
+    await makeVhost(first, 'here')
+    await declare(third, 'there', 'empty', 0)
+    await declare(first, 'here', 'spare', ids.length)
+    const move = ['move_messages', '-p', 'here', 'spare', 'empty', '--to-vhost', 'there']
+    const {exitCode} = await runStopping(/^POST \/api\/definitions/, move)
+    expect([...(await idsIn('here', 'spare')), ...(await idsIn('there', 'empty'))].sort()).toEqual(ids.toSorted())
+    expect(exitCode).toBe(3)
+  })
+
+  it('ends requeue_messages with 3 if it has the queue that the messages come from', async () => {
+    await makeVhost(first, 'dead')
+    await declare(first, 'dead', 'failed', 0)
+    await declare(third, 'dead', 'orders', ids.length, {
+      'x-dead-letter-exchange': '',
+      'x-dead-letter-routing-key': 'failed',
+    })
+    await sendTo(first, 'POST', '/queues/dead/orders/get', {
+      count: 100,
+      ackmode: 'reject_requeue_false',
+      encoding: 'auto',
+    })
+    await expect.poll(() => peek('dead', 'failed'), eventually).toEqual(ids)
+    const {exitCode} = await runStopping(/^POST \/api\/definitions/, ['requeue_messages', '-p', 'dead', 'failed'])
+    expect([...(await idsIn('dead', 'failed')), ...(await idsIn('dead', 'orders'))].sort()).toEqual(ids.toSorted())
     expect(exitCode).toBe(3)
   })
 
@@ -315,6 +376,44 @@ describe('a node that stops while a command runs', () => {
     expect(await listQueues('half')).toMatchObject([{name: 'orders', type: 'quorum'}])
     // The stopped node forgets its last acknowledgements, so messages may arrive twice.
     expect(new Set(await idsIn('half', 'orders'))).toEqual(new Set(ids))
+  })
+})
+
+describe('a destination on another node than the source', () => {
+  const namesIn = async (vhost: string, kind: string): Promise<string[]> =>
+    (await sendTo(first, 'GET', `/${kind}/${vhost}?disable_stats=true`)).map(({name}: {name: string}) => name)
+
+  it('gets the messages in order, and nothing is left behind', async () => {
+    await prepare('across')
+    await declare(first, 'across', 'spare', 0)
+    const exchanges = await namesIn('across', 'exchanges')
+    expect(await rmqctl('move_messages', '-p', 'across', 'orders', 'spare')).toMatchObject({exitCode: 0})
+    expect(await idsIn('across', 'spare')).toEqual(ids)
+    expect(await namesIn('across', 'queues')).toEqual(['orders', 'spare'])
+    expect(await namesIn('across', 'exchanges')).toEqual(exchanges)
+  })
+
+  it('is replaced with its messages, and nothing is left behind', async () => {
+    await prepare('replaced')
+    const exchanges = await namesIn('replaced', 'exchanges')
+    expect(await rmqctl(...replaceQueue('replaced'))).toMatchObject({exitCode: 0})
+    expect(await idsIn('replaced', 'orders')).toEqual(ids)
+    expect(await namesIn('replaced', 'queues')).toEqual(['orders'])
+    expect(await namesIn('replaced', 'exchanges')).toEqual(exchanges)
+  })
+
+  it('needs --allow-data-loss behind an exchange before 3.13', async () => {
+    await makeVhost(first, 'behind')
+    await declare(third, 'behind', 'orders', 0)
+    await sendTo(first, 'POST', '/bindings/behind/e/amq.fanout/q/orders', {})
+    await declare(first, 'behind', 'spare', ids.length)
+    const move = ['move_messages', '-p', 'behind', 'spare', 'amq.fanout', '--to-exchange']
+    if (!since('3.13')) {
+      expect(await rmqctl(...move)).toMatchObject({exitCode: 2, stderr: expect.stringContaining('if its node stops')})
+      move.push('--allow-data-loss')
+    }
+    expect(await rmqctl(...move)).toMatchObject({exitCode: 0})
+    expect(await idsIn('behind', 'orders')).toEqual(ids)
   })
 })
 
