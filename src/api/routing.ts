@@ -14,15 +14,13 @@ const toOne = ['x-consistent-hash', 'x-modulus-hash', 'x-random', 'x-local-rando
 export class Routing {
   readonly #types: ReadonlyMap<string, string>
   readonly #bindings: ReadonlyMap<string, Binding[]>
-  readonly #hidden: readonly string[]
 
   /** @param hidden the queues whose bindings are unknown, so that any exchange may lead to them */
   constructor(
     types: readonly Pick<exchanges.Exchange, 'name' | 'type'>[],
     all: readonly Binding[],
-    hidden: readonly string[] = [],
+    readonly hidden: readonly string[] = [],
   ) {
-    this.#hidden = hidden
     this.#types = new Map(types.map(({name, type}) => [name, type]))
     this.#bindings = groupBy(all, ({source}) => source)
   }
@@ -55,7 +53,7 @@ export class Routing {
    */
   queuesBehind(exchange: string, key?: string): Set<string> {
     if (exchange === '') return new Set(key === undefined ? [] : [key])
-    const found = new Set(this.#hidden)
+    const found = new Set(this.hidden)
     const passed = new Set([exchange])
     // A set is read to its end, also while it grows.
     for (const each of passed)

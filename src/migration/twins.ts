@@ -1,6 +1,6 @@
 import {listConsuming} from '../api/clients.js'
 import {countByQueue} from '../api/consumers.js'
-import {countOf, describeOutage} from '../api/queue_counts.js'
+import {countOf, describeOutage, isAvailable} from '../api/queue_counts.js'
 import * as queues from '../api/queues.js'
 import {Routing} from '../api/routing.js'
 import type {Http} from '../http/client.js'
@@ -15,6 +15,8 @@ interface Twin extends Keeper {
   isUsed: boolean
   /** Why its message count is unknown, if it is. */
   outage: string | undefined
+  /** Whether it is down or has lost quorum. */
+  isDown: boolean
   /** Whether an application consumes from it. The cluster's own shovels do not count. */
   hasConsumer: boolean
   /** The queues that get its dead letters. */
@@ -33,6 +35,8 @@ async function readTwins(http: Http, vhost: string): Promise<Map<string, Twin>> 
   const keepers = await findKeepers(http, vhost, lasting)
   const hasLetters = keepers.some(({keeps}) => keeps.get('dead-letter-exchange') !== undefined)
   const routing = hasLetters ? await Routing.read(http, vhost) : undefined
+  // Nothing is known about the bindings of these, so they are not compared.
+  for (const name of routing?.hidden ?? []) names.delete(name)
   return new Map(
     lasting.map((queue, at) => {
       const {name, type} = queue
@@ -41,7 +45,10 @@ async function readTwins(http: Http, vhost: string): Promise<Map<string, Twin>> 
       const messages = countOf(queue)
       const isUsed = messages !== 0 || consumers.has(name)
       const outage = messages === 'unknown' ? describeOutage(queue) : undefined
-      return [name, {...keeper, type, isUsed, outage, hasConsumer: consuming.has(name), letterBoxes}]
+      return [
+        name,
+        {...keeper, type, isUsed, outage, isDown: !isAvailable(queue), hasConsumer: consuming.has(name), letterBoxes},
+      ]
     }),
   )
 }
@@ -82,6 +89,7 @@ export const whyFlooded = ({keeps, letterBoxes: [box]}: Twin): string | undefine
  * @param isGentle whether the consumers of the source go on, so that nobody may be about to start one on the target
  */
 export function whyWorse(source: Twin, target: Twin, isGentle: boolean): string | undefined {
+  if (target.isDown) return 'is not running'
   const [stricter] = target.keeps.listLosingLimits(source.keeps)
   if (stricter) return `drops more messages, with ${stricter} ${target.keeps.limit(stricter)}`
   const box = source.letterBoxes.find((name) => !target.letterBoxes.includes(name))

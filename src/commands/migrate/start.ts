@@ -95,6 +95,8 @@ export default class Start extends MigrationCommand<typeof Start> {
   private whyRefused(queue: Twins): string | undefined {
     if (queue.new.outage)
       return `was not connected: on the new cluster, ${queue.new.outage}. When it is running, run migrate start again.`
+    if (queue.old.isDown)
+      return `was not connected: on ${this.old.name}, ${queue.old.outage}. When it is running, run migrate start again.`
     if (queue.new.isUsed)
       return `is in use on the new cluster, so it was not connected: its messages would go to ${this.old.name}. When it is empty and has no consumers, run migrate start again.`
     const reason = this.flags['allow-data-loss'] ? undefined : whyFlooded(queue.old)

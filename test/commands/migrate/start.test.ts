@@ -85,6 +85,20 @@ describe('migrate start', () => {
     })
   })
 
+  it('does not connect a queue that is down on the old cluster', async () => {
+    const queue = {vhost: '/', name: 'orders', type: 'classic', durable: true, arguments: {}}
+    const listing = (more: object) => ({
+      '/api/vhosts': [{name: '/'}],
+      '/api/queues': [{...queue, ...more}],
+      '/api/queues/%2F': [{...queue, ...more}],
+    })
+    clusters({blue: listing({state: 'down', node: 'rabbit@two'}), green: listing({messages: 0})})
+    expect(await migrate('start')).toMatchObject({
+      exitCode: 3,
+      stderr: expect.stringMatching(/'orders' in vhost '\/' was not connected: .* is down on node rabbit@two/),
+    })
+  })
+
   it('refuses a third cluster', async () => {
     const value = {id: 'x', nodes: ['rabbit@old']}
     clusters({

@@ -59,6 +59,7 @@ describe('migrate switch', () => {
   it.each([
     ['drops more messages, with message-ttl 5000', {}, {arguments: brief}],
     ['drops more messages, with max-length 5', refusing, {type: 'quorum', arguments: refusing}],
+    ['is not running', {}, {state: 'down'}],
     ["does not send its dead letters to 'failed'", letters, {}],
     ['has no consumer yet, and drops messages with message-ttl 5000', brief, {arguments: brief}],
     ['has overflow reject-publish-dlx', {}, {arguments: {...refusing, ...letters}}],
