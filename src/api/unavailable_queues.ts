@@ -34,7 +34,7 @@ export const hidesDownQueues = async (http: Http): Promise<boolean> => !(await i
 /** Lists the queues whose bindings are unknown. See `hidesDownQueues`. */
 export async function listWithHiddenBindings(http: Http, vhost: string): Promise<Queue[]> {
   if (!(await hidesDownQueues(http))) return []
-  return (await listUnavailable(http, vhost)).filter(({type, state}) => type === 'classic' && state === 'down')
+  return (await listUnavailable(http, vhost)).filter(({type}) => type === 'classic')
 }
 
 /** Lists the nodes in maintenance mode. Only users with the monitoring tag see them, and 3.10.8 does not report it. */

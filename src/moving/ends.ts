@@ -130,7 +130,7 @@ export function expectNoReturns({name, isFragile}: Source, {mayReturn}: Destinat
 }
 
 /** A route cannot guard the queues behind somebody else's exchange. @throws ToolError (2) if one of them needs it */
-async function assertNotExposed(http: Http, source: Source, vhost: string, names: ReadonlySet<string>): Promise<void> {
+async function assertNotExposed(http: Http, source: Source, vhost: string, names: Iterable<string>): Promise<void> {
   const nodes = await findSourceNodes(http, source)
   for (const name of names)
     if (await ifThere(isExposed(http, {vhost, name}, nodes)))
@@ -173,10 +173,8 @@ export async function openExchange(
     await queues.list(http, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
   ).filter((queue) => behind.has(queue.name))
   const keepers = await findKeepers(http, vhost, reached)
-  if (!isLossAllowed) {
-    await assertNotExposed(http, source, vhost, behind)
+  if (!isLossAllowed)
     await Promise.all(keepers.map((keeper, at) => expectRoom(http, keeper, reached[at] as Queue, source, total)))
-  }
   const route = new Route(http, source, vhost)
   const mayRefuse = keepers.some(({keeps}) => !keeps.dropsOldest)
   const destination = {name, route, receivers: [...behind], room: () => roomInAll(http, keepers), mayReturn: mayRefuse}
@@ -185,11 +183,16 @@ export async function openExchange(
   // The last subscriber may go in the middle, and its queue with it.
   const isKept = routing.passesAll(name) && reached.some(({auto_delete, exclusive}) => !auto_delete && !exclusive)
   if (isCaught || isKept || isLossAllowed) {
+    if (!isLossAllowed) await assertNotExposed(http, source, vhost, behind)
     await route.open(async () => route.bind(await route.add('fanout'), {name, type: 'exchange'}))
     return destination
   }
   if (vhost !== source.vhost || !copied.includes(exchange.type) || !passesOn)
     throw lossError(`exchange '${name}' drops messages that none of its bindings matches`)
+  const indirect = own.flatMap(({destination: to, destination_type: type}) =>
+    type === 'queue' ? [] : [...routing.queuesBehind(to)],
+  )
+  await assertNotExposed(http, source, vhost, indirect)
   await route.open(async () => {
     const rest = await route.add('fanout', {part: 'rest'})
     await route.bind(rest, {name: source.name, type: 'queue'})

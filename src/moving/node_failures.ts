@@ -28,7 +28,7 @@ export async function isExposed(http: Http, {vhost, name}: Place, sourceNodes: r
   return !isReplicated && sourceNodes.some((node) => node !== queue.node)
 }
 
-/** Declares a queue on a node that rejects every message. The broker deletes it after a day, if rmqctl was killed. */
+/** Declares a queue on a node that rejects every message. If rmqctl cannot delete it, it ends with its node or after a day. */
 export async function declareRejecting(http: Http, {vhost, name}: Place, node: string): Promise<void> {
   const settings = {
     'x-queue-type': 'classic',
@@ -37,5 +37,5 @@ export async function declareRejecting(http: Http, {vhost, name}: Place, node: s
     'x-overflow': 'reject-publish',
     'x-expires': 24 * 3_600_000,
   }
-  await queues.declare(http, vhost, name, {node, durable: true, auto_delete: false, arguments: settings})
+  await queues.declare(http, vhost, name, {node, durable: false, auto_delete: false, arguments: settings})
 }

@@ -45,9 +45,14 @@ async function takeAway(http: Http, item: Item, holder: Item): Promise<void> {
   await copyPermissions(http, item, holder.name)
   // Somebody may have bound it since.
   await copyBindings(http, item, holder.name)
-  const [hidden] = await listWithHiddenBindings(http, item.vhost)
-  if (hidden) throw new QueueUnavailable(hidden)
+  await assertBindingsVisible(http, item.vhost)
   await remove(http, item)
+}
+
+/** Deleting an exchange also deletes its hidden bindings, which were not copied. @throws QueueUnavailable */
+async function assertBindingsVisible(http: Http, vhost: string): Promise<void> {
+  const [hidden] = await listWithHiddenBindings(http, vhost)
+  if (hidden) throw new QueueUnavailable(hidden)
 }
 
 async function bringBack(http: Http, item: Item, holder: Item, definition: Definition): Promise<void> {
@@ -63,6 +68,7 @@ async function bringBack(http: Http, item: Item, holder: Item, definition: Defin
   await create(http, item, definition, grants, copies)
   // Somebody may have bound the holder since, and the broker may have left out some.
   await copyBindings(http, holder, name)
+  await assertBindingsVisible(http, vhost)
   for (const {user} of grants) await permissions.clearTopics(http, vhost, user, holder.name)
   await remove(http, holder)
 }

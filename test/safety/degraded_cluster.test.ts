@@ -308,11 +308,16 @@ describe('a node that stops while a command runs', () => {
     expect(exitCode).toBe(2)
   })
 
-  it('keeps the binding of its queue when apply --replace replaces the exchange', async () => {
-    await prepareExchange('unbound')
-    const {exitCode} = await runStopping(/^PUT \/api\/exchanges\/unbound/, replaceExchange('unbound'))
-    await awaitBinding('unbound')
-    expect(exitCode).toBe(since('3.13') ? 0 : 2)
+  it.each([
+    ['before', /^PUT \/api\/exchanges\//],
+    ['after', /^DELETE \/api\/exchanges\/.*\/events/],
+  ])('keeps the binding of its queue %s apply --replace deletes the exchange', async (when, trigger) => {
+    const vhost = `unbound-${when}`
+    await prepareExchange(vhost)
+    const {exitCode} = await runStopping(trigger, replaceExchange(vhost))
+    expect(exitCode).toBe(since('3.13') ? 0 : 3)
+    expect(await rmqctl(...replaceExchange(vhost))).toMatchObject({exitCode: 0})
+    await awaitBinding(vhost)
   })
 
   it.each([
@@ -345,15 +350,11 @@ describe('a node that stops while a command runs', () => {
   it('ends requeue_messages with 3 if it has the queue that the messages come from', async () => {
     await makeVhost(first, 'dead')
     await declare(first, 'dead', 'failed', 0)
-    await declare(third, 'dead', 'orders', ids.length, {
+    await declare(third, 'dead', 'orders', 0, {
       'x-dead-letter-exchange': '',
       'x-dead-letter-routing-key': 'failed',
     })
-    await sendTo(first, 'POST', '/queues/dead/orders/get', {
-      count: 100,
-      ackmode: 'reject_requeue_false',
-      encoding: 'auto',
-    })
+    await fill(third, 'dead', 'orders', ids.length, {expiration: '0'})
     await expect.poll(() => peek('dead', 'failed'), eventually).toEqual(ids)
     const {exitCode} = await runStopping(/^POST \/api\/definitions/, ['requeue_messages', '-p', 'dead', 'failed'])
     expect([...(await idsIn('dead', 'failed')), ...(await idsIn('dead', 'orders'))].sort()).toEqual(ids.toSorted())
@@ -402,7 +403,19 @@ describe('a destination on another node than the source', () => {
     expect(await namesIn('replaced', 'exchanges')).toEqual(exchanges)
   })
 
-  it('needs --allow-data-loss behind an exchange before 3.13', async () => {
+  it('gets the messages that match its binding to a direct exchange, and the others stay', async () => {
+    await makeVhost(first, 'matched')
+    await declare(third, 'matched', 'orders', 0)
+    await sendTo(first, 'POST', '/bindings/matched/e/amq.direct/q/orders', {routing_key: 'spare'})
+    await declare(first, 'matched', 'spare', ids.length)
+    await declare(first, 'matched', 'other', ids.length)
+    const move = (from: string) => rmqctl('move_messages', '-p', 'matched', from, 'amq.direct', '--to-exchange')
+    expect(await move('spare')).toMatchObject({exitCode: 0})
+    expect(await move('other')).toMatchObject({exitCode: 3})
+    for (const name of ['orders', 'other']) expect(await idsIn('matched', name)).toEqual(ids)
+  })
+
+  it('needs --allow-data-loss behind a fanout exchange before 3.13', async () => {
     await makeVhost(first, 'behind')
     await declare(third, 'behind', 'orders', 0)
     await sendTo(first, 'POST', '/bindings/behind/e/amq.fanout/q/orders', {})

@@ -53,9 +53,15 @@ describe('a classic queue on another node, before 3.13', () => {
     expect(broker.leftovers).toEqual([])
   })
 
-  it('gets none through an exchange without --allow-data-loss', async () => {
+  it('gets none through a fanout exchange without --allow-data-loss', async () => {
     expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 2})
     expect(broker.writes).toEqual([])
+  })
+
+  it('gets them through a direct exchange, which rmqctl can copy', async () => {
+    broker.addExchange('events', 'direct')
+    expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
+    expect(broker.payloadsOf('remote')).toEqual(all)
   })
 
   it('gets them through an exchange if it has a synchronised mirror', async () => {
@@ -77,10 +83,14 @@ describe('a classic queue on another node, before 3.13', () => {
     expect(broker.writes).toEqual([])
   })
 
-  it('prevents it too if it stops after the plan', async () => {
+  it.each([
+    ['before the old exchange is deleted', /^PUT \/exchanges/],
+    ['while the temporary exchange has the only binding', /^POST \/definitions/],
+  ])('leaves the replacement for the next run if it stops %s', async (_, request) => {
     broker.on(/^GET \/users\/guest\/permissions/, () => [200, [{vhost: '/', configure: '.*', write: '.*', read: '.*'}]])
-    broker.on(/^PUT \/exchanges/, stopNode)
-    expect(await replaceExchange()).toMatchObject({exitCode: 2, stdout: expect.stringContaining(outage)})
-    expect(broker.writes).not.toContain('DELETE /exchanges/events')
+    broker.on(request, stopNode)
+    expect(await replaceExchange()).toMatchObject({exitCode: 3})
+    const deletions = broker.writes.filter((write) => write.startsWith('DELETE /exchanges'))
+    expect(deletions).toEqual(request.test('PUT /exchanges') ? [] : ['DELETE /exchanges/events'])
   })
 })
