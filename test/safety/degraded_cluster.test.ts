@@ -398,7 +398,8 @@ describe('a destination on another node than the source', () => {
     await prepare('replaced')
     const exchanges = await namesIn('replaced', 'exchanges')
     expect(await rmqctl(...replaceQueue('replaced'))).toMatchObject({exitCode: 0})
-    expect(await idsIn('replaced', 'orders')).toEqual(ids)
+    // A classic queue on another node may miss the last acknowledgements of a shovel that ends, and deliver these messages again.
+    expect([...new Set(await idsIn('replaced', 'orders'))]).toEqual(ids)
     expect(await namesIn('replaced', 'queues')).toEqual(['orders'])
     expect(await namesIn('replaced', 'exchanges')).toEqual(exchanges)
   })
