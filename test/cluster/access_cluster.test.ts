@@ -1,3 +1,5 @@
+import {setTimeout as sleep} from 'node:timers/promises'
+
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {api} from '../helpers/broker/api.js'
@@ -26,6 +28,10 @@ const get = async (broker: Broker, columns: string) =>
 describe('restart_vhost -n with another node than the one that answers', () => {
   const restart = () => ['restart_vhost', ...inVhost, '-n', two.node]
   const states = async () => (await get(one, 'cluster_state')).cluster_state
+
+  // Ten seconds after a node has joined, its peers start all virtual hosts, even if reconciliation is off by then. The broker shows
+  // neither that this is pending nor that it is done.
+  beforeAll(() => sleep(12_000))
 
   it('starts the virtual host on that node', async () => {
     const other = await restarted(two, vhost, () => theirs(one, restart()))
