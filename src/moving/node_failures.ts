@@ -2,6 +2,7 @@ import * as queues from '../api/queues.js'
 import {hidesDownQueues} from '../api/unavailable_queues.js'
 import type {Http} from '../http/client.js'
 import type {Place} from './counts.js'
+import {longestUseMs} from './temporary.js'
 
 // Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms the messages of a shovel and drops
 // them (seen on 3.10.8). Later versions reject them.
@@ -35,7 +36,7 @@ export async function declareRejecting(http: Http, {vhost, name}: Place, node: s
     'x-queue-master-locator': 'client-local',
     'x-max-length': 0,
     'x-overflow': 'reject-publish',
-    'x-expires': 24 * 3_600_000,
+    'x-expires': longestUseMs,
   }
   await queues.declare(http, vhost, name, {node, durable: false, auto_delete: false, arguments: settings})
 }

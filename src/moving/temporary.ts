@@ -3,7 +3,7 @@ import {randomBytes} from 'node:crypto'
 const prefix = 'rmqctl-'
 
 /** The time after which nobody uses a temporary object any more, in milliseconds. */
-const longestUseMs = 24 * 3_600_000
+export const longestUseMs = 24 * 3_600_000
 
 /** Whether rmqctl has made an object for a short time, to move messages or to hold what belongs to a queue or an exchange. */
 export const isTemporary = (name: string): boolean => /^rmqctl-(move|restore|replacing|queue|exchange)-/.test(name)
