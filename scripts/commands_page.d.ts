@@ -1,3 +1,3 @@
-import type {Manifest} from '../src/command_line/manifest.js'
+import type {Manifest} from '../src/cli/parser/manifest.js'
 
 export function commandsPage(commands: Manifest['commands']): string

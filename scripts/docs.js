@@ -16,7 +16,7 @@ register()
 const {commands} = await createSourceManifest()
 writeFileSync(inRoot('docs/commands.md'), commandsPage(commands))
 
-const {schema} = await import('../src/provisioning/schema.ts')
+const {schema} = await import('../src/operations/definitions/load/schema.ts')
 writeFileSync(inRoot('docs/definitions.schema.json'), `${JSON.stringify(schema, null, 2)}\n`)
 
 const {default: matrix} = await import('../vitest.matrix.config.ts')

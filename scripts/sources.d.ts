@@ -1,4 +1,4 @@
-import type {Registry} from '../src/command_line/manifest.js'
+import type {Registry} from '../src/cli/parser/manifest.js'
 
 type Manifest = ReturnType<Registry['readManifest']>
 

@@ -1,17 +1,17 @@
-import {findCommand} from './command_line/find_command.js'
-import {globals} from './command_line/flags.js'
-import {type Invocation, lastValue} from './command_line/invocation.js'
-import {createCommand, loadCommand} from './command_line/load.js'
-import {type Command, commandsOf, type Registry, readManifest, setRegistry} from './command_line/manifest.js'
-import {nameWithoutSecrets} from './command_line/masking.js'
-import {readOptions} from './command_line/read_options.js'
-import {reportError} from './command_line/report_error.js'
-import {scan} from './command_line/scan.js'
-import {toolNamed} from './command_line/tools.js'
-import {findIgnoredVariables, isDryRunByVariable} from './command_line/variables.js'
-import {exitCodes} from './errors.js'
-import {areSeveral, askedProfiles} from './fleet/asked.js'
-import {guardOutput} from './output/interruption.js'
+import {findCommand} from './cli/parser/find_command.js'
+import {globals} from './cli/parser/flags.js'
+import {type Invocation, lastValue} from './cli/parser/invocation.js'
+import {createCommand, loadCommand} from './cli/parser/load.js'
+import {type Command, commandsOf, type Registry, readManifest, setRegistry} from './cli/parser/manifest.js'
+import {nameWithoutSecrets} from './cli/parser/masking.js'
+import {readOptions} from './cli/parser/read_options.js'
+import {reportError} from './cli/parser/report_error.js'
+import {scan} from './cli/parser/tokenize.js'
+import {toolNamed} from './cli/parser/tools.js'
+import {findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
+import {areSeveral, askedProfiles} from './cli/runners/fleet/requested_profiles.js'
+import {exitCodes} from './lib/errors.js'
+import {guardOutput} from './output/signals.js'
 import {complain, flush, print, remark, speakAs, stderr, stdout} from './output/streams.js'
 
 /** Runs the command line of this process, and ends the process. */
@@ -40,14 +40,15 @@ export async function main(
   if (registry) setRegistry(registry)
   guardOutput()
   if (argv.length === 1 && argv[0] === '--auto-complete') return exitCodes.success
-  if (argv[0] === '__complete') return (await import('./completion/answer.js')).answerShell(argv.slice(1), program)
+  if (argv[0] === '__complete')
+    return (await import('./cli/completion/complete.js')).answerShell(argv.slice(1), program)
   const typed = withCommandFirst(argv)
   const {options} = await scan(typed, globals)
   const tool = toolNamed(lastValue(options, 'script-name') ?? program)
   speakAs(tool, options.get('quiet') === true || options.get('silent') === true)
   // The kernel shows a process with its arguments, passwords included, for as long as it runs.
   process.title = tool.name
-  if (tool.name === 'rabbitmqadmin') return (await import('./rabbitmqadmin/index.js')).runRabbitmqadmin(argv)
+  if (tool.name === 'rabbitmqadmin') return (await import('./cli/rabbitmqadmin/index.js')).runRabbitmqadmin(argv)
   let invocation: Invocation | undefined
   try {
     invocation = await findCommand(typed, {tool, manifest: readManifest(tool)})
@@ -62,14 +63,14 @@ export async function main(
 async function runCommand(found: Invocation, command: Command): Promise<void> {
   const Class = await loadCommand(command.id)
   const invocation = await readOptions(found, Class)
-  if (invocation.options.get('help') === true) return (await import('./help/index.js')).printHelp(invocation)
+  if (invocation.options.get('help') === true) return (await import('./cli/help/index.js')).printHelp(invocation)
   for (const name of findIgnoredVariables(process.env)) remark(`Warning: ${name} is ignored: use the option instead.`)
   if (isDryRunByVariable(Class, process.env)) remark('Note: this is a dry run, because RMQCTL_DRY_RUN is set.')
   if (!invocation.tool.isOriginal && areSeveral(askedProfiles(invocation, process.env)))
-    return (await import('./fleet/run.js')).runFleet(Class, invocation)
+    return (await import('./cli/runners/fleet/run.js')).runFleet(Class, invocation)
   const runnable = createCommand(Class, invocation)
   if (invocation.options.get('print-curl') !== true) return runnable.start()
-  const {printCurl} = await import('./explain/curl.js')
+  const {printCurl} = await import('./cli/runners/explain/curl.js')
   await printCurl(command.name, runnable)
 }
 
@@ -81,13 +82,13 @@ async function answerWithoutCommand(invocation: Invocation): Promise<number> {
     return main([...typed, '--for', tool.name], 'rmqctl')
   const shown = nameWithoutSecrets(name, typed)
   if (name !== '' && !tool.isOriginal) {
-    const {describeUnknown} = await import('./command_line/own_words.js')
+    const {describeUnknown} = await import('./cli/parser/usage_errors.js')
     complain(await describeUnknown(invocation, name, shown))
     return exitCodes.usage
   }
-  const pages = await (await import('./help/index.js')).pagesOf(tool)
+  const pages = await (await import('./cli/help/index.js')).pagesOf(tool)
   if (name !== '') {
-    const {suggestion} = await import('./command_line/suggestion.js')
+    const {suggestion} = await import('./lib/suggestion.js')
     const near = suggestion(name, commandsOf(manifest, topic).keys())
     if (near) complain(`\nCommand '${shown}' not found. \nDid you mean '${near}'? \n`)
     else complain(`\nCommand '${shown}' not found. \n`, await pages.start(invocation, stderr()))

@@ -1,7 +1,7 @@
-import {unit} from '../arguments/node_options.js'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {timeout} from '../command_line/flags.js'
-import {setting} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {unit} from '../cli/flags/node_options.js'
+import {timeout} from '../cli/parser/flags.js'
+import {setting} from '../cli/via/reasons.js'
 
 export default class ActivateFreeDiskSpaceMonitoring extends UnsupportedCommand<
   typeof ActivateFreeDiskSpaceMonitoring

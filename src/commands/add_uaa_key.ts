@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {expectKey, signingKey} from '../arguments/signing_keys.js'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {signingKeys} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {expectKey, signingKey} from '../cli/flags/signing_keys.js'
+import {signingKeys} from '../cli/via/reasons.js'
 
 export default class AddUaaKey extends UnsupportedCommand<typeof AddUaaKey> {
   static override summary = 'Add a signing key for OAuth 2 tokens (old name of add_signing_key)'

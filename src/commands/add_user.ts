@@ -1,13 +1,12 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as users from '../api/users.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {missingPassword, newUserErrorTexts} from '../base_commands/error_texts.js'
-import {secret} from '../command_line/masking.js'
-import {isBase64, readPassword} from '../command_line/passwords.js'
-import {termMap} from '../erlang/term.js'
-import {ToolError, UsageError} from '../errors.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {missingPassword, newUserErrorTexts} from '../cli/base/error_texts.js'
+import {secret} from '../cli/parser/masking.js'
+import * as users from '../client/api/users.js'
+import {termMap} from '../lib/erlang/term.js'
+import {ToolError, UsageError} from '../lib/errors.js'
+import {isBase64, readPassword} from '../output/prompt.js'
 import {isForPeople, stdout} from '../output/streams.js'
 
 const remarkOf = (tool: string) =>

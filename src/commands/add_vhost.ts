@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {parseTags} from '../api/session.js'
-import * as vhosts from '../api/vhosts.js'
-import {defaultQueueType, expectQueueType} from '../arguments/queue_types.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {defaultQueueType, expectQueueType} from '../cli/flags/queue_types.js'
+import {parseTags} from '../client/api/session.js'
+import * as vhosts from '../client/api/vhosts.js'
 
 export default class AddVhost extends ActionCommand<typeof AddVhost> {
   static override summary = 'Create a virtual host'

@@ -1,12 +1,11 @@
 import * as Flags from '@oclif/core/flags'
-
-import {readText} from '../arguments/definition_files.js'
-import {PlanCommand, planFlags} from '../base_commands/plan.js'
-import {vhost} from '../command_line/flags.js'
+import {PlanCommand, planFlags} from '../cli/base/plan.js'
+import {readText} from '../cli/flags/definition_files.js'
+import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
+import {vhost} from '../cli/parser/flags.js'
+import {expectSame} from '../operations/definitions/apply/expected_plan.js'
+import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {isForPeople, stdout} from '../output/streams.js'
-import {Comparison} from '../provisioning/comparison.js'
-import {expectSame} from '../provisioning/expected_plan.js'
-import {files, reachOf, scopeFlags} from '../provisioning/options.js'
 
 export default class Apply extends PlanCommand<typeof Apply> {
   static override summary = 'Make the broker match definitions files'

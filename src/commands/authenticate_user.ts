@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
-
-import * as users from '../api/users.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {missingPassword} from '../base_commands/error_texts.js'
-import {secret} from '../command_line/masking.js'
-import {readPassword} from '../command_line/passwords.js'
-import {ToolError} from '../errors.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {missingPassword} from '../cli/base/error_texts.js'
+import {secret} from '../cli/parser/masking.js'
+import * as users from '../client/api/users.js'
+import {ToolError} from '../lib/errors.js'
+import {readPassword} from '../output/prompt.js'
 
 /** The API does not say why it refuses a login; for a blank password the broker always gives this reason. */
 const blank =

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {BaseCommand} from '../base_commands/base.js'
-import {globals, timeout} from '../command_line/flags.js'
-import {commandsOf} from '../command_line/manifest.js'
-import {byBytes} from '../erlang/byte_order.js'
-import {UsageError} from '../errors.js'
-import {machineReadable} from '../output/index.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {globals, timeout} from '../cli/parser/flags.js'
+import {commandsOf} from '../cli/parser/manifest.js'
+import {byBytes} from '../lib/byte_order.js'
+import {UsageError} from '../lib/errors.js'
+import {machineReadable} from '../output/formatters/index.js'
 
 export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override summary = 'Print the commands or options that start with a prefix'

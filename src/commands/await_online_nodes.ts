@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import * as nodes from '../api/nodes.js'
-import {WaitCommand} from '../base_commands/wait.js'
-import {timeout} from '../command_line/flags.js'
-import {ToolError, UsageError} from '../errors.js'
+import {WaitCommand} from '../cli/base/wait.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as nodes from '../client/api/nodes.js'
+import {ToolError, UsageError} from '../lib/errors.js'
 
 export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNodes> {
   static override summary = 'Wait until a number of cluster nodes are running'

@@ -1,6 +1,6 @@
-import * as startup from '../api/startup.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {waitFor} from '../base_commands/wait.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {waitFor} from '../cli/base/wait.js'
+import * as startup from '../client/api/startup.js'
 
 export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override summary = 'Wait until a node has started and accepts clients'

@@ -1,13 +1,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../base_commands/broker.js'
-import type {Job} from '../batch/jobs.js'
-import {prepareJobs, readBatch} from '../batch/read.js'
-import {Printer, summarizeFailures, toRow} from '../batch/results.js'
-import {runAll} from '../batch/schedule.js'
-import {exitCodes} from '../errors.js'
+import {BrokerCommand} from '../cli/base/broker.js'
+import type {Job} from '../cli/runners/batch/jobs.js'
+import {prepareJobs, readBatch} from '../cli/runners/batch/read.js'
+import {Printer, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
+import {runAll} from '../cli/runners/batch/schedule.js'
+import {exitCodes} from '../lib/errors.js'
 
-import {Interrupt} from '../output/interruption.js'
+import {Interrupt} from '../output/signals.js'
 import {complain, isForPeople, printLine, remark, stderr, stdout, writeBytes, writeRedacted} from '../output/streams.js'
 
 export default class Batch extends BrokerCommand<typeof Batch> {

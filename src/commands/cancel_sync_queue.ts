@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import * as mirrors from '../api/mirrors.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {vhost} from '../command_line/flags.js'
-import {atom} from '../erlang/term.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as mirrors from '../client/api/mirrors.js'
+import {atom} from '../lib/erlang/term.js'
 
 export default class CancelSyncQueue extends ActionCommand<typeof CancelSyncQueue> {
   static override summary = 'Stop synchronising the mirrors of a classic queue (up to RabbitMQ 3.13)'

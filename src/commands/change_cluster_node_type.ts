@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {UsageError} from '../errors.js'
-import {membership} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {membership} from '../cli/via/reasons.js'
+import {UsageError} from '../lib/errors.js'
 
 export default class ChangeClusterNodeType extends UnsupportedCommand<typeof ChangeClusterNodeType> {
   static override summary = 'Change a stopped cluster member to a disc or RAM node'

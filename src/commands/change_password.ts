@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
-
-import * as users from '../api/users.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {missingPassword, userErrorTexts} from '../base_commands/error_texts.js'
-import {secret} from '../command_line/masking.js'
-import {readPassword} from '../command_line/passwords.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {missingPassword, userErrorTexts} from '../cli/base/error_texts.js'
+import {secret} from '../cli/parser/masking.js'
+import * as users from '../client/api/users.js'
+import {readPassword} from '../output/prompt.js'
 
 export default class ChangePassword extends ActionCommand<typeof ChangePassword> {
   static override summary = "Change a user's password"

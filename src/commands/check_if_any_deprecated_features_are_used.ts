@@ -1,8 +1,8 @@
-import * as features from '../api/features.js'
-import {CheckCommand} from '../base_commands/check.js'
-import {timeout} from '../command_line/flags.js'
-import {byBytes} from '../erlang/byte_order.js'
-import {atoms} from '../erlang/term.js'
+import {CheckCommand} from '../cli/base/check.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as features from '../client/api/features.js'
+import {byBytes} from '../lib/byte_order.js'
+import {atoms} from '../lib/erlang/term.js'
 
 export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
   typeof CheckIfAnyDeprecatedFeaturesAreUsed

@@ -1,12 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {ifThere} from '../api/broker_errors.js'
-import * as queues from '../api/queues.js'
-import {CheckCommand} from '../base_commands/check.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {readCondition, Selection} from '../views/conditions.js'
-import {queueColumns} from '../views/queues.js'
+import {CheckCommand} from '../cli/base/check.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import {readCondition, Selection} from '../cli/views/conditions.js'
+import {queueColumns} from '../cli/views/queues.js'
+import {ifThere} from '../client/api/broker_errors.js'
+import * as queues from '../client/api/queues.js'
 
 const limit = (summary: string) =>
   Flags.string({multiple: true, multipleNonGreedy: true, helpValue: '<column=number>', summary})

@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {code} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {code} from '../cli/via/reasons.js'
 
 export default class ClearAuthBackendCache extends UnsupportedCommand<typeof ClearAuthBackendCache> {
   static override summary = 'Clear the cache of authentication results'

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-
-import * as parameters from '../api/parameters.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import * as parameters from '../client/api/parameters.js'
 
 export default class ClearGlobalParameter extends ActionCommand<typeof ClearGlobalParameter> {
   static override summary = 'Delete a global runtime parameter'

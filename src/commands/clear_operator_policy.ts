@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import * as policies from '../api/policies.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as policies from '../client/api/policies.js'
 
 export default class ClearOperatorPolicy extends ActionCommand<typeof ClearOperatorPolicy> {
   static override summary = 'Delete an operator policy'

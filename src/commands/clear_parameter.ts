@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import * as parameters from '../api/parameters.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as parameters from '../client/api/parameters.js'
 
 export default class ClearParameter extends ActionCommand<typeof ClearParameter> {
   static override summary = 'Delete a runtime parameter of a component'

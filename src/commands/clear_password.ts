@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-
-import * as users from '../api/users.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import * as users from '../client/api/users.js'
 
 export default class ClearPassword extends ActionCommand<typeof ClearPassword> {
   static override summary = "Remove a user's password"

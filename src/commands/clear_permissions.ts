@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import * as permissions from '../api/permissions.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {permissionErrorTexts} from '../base_commands/error_texts.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {permissionErrorTexts} from '../cli/base/error_texts.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as permissions from '../client/api/permissions.js'
 
 export default class ClearPermissions extends ActionCommand<typeof ClearPermissions> {
   static override summary = "Remove a user's permissions in a virtual host"

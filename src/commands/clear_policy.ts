@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import * as policies from '../api/policies.js'
-import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../arguments/policies.js'
-import {RemovalCommand} from '../base_commands/removal.js'
-import {vhost} from '../command_line/flags.js'
+import {RemovalCommand} from '../cli/base/removal.js'
+import {type ListedPolicy, policyColumns, stringifyDefinitions} from '../cli/flags/policies.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as policies from '../client/api/policies.js'
 
 export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, ListedPolicy> {
   static override summary = 'Delete a policy'

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-
-import * as limits from '../api/limits.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import * as limits from '../client/api/limits.js'
 
 export default class ClearUserLimits extends ActionCommand<typeof ClearUserLimits> {
   static override summary = 'Remove one limit or all limits of a user'

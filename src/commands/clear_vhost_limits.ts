@@ -1,6 +1,6 @@
-import * as limits from '../api/limits.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as limits from '../client/api/limits.js'
 
 export default class ClearVhostLimits extends ActionCommand<typeof ClearVhostLimits> {
   static override summary = 'Remove the limits of a virtual host'

@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as connections from '../api/connections.js'
-import * as session from '../api/session.js'
-import {adaptReason} from '../arguments/close_reason.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {adaptReason} from '../cli/flags/close_reason.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as connections from '../client/api/connections.js'
+import * as session from '../client/api/session.js'
 import {remark} from '../output/streams.js'
 
 export default class CloseAllConnections extends ActionCommand<typeof CloseAllConnections> {

@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import * as connections from '../api/connections.js'
-import {adaptReason} from '../arguments/close_reason.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {adaptReason} from '../cli/flags/close_reason.js'
+import * as connections from '../client/api/connections.js'
 
 export default class CloseAllUserConnections extends ActionCommand<typeof CloseAllUserConnections> {
   static override summary = 'Close all connections of a user'

@@ -1,13 +1,13 @@
 import * as Args from '@oclif/core/args'
-import {ConnectionNotFound} from '../api/broker_errors.js'
-import * as connections from '../api/connections.js'
-import {adaptReason} from '../arguments/close_reason.js'
-import type {ErrorTexts} from '../base_commands/error_texts.js'
-import {RemovalCommand} from '../base_commands/removal.js'
-import {ToolError} from '../errors.js'
+import type {ErrorTexts} from '../cli/base/error_texts.js'
+import {RemovalCommand} from '../cli/base/removal.js'
+import {adaptReason} from '../cli/flags/close_reason.js'
+import {fromWord} from '../cli/views/connection_names.js'
+import {amqpColumns} from '../cli/views/connections.js'
+import {ConnectionNotFound} from '../client/api/broker_errors.js'
+import * as connections from '../client/api/connections.js'
+import {ToolError} from '../lib/errors.js'
 import {remark} from '../output/streams.js'
-import {fromWord} from '../views/connection_names.js'
-import {amqpColumns} from '../views/connections.js'
 
 /**
  * Such as `<rabbit@mq1.1700000000.812.0>`: what rabbitmqctl prints, and the name of the broker's internal connections.

@@ -1,8 +1,8 @@
-import * as cluster from '../api/cluster.js'
-import {describeGaps, printReport} from '../base_commands/description.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {timeout, watching} from '../command_line/flags.js'
-import {ClusterReport} from '../views/cluster_status.js'
+import {describeGaps, printReport} from '../cli/base/description.js'
+import {NodeCommand} from '../cli/base/node.js'
+import {timeout, watching} from '../cli/parser/flags.js'
+import {ClusterReport} from '../cli/views/cluster_status.js'
+import * as cluster from '../client/api/cluster.js'
 
 export default class ClusterStatus extends NodeCommand<typeof ClusterStatus> {
   static override summary = 'Show cluster members, versions, alarms, partitions, listeners and feature flags'

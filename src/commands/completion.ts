@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import {BaseCommand} from '../base_commands/base.js'
-import {toolNamed} from '../command_line/tools.js'
-import {type Shell, scripts} from '../completion/scripts.js'
-import {UsageError} from '../errors.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {type Shell, scripts} from '../cli/completion/scripts.js'
+import {toolNamed} from '../cli/parser/tools.js'
+import {UsageError} from '../lib/errors.js'
 import {print} from '../output/streams.js'
 
 export default class Completion extends BaseCommand<typeof Completion> {

@@ -1,15 +1,14 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as vhosts from '../api/vhosts.js'
-import {PlanCommand, planFlags} from '../base_commands/plan.js'
-import {vhost} from '../command_line/flags.js'
-import {UsageError} from '../errors.js'
+import {PlanCommand, planFlags} from '../cli/base/plan.js'
+import {vhost} from '../cli/parser/flags.js'
+import {readMatch} from '../cli/views/conditions.js'
+import * as vhosts from '../client/api/vhosts.js'
+import {UsageError} from '../lib/errors.js'
+import {toWanted} from '../operations/definitions/load/reader.js'
+import {Comparison} from '../operations/definitions/plan/comparison.js'
+import {toQuorumQueues} from '../operations/definitions/plan/conversion.js'
 import {isForPeople, stdout} from '../output/streams.js'
-import {Comparison} from '../provisioning/comparison.js'
-import {toQuorumQueues} from '../provisioning/conversion.js'
-import {toWanted} from '../provisioning/reader.js'
-import {readMatch} from '../views/conditions.js'
 
 export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
   static override summary = 'Turn classic queues into quorum queues, with their messages'

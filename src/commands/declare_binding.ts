@@ -1,6 +1,6 @@
-import * as bindings from '../api/bindings.js'
-import {bindingArgs, bindingFlags, bindingOf, describeBinding} from '../arguments/bindings.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {bindingArgs, bindingFlags, bindingOf, describeBinding} from '../cli/flags/bindings.js'
+import * as bindings from '../client/api/bindings.js'
 
 export default class DeclareBinding extends ActionCommand<typeof DeclareBinding> {
   static override isOwn = true

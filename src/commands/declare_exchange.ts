@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {declarationFlags, parsePairs} from '../arguments/pairs.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {declare} from '../provisioning/declare.js'
-import {exchange} from '../provisioning/kinds/exchanges.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {declarationFlags, parsePairs} from '../cli/flags/pairs.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import {declare} from '../operations/definitions/apply/declare.js'
+import {exchange} from '../operations/definitions/kinds/exchanges.js'
 
 export default class DeclareExchange extends ActionCommand<typeof DeclareExchange> {
   static override isOwn = true

@@ -1,12 +1,6 @@
-import {getEncryptedPart} from '../arguments/ciphers.js'
-import {
-  decryptionComplaints,
-  decryptTerm,
-  EncryptionCommand,
-  passphrase,
-  secretValue,
-} from '../base_commands/encryption.js'
-import {parseValue} from '../erlang/parse.js'
+import {decryptionComplaints, decryptTerm, EncryptionCommand, passphrase, secretValue} from '../cli/base/encryption.js'
+import {getEncryptedPart} from '../cli/flags/ciphers.js'
+import {parseValue} from '../lib/erlang/parse.js'
 
 export default class Decode extends EncryptionCommand<typeof Decode> {
   static override summary = 'Decrypt a value from advanced.config'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {membership} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {membership} from '../cli/via/reasons.js'
 
 export default class DecommissionMqttNode extends UnsupportedCommand<typeof DecommissionMqttNode> {
   static override summary = 'Remove a node from the group that tracks MQTT client IDs'

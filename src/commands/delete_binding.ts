@@ -1,7 +1,7 @@
-import * as bindings from '../api/bindings.js'
-import {bindingArgs, bindingFlags, bindingOf, describeBinding} from '../arguments/bindings.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {ToolError} from '../errors.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {bindingArgs, bindingFlags, bindingOf, describeBinding} from '../cli/flags/bindings.js'
+import * as bindings from '../client/api/bindings.js'
+import {ToolError} from '../lib/errors.js'
 
 export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   static override isOwn = true

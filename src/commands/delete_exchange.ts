@@ -1,12 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {ExchangeNotFound} from '../api/broker_errors.js'
-import * as exchanges from '../api/exchanges.js'
-import {RemovalCommand} from '../base_commands/removal.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {ToolError} from '../errors.js'
-import {exchangeColumns} from '../views/exchanges.js'
+import {RemovalCommand} from '../cli/base/removal.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import {exchangeColumns} from '../cli/views/exchanges.js'
+import {ExchangeNotFound} from '../client/api/broker_errors.js'
+import * as exchanges from '../client/api/exchanges.js'
+import {ToolError} from '../lib/errors.js'
 
 export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, exchanges.Exchange> {
   static override isOwn = true

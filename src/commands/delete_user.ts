@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
-import {UserNotFound} from '../api/broker_errors.js'
-import * as overview from '../api/overview.js'
-import * as session from '../api/session.js'
-import * as users from '../api/users.js'
-import {userErrorTexts} from '../base_commands/error_texts.js'
-import {RemovalCommand} from '../base_commands/removal.js'
-import {userColumns} from '../views/users.js'
+import {userErrorTexts} from '../cli/base/error_texts.js'
+import {RemovalCommand} from '../cli/base/removal.js'
+import {userColumns} from '../cli/views/users.js'
+import {UserNotFound} from '../client/api/broker_errors.js'
+import * as overview from '../client/api/overview.js'
+import * as session from '../client/api/session.js'
+import * as users from '../client/api/users.js'
 
 export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.User> {
   static override summary = 'Delete a user'

@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {countOf, sumOf} from '../api/queue_counts.js'
-
-import * as queues from '../api/queues.js'
-import * as vhosts from '../api/vhosts.js'
-import {RemovalCommand} from '../base_commands/removal.js'
-import {count} from '../output/numbers.js'
-import {vhostColumns} from '../views/vhosts.js'
+import {RemovalCommand} from '../cli/base/removal.js'
+import {vhostColumns} from '../cli/views/vhosts.js'
+import {countOf, sumOf} from '../client/api/queue_counts.js'
+import * as queues from '../client/api/queues.js'
+import * as vhosts from '../client/api/vhosts.js'
+import {count} from '../lib/numbers.js'
 
 export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhosts.Vhost> {
   static override summary = 'Delete a virtual host and everything in it'

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {FeatureFlagUnsupported} from '../api/broker_errors.js'
-import * as features from '../api/features.js'
-import * as nodeVersions from '../api/node_versions.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {ToolError, UsageError} from '../errors.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {FeatureFlagUnsupported} from '../client/api/broker_errors.js'
+import * as features from '../client/api/features.js'
+import * as nodeVersions from '../client/api/node_versions.js'
+import {ToolError, UsageError} from '../lib/errors.js'
 
 export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatureFlag> {
   static override summary = 'Enable a feature flag, or all stable ones'

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-
-import * as vhosts from '../api/vhosts.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import * as vhosts from '../client/api/vhosts.js'
 
 export default class EnableVhostDeletionProtection extends ActionCommand<typeof EnableVhostDeletionProtection> {
   static override summary = 'Protect a virtual host from deletion (from RabbitMQ 4.0.6 on)'

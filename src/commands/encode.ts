@@ -1,11 +1,5 @@
-import {
-  EncryptionCommand,
-  encryptionComplaints,
-  encryptTerm,
-  passphrase,
-  secretValue,
-} from '../base_commands/encryption.js'
-import {atom, type Term, Tuple} from '../erlang/term.js'
+import {EncryptionCommand, encryptionComplaints, encryptTerm, passphrase, secretValue} from '../cli/base/encryption.js'
+import {atom, type Term, Tuple} from '../lib/erlang/term.js'
 
 export default class Encode extends EncryptionCommand<typeof Encode> {
   static override summary = 'Encrypt a value for advanced.config'

@@ -1,11 +1,5 @@
-import {
-  EncryptionCommand,
-  encryptionComplaints,
-  encryptTerm,
-  passphrase,
-  secretValue,
-} from '../base_commands/encryption.js'
-import type {Term} from '../erlang/term.js'
+import {EncryptionCommand, encryptionComplaints, encryptTerm, passphrase, secretValue} from '../cli/base/encryption.js'
+import type {Term} from '../lib/erlang/term.js'
 import {printLine} from '../output/streams.js'
 
 export default class EncryptConfValue extends EncryptionCommand<typeof EncryptConfValue> {

@@ -1,7 +1,7 @@
-import * as environment from '../api/environment.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {parseTerm, withText} from '../erlang/parse.js'
-import type {FormatterName} from '../output/index.js'
+import {NodeCommand} from '../cli/base/node.js'
+import * as environment from '../client/api/environment.js'
+import {parseTerm, withText} from '../lib/erlang/parse.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
 export default class Environment extends NodeCommand<typeof Environment> {
   static override summary = 'Print the application environment of a node as Erlang terms'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {code} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {code} from '../cli/via/reasons.js'
 
 export default class Eval extends UnsupportedCommand<typeof Eval> {
   static override summary = 'Evaluate an Erlang expression on the node'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {offline} from '../arguments/node_options.js'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {offline} from '../cli/flags/node_options.js'
 
 export default class Exec extends UnsupportedCommand<typeof Exec> {
   static override summary = "Evaluate an Elixir expression in the node's own tool"

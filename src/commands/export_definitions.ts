@@ -1,12 +1,11 @@
 import {dirname} from 'node:path'
 
 import * as Args from '@oclif/core/args'
-
-import * as definitions from '../api/definitions.js'
-import {expectJson, expectThere, formatFlag, writeText} from '../arguments/definition_files.js'
-import {BrokerCommand} from '../base_commands/broker.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {stringify} from '../erlang/json.js'
+import {BrokerCommand} from '../cli/base/broker.js'
+import {expectJson, expectThere, formatFlag, writeText} from '../cli/flags/definition_files.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import * as definitions from '../client/api/definitions.js'
+import {stringify} from '../lib/json.js'
 import {print} from '../output/streams.js'
 
 export default class ExportDefinitions extends BrokerCommand<typeof ExportDefinitions> {

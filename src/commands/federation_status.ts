@@ -1,13 +1,12 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as federation from '../api/federation.js'
-import * as session from '../api/session.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {vhost} from '../command_line/flags.js'
-import {byBytes} from '../erlang/byte_order.js'
-import type {FormatterName} from '../output/index.js'
+import {NodeCommand} from '../cli/base/node.js'
+import {vhost} from '../cli/parser/flags.js'
+import {linkEntry, linkRows, permissionNote} from '../cli/views/links.js'
+import * as federation from '../client/api/federation.js'
+import * as session from '../client/api/session.js'
+import {byBytes} from '../lib/byte_order.js'
+import type {FormatterName} from '../output/formatters/index.js'
 import {isForPeople, remark, stdout} from '../output/streams.js'
-import {linkEntry, linkRows, permissionNote} from '../views/links.js'
 
 export default class FederationStatus extends NodeCommand<typeof FederationStatus> {
   static override summary = 'List the federation links of a node'

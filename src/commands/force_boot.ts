@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {disk} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {disk} from '../cli/via/reasons.js'
 
 export default class ForceBoot extends UnsupportedCommand<typeof ForceBoot> {
   static override summary = 'Let a node start next time without waiting for the other members'

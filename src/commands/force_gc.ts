@@ -1,6 +1,6 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {timeout} from '../command_line/flags.js'
-import {code} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {timeout} from '../cli/parser/flags.js'
+import {code} from '../cli/via/reasons.js'
 
 export default class ForceGc extends UnsupportedCommand<typeof ForceGc> {
   static override summary = 'Run garbage collection on all processes of the node'

@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {membership} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {membership} from '../cli/via/reasons.js'
 
 export default class ForceReset extends UnsupportedCommand<typeof ForceReset> {
   static override summary = 'Reset a stopped node without asking its cluster'

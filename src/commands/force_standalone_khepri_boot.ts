@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {disk} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {disk} from '../cli/via/reasons.js'
 
 export default class ForceStandaloneKhepriBoot extends UnsupportedCommand<typeof ForceStandaloneKhepriBoot> {
   static override summary = 'Turn a stopped cluster member into a cluster of its own'

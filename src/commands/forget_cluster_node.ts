@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {membership} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {membership} from '../cli/via/reasons.js'
 
 export default class ForgetClusterNode extends UnsupportedCommand<typeof ForgetClusterNode> {
   static override summary = 'Remove a stopped node from the cluster'

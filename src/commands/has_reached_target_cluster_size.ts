@@ -1,6 +1,6 @@
-import * as health from '../api/health.js'
-import {CheckCommand} from '../base_commands/check.js'
-import {timeout} from '../command_line/flags.js'
+import {CheckCommand} from '../cli/base/check.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as health from '../client/api/health.js'
 
 export default class HasReachedTargetClusterSize extends CheckCommand<typeof HasReachedTargetClusterSize> {
   static override summary = 'Fail if fewer nodes are online than the cluster should have'

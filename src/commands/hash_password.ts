@@ -2,10 +2,10 @@ import {createHash, randomBytes} from 'node:crypto'
 
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BaseCommand} from '../base_commands/base.js'
-import {secret} from '../command_line/masking.js'
-import {readPassword} from '../command_line/passwords.js'
-import {ToolError, UsageError} from '../errors.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {secret} from '../cli/parser/masking.js'
+import {ToolError, UsageError} from '../lib/errors.js'
+import {readPassword} from '../output/prompt.js'
 
 /** The names that rabbitmqctl 4.3.6 accepts. */
 const algorithms = new Map([

@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BaseCommand} from '../base_commands/base.js'
-import {commandsOf, lookUp} from '../command_line/manifest.js'
-import {describeUnknown} from '../command_line/own_words.js'
-import {suggestion} from '../command_line/suggestion.js'
-import {ToolError, UsageError} from '../errors.js'
-import {pagesOf, printHelp} from '../help/index.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {pagesOf, printHelp} from '../cli/help/index.js'
+import {commandsOf, lookUp} from '../cli/parser/manifest.js'
+import {describeUnknown} from '../cli/parser/usage_errors.js'
+import {ToolError, UsageError} from '../lib/errors.js'
+import {suggestion} from '../lib/suggestion.js'
 import {print, stdout} from '../output/streams.js'
 
 export default class Help extends BaseCommand<typeof Help> {
@@ -37,7 +37,7 @@ export default class Help extends BaseCommand<typeof Help> {
   protected override async work() {
     const {manifest, tool} = this.invocation
     const {topic, name, command} = this.wanted
-    if (this.isAboutOptions) return print(`${(await import('../help/own.js')).optionsPage(stdout())}\n`)
+    if (this.isAboutOptions) return print(`${(await import('../cli/help/own.js')).optionsPage(stdout())}\n`)
     if (command) return printHelp({tool, command})
     const pages = await pagesOf(tool)
     if (name === '' && this.args.command?.[0] !== '') {

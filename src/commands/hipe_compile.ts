@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {UsageError} from '../errors.js'
-import {disk} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {disk} from '../cli/via/reasons.js'
+import {UsageError} from '../lib/errors.js'
 
 export default class HipeCompile extends UnsupportedCommand<typeof HipeCompile> {
   static override summary = 'Compile RabbitMQ to native code; does nothing from 3.8 on'

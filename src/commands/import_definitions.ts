@@ -1,14 +1,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as definitions from '../api/definitions.js'
-import * as overview from '../api/overview.js'
-import {expectJson, expectThere, formatFlag, parseDefinitions, readText} from '../arguments/definition_files.js'
-import {BrokerCommand} from '../base_commands/broker.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import type {JsonObject} from '../erlang/json.js'
-import {termMap} from '../erlang/term.js'
-import {ToolError} from '../errors.js'
+import {BrokerCommand} from '../cli/base/broker.js'
+import {expectJson, expectThere, formatFlag, parseDefinitions, readText} from '../cli/flags/definition_files.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import * as definitions from '../client/api/definitions.js'
+import * as overview from '../client/api/overview.js'
+import {termMap} from '../lib/erlang/term.js'
+import {ToolError} from '../lib/errors.js'
+import type {JsonObject} from '../lib/json.js'
 import {print, remark} from '../output/streams.js'
 
 export default class ImportDefinitions extends BrokerCommand<typeof ImportDefinitions> {

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {UsageError} from '../errors.js'
-import {membership} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {membership} from '../cli/via/reasons.js'
+import {UsageError} from '../lib/errors.js'
 
 export default class JoinCluster extends UnsupportedCommand<typeof JoinCluster> {
   static override summary = 'Add a stopped node to a cluster'

@@ -1,7 +1,7 @@
-import * as bindings from '../api/bindings.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {amqpTable, atom} from '../erlang/term.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import * as bindings from '../client/api/bindings.js'
+import {amqpTable, atom} from '../lib/erlang/term.js'
 import {type Columns, column, fromAtoms} from '../output/columns.js'
 
 type Binding = bindings.Binding

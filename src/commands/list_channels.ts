@@ -1,7 +1,8 @@
-import * as channels from '../api/channels.js'
-import {withClientNames} from '../api/connections.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {byNumbers} from '../erlang/byte_order.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {toWord} from '../cli/views/connection_names.js'
+import * as channels from '../client/api/channels.js'
+import {withClientNames} from '../client/api/connections.js'
+import {byNumbers} from '../lib/byte_order.js'
 import {
   type Columns,
   column,
@@ -13,7 +14,6 @@ import {
   shownAs,
   unavailable,
 } from '../output/columns.js'
-import {toWord} from '../views/connection_names.js'
 
 type Channel = channels.Channel
 

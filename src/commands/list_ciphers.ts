@@ -1,7 +1,7 @@
-import {listUsableCiphers} from '../arguments/ciphers.js'
-import {LocalCommand} from '../base_commands/local.js'
-import {atoms} from '../erlang/term.js'
-import type {FormatterName} from '../output/index.js'
+import {LocalCommand} from '../cli/base/local.js'
+import {listUsableCiphers} from '../cli/flags/ciphers.js'
+import {atoms} from '../lib/erlang/term.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
 export default class ListCiphers extends LocalCommand<typeof ListCiphers> {
   static override summary = 'List the ciphers that encode and decode support'

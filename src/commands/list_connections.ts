@@ -1,8 +1,8 @@
-import * as connections from '../api/connections.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {timeout} from '../command_line/flags.js'
-import {byNumbers} from '../erlang/byte_order.js'
-import {amqpColumns} from '../views/connections.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {timeout} from '../cli/parser/flags.js'
+import {amqpColumns} from '../cli/views/connections.js'
+import * as connections from '../client/api/connections.js'
+import {byNumbers} from '../lib/byte_order.js'
 
 type Connection = connections.Connection
 

@@ -1,9 +1,9 @@
-import {withClientNames} from '../api/connections.js'
-import * as consumers from '../api/consumers.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {type Row, rowTerm} from '../erlang/term.js'
-import {consumerColumns} from '../views/consumers.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import {consumerColumns} from '../cli/views/consumers.js'
+import {withClientNames} from '../client/api/connections.js'
+import * as consumers from '../client/api/consumers.js'
+import {type Row, rowTerm} from '../lib/erlang/term.js'
 
 type Consumer = consumers.Consumer
 

@@ -1,9 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as features from '../api/features.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import * as features from '../client/api/features.js'
 import {type Columns, fields, fromAtoms} from '../output/columns.js'
-import type {FormatterName} from '../output/index.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
 type Feature = features.DeprecatedFeature
 

@@ -1,7 +1,7 @@
-import * as exchanges from '../api/exchanges.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {exchangeColumns} from '../views/exchanges.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import {exchangeColumns} from '../cli/views/exchanges.js'
+import * as exchanges from '../client/api/exchanges.js'
 
 type Exchange = exchanges.Exchange
 

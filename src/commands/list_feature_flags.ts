@@ -1,6 +1,6 @@
-import * as features from '../api/features.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {timeout} from '../command_line/flags.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as features from '../client/api/features.js'
 import {type Columns, fields, fromAtoms} from '../output/columns.js'
 
 type FeatureFlag = features.FeatureFlag

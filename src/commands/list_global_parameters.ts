@@ -1,7 +1,7 @@
-import * as parameters from '../api/parameters.js'
-import {ListCommand} from '../base_commands/list.js'
-import {timeout} from '../command_line/flags.js'
-import {stringify} from '../erlang/json.js'
+import {ListCommand} from '../cli/base/list.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as parameters from '../client/api/parameters.js'
+import {stringify} from '../lib/json.js'
 import {type Columns, fields, fromAtoms} from '../output/columns.js'
 
 /** The value is printed as JSON text. */

@@ -1,7 +1,7 @@
-import {listUsableHashes} from '../arguments/ciphers.js'
-import {LocalCommand} from '../base_commands/local.js'
-import {atoms} from '../erlang/term.js'
-import type {FormatterName} from '../output/index.js'
+import {LocalCommand} from '../cli/base/local.js'
+import {listUsableHashes} from '../cli/flags/ciphers.js'
+import {atoms} from '../lib/erlang/term.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
 export default class ListHashes extends LocalCommand<typeof ListHashes> {
   static override summary = 'List the hashes that encode and decode support'

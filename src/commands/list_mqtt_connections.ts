@@ -1,8 +1,8 @@
-import * as connections from '../api/connections.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../arguments/plugin_columns.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {byNumbers} from '../erlang/byte_order.js'
-import {mqttColumns, nativeMqtt} from '../views/mqtt.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
+import {mqttColumns, nativeMqtt} from '../cli/views/mqtt.js'
+import * as connections from '../client/api/connections.js'
+import {byNumbers} from '../lib/byte_order.js'
 
 type Connection = connections.Connection
 

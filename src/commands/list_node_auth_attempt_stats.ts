@@ -1,10 +1,9 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as attempts from '../api/auth_attempts.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {TermMap, termMap} from '../erlang/term.js'
+import {NodeCommand} from '../cli/base/node.js'
+import * as attempts from '../client/api/auth_attempts.js'
+import {TermMap, termMap} from '../lib/erlang/term.js'
 import {fields, toRow} from '../output/columns.js'
-import type {FormatterName} from '../output/index.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
 const counts = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'] as const
 const columns = fields<attempts.Attempts>()('remote_address', 'username', ...counts)

@@ -1,9 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as queues from '../api/queues.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {queueColumns} from '../views/queues.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import {queueColumns} from '../cli/views/queues.js'
+import * as queues from '../client/api/queues.js'
 
 export default class ListQueues extends ListCommand<typeof ListQueues, queues.Queue> {
   static override summary = 'List queues and their properties'

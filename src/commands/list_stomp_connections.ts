@@ -1,10 +1,10 @@
-import * as connections from '../api/connections.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../arguments/plugin_columns.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {fromAddress} from '../erlang/address.js'
-import {byNumbers} from '../erlang/byte_order.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
+import {missingColumns, protocolColumns} from '../cli/views/connections.js'
+import * as connections from '../client/api/connections.js'
+import {byNumbers} from '../lib/byte_order.js'
+import {fromAddress} from '../lib/erlang/address.js'
 import {type Columns, column, fields, unavailable} from '../output/columns.js'
-import {missingColumns, protocolColumns} from '../views/connections.js'
 
 type Connection = connections.Connection
 

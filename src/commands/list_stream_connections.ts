@@ -1,12 +1,12 @@
-import type {Connection} from '../api/connections.js'
-import {isSince} from '../api/releases.js'
-import * as streams from '../api/streams.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../arguments/plugin_columns.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {byNumbers} from '../erlang/byte_order.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
+import {connectionColumns} from '../cli/views/connections.js'
+import type {Connection} from '../client/api/connections.js'
+import * as streams from '../client/api/streams.js'
+import {isSince} from '../client/api/versions.js'
+import {byNumbers} from '../lib/byte_order.js'
 import {type Columns, column, fields, shownAs} from '../output/columns.js'
-import type {FormatterName} from '../output/index.js'
-import {connectionColumns} from '../views/connections.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
 type Item = Connection & {subscriptions?: number}
 

@@ -1,7 +1,7 @@
-import {expectReference, streamReference, verbose} from '../arguments/node_options.js'
-import {columnArgs} from '../base_commands/list.js'
-import {columnNames, UnsupportedCommand} from '../base_commands/unsupported.js'
-import {vhost} from '../command_line/flags.js'
+import {columnArgs} from '../cli/base/list.js'
+import {columnNames, UnsupportedCommand} from '../cli/base/unsupported.js'
+import {expectReference, streamReference, verbose} from '../cli/flags/node_options.js'
+import {vhost} from '../cli/parser/flags.js'
 
 export default class ListStreamGroupConsumers extends UnsupportedCommand<typeof ListStreamGroupConsumers> {
   static override summary = 'List the consumers of a stream consumer group'

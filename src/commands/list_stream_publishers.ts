@@ -1,12 +1,12 @@
-import * as streams from '../api/streams.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../arguments/plugin_columns.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {vhost} from '../command_line/flags.js'
-import {byNumbers} from '../erlang/byte_order.js'
-import type {Row} from '../erlang/term.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
+import {vhost} from '../cli/parser/flags.js'
+import {streamColumns, termsByConnection} from '../cli/views/streams.js'
+import * as streams from '../client/api/streams.js'
+import {byNumbers} from '../lib/byte_order.js'
+import type {Row} from '../lib/erlang/term.js'
 import {type Columns, column, fields} from '../output/columns.js'
-import type {FormatterName} from '../output/index.js'
-import {streamColumns, termsByConnection} from '../views/streams.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
 type Publisher = streams.Publisher
 

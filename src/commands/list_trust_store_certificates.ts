@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {runtime} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {runtime} from '../cli/via/reasons.js'
 
 export default class ListTrustStoreCertificates extends UnsupportedCommand<typeof ListTrustStoreCertificates> {
   static override summary = 'List the certificates in the trust store'

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 
-import {columnArgs} from '../base_commands/list.js'
-import {columnNames, UnsupportedCommand} from '../base_commands/unsupported.js'
-import {timeout, vhost} from '../command_line/flags.js'
+import {columnArgs} from '../cli/base/list.js'
+import {columnNames, UnsupportedCommand} from '../cli/base/unsupported.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
 
 export default class ListUnresponsiveQueues extends UnsupportedCommand<typeof ListUnresponsiveQueues> {
   static override summary = 'List the queues that do not respond in time'

@@ -1,10 +1,9 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as limits from '../api/limits.js'
-import {ListCommand} from '../base_commands/list.js'
-import {stringify} from '../erlang/json.js'
+import {ListCommand} from '../cli/base/list.js'
+import {type Printable, toPrintable} from '../cli/views/limits.js'
+import * as limits from '../client/api/limits.js'
+import {stringify} from '../lib/json.js'
 import {type Columns, fields} from '../output/columns.js'
-import {type Printable, toPrintable} from '../views/limits.js'
 
 type Item = Printable<limits.UserLimits>
 

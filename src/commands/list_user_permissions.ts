@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import * as permissions from '../api/permissions.js'
-import {ListCommand} from '../base_commands/list.js'
-import {timeout} from '../command_line/flags.js'
+import {ListCommand} from '../cli/base/list.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as permissions from '../client/api/permissions.js'
 import {type Columns, fields} from '../output/columns.js'
 
 type Grant = permissions.Grant

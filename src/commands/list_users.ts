@@ -1,7 +1,7 @@
-import * as users from '../api/users.js'
-import {ListCommand} from '../base_commands/list.js'
-import {timeout} from '../command_line/flags.js'
-import {userColumns} from '../views/users.js'
+import {ListCommand} from '../cli/base/list.js'
+import {timeout} from '../cli/parser/flags.js'
+import {userColumns} from '../cli/views/users.js'
+import * as users from '../client/api/users.js'
 
 type User = users.User
 

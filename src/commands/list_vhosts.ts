@@ -1,7 +1,7 @@
-import * as vhosts from '../api/vhosts.js'
-import {columnArgs, ListCommand} from '../base_commands/list.js'
-import {timeout} from '../command_line/flags.js'
-import {vhostColumns} from '../views/vhosts.js'
+import {columnArgs, ListCommand} from '../cli/base/list.js'
+import {timeout} from '../cli/parser/flags.js'
+import {vhostColumns} from '../cli/views/vhosts.js'
+import * as vhosts from '../client/api/vhosts.js'
 
 type Vhost = vhosts.Vhost
 

@@ -1,16 +1,16 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import {ActionCommand} from '../base_commands/action.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {ToolError, UsageError} from '../errors.js'
-import type {ClientSettings} from '../http/endpoints.js'
-import {countWanted} from '../moving/counts.js'
-import {expectNoReturns, openExchange, openQueue, sourceOf} from '../moving/ends.js'
-import {move} from '../moving/move.js'
-import {resultOf} from '../moving/result.js'
-import {through} from '../moving/route.js'
-import {withStop} from '../moving/stop.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import type {ClientSettings} from '../client/http/failover.js'
+import {ToolError, UsageError} from '../lib/errors.js'
+import {withStop} from '../operations/messages/move/cancellation.js'
+import {countWanted} from '../operations/messages/move/counts.js'
+import {move} from '../operations/messages/move/move.js'
+import {resultOf} from '../operations/messages/move/result.js'
+import {through} from '../operations/messages/move/route.js'
+import {expectNoReturns, openExchange, openQueue, sourceOf} from '../operations/messages/move/source_destination.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isOwn = true

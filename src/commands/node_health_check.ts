@@ -1,9 +1,9 @@
-import * as health from '../api/health.js'
-import {isSince} from '../api/releases.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {timeout} from '../command_line/flags.js'
-import {termMap} from '../erlang/term.js'
-import {ToolError} from '../errors.js'
+import {NodeCommand} from '../cli/base/node.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as health from '../client/api/health.js'
+import {isSince} from '../client/api/versions.js'
+import {termMap} from '../lib/erlang/term.js'
+import {ToolError} from '../lib/errors.js'
 
 const advice = 'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.'
 

@@ -1,8 +1,8 @@
-import {NodeNotRunning} from '../api/broker_errors.js'
-import * as nodes from '../api/nodes.js'
-import {BrokerCommand} from '../base_commands/broker.js'
-import {timeout} from '../command_line/flags.js'
-import {ToolError} from '../errors.js'
+import {BrokerCommand} from '../cli/base/broker.js'
+import {timeout} from '../cli/parser/flags.js'
+import {NodeNotRunning} from '../client/api/broker_errors.js'
+import * as nodes from '../client/api/nodes.js'
+import {ToolError} from '../lib/errors.js'
 
 export default class Ping extends BrokerCommand<typeof Ping> {
   static override summary = 'Check that a node answers and accepts the credentials'

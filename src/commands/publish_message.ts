@@ -1,16 +1,15 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as messages from '../api/messages.js'
-import {pairsFlag} from '../arguments/pairs.js'
-import {messagesFrom} from '../arguments/published_messages.js'
-import {Restoration} from '../backup/restore.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {ToolError, UsageError} from '../errors.js'
-import {whenInterrupted} from '../output/interruption.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {pairsFlag} from '../cli/flags/pairs.js'
+import {messagesFrom} from '../cli/flags/published_messages.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import * as messages from '../client/api/messages.js'
+import {ToolError, UsageError} from '../lib/errors.js'
+import {counted} from '../lib/text.js'
+import {Restoration} from '../operations/messages/backup/restore.js'
+import {whenInterrupted} from '../output/signals.js'
 import {complain} from '../output/streams.js'
-import {counted} from '../output/words.js'
 
 export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
   static override isOwn = true

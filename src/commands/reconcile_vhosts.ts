@@ -1,6 +1,6 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {timeout} from '../command_line/flags.js'
-import {code} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {timeout} from '../cli/parser/flags.js'
+import {code} from '../cli/via/reasons.js'
 
 export default class ReconcileVhosts extends UnsupportedCommand<typeof ReconcileVhosts> {
   static override summary = 'Start virtual hosts on all nodes where they are not running'

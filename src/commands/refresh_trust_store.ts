@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {code} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {code} from '../cli/via/reasons.js'
 
 export default class RefreshTrustStore extends UnsupportedCommand<typeof RefreshTrustStore> {
   static override summary = 'Reload the certificates of the trust store'

@@ -1,6 +1,6 @@
-import * as policies from '../api/policies.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {timeout} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {timeout} from '../cli/parser/flags.js'
+import * as policies from '../client/api/policies.js'
 
 export default class RemoveClassicQueueMirroringFromPolicies extends ActionCommand<
   typeof RemoveClassicQueueMirroringFromPolicies

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {UsageError} from '../errors.js'
-import {disk} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {disk} from '../cli/via/reasons.js'
+import {UsageError} from '../lib/errors.js'
 
 export default class RenameClusterNode extends UnsupportedCommand<typeof RenameClusterNode> {
   static override summary = 'Rename nodes of a stopped cluster (before RabbitMQ 4.0)'

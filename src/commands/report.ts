@@ -1,11 +1,11 @@
-import * as overview from '../api/overview.js'
-import * as vhosts from '../api/vhosts.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {findAvailable, type Part, partsOfNode, partsOfVhost, without} from '../base_commands/report_parts.js'
-import {byBytes} from '../erlang/byte_order.js'
-import {MissingFromApi, ToolError, UsageError} from '../errors.js'
+import {NodeCommand} from '../cli/base/node.js'
+import {findAvailable, type Part, partsOfNode, partsOfVhost, without} from '../cli/base/report_parts.js'
+import * as overview from '../client/api/overview.js'
+import * as vhosts from '../client/api/vhosts.js'
+import type {Settings} from '../config/resolve.js'
+import {byBytes} from '../lib/byte_order.js'
+import {MissingFromApi, ToolError, UsageError} from '../lib/errors.js'
 import {complain, print, remark} from '../output/streams.js'
-import type {Settings} from '../settings/resolve.js'
 
 export default class Report extends NodeCommand<typeof Report> {
   static override summary = 'Print a status report of a node, its cluster and every virtual host, for support'

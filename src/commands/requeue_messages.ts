@@ -1,14 +1,14 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import {BrokerCommand} from '../base_commands/broker.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import type {ClientSettings} from '../http/endpoints.js'
-import {countWanted} from '../moving/counts.js'
-import {sourceOf} from '../moving/ends.js'
-import {describe, requeue} from '../moving/requeue.js'
-import {resultOf} from '../moving/result.js'
-import {withStop} from '../moving/stop.js'
+import {BrokerCommand} from '../cli/base/broker.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import type {ClientSettings} from '../client/http/failover.js'
+import {withStop} from '../operations/messages/move/cancellation.js'
+import {countWanted} from '../operations/messages/move/counts.js'
+import {describe, requeue} from '../operations/messages/move/requeue.js'
+import {resultOf} from '../operations/messages/move/result.js'
+import {sourceOf} from '../operations/messages/move/source_destination.js'
 import {remark} from '../output/streams.js'
 
 export default class RequeueMessages extends BrokerCommand<typeof RequeueMessages> {

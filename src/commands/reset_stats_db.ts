@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as statistics from '../api/statistics.js'
-import {BrokerCommand} from '../base_commands/broker.js'
+import {BrokerCommand} from '../cli/base/broker.js'
+import * as statistics from '../client/api/statistics.js'
 
 export default class ResetStatsDb extends BrokerCommand<typeof ResetStatsDb> {
   static override summary = 'Reset the statistics of the management plugin'

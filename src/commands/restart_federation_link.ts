@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-
-import * as federation from '../api/federation.js'
-import {NodeCommand} from '../base_commands/node.js'
+import {NodeCommand} from '../cli/base/node.js'
+import * as federation from '../client/api/federation.js'
 
 export default class RestartFederationLink extends NodeCommand<typeof RestartFederationLink> {
   static override summary = 'Restart a federation link'

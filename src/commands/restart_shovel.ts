@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {ShovelNotFound} from '../api/broker_errors.js'
-import * as shovels from '../api/shovels.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {vhost} from '../command_line/flags.js'
-import {ToolError} from '../errors.js'
-import {shovelNotFound} from '../views/links.js'
+import {NodeCommand} from '../cli/base/node.js'
+import {vhost} from '../cli/parser/flags.js'
+import {shovelNotFound} from '../cli/views/links.js'
+import {ShovelNotFound} from '../client/api/broker_errors.js'
+import * as shovels from '../client/api/shovels.js'
+import {ToolError} from '../lib/errors.js'
 
 export default class RestartShovel extends NodeCommand<typeof RestartShovel> {
   static override summary = 'Restart a dynamic shovel'

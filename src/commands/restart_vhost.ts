@@ -1,8 +1,8 @@
-import {VhostNotFound} from '../api/broker_errors.js'
-import * as vhosts from '../api/vhosts.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {timeout, vhost} from '../command_line/flags.js'
-import {HttpError, ToolError} from '../errors.js'
+import {NodeCommand} from '../cli/base/node.js'
+import {timeout, vhost} from '../cli/parser/flags.js'
+import {VhostNotFound} from '../client/api/broker_errors.js'
+import * as vhosts from '../client/api/vhosts.js'
+import {HttpError, ToolError} from '../lib/errors.js'
 
 export default class RestartVhost extends NodeCommand<typeof RestartVhost> {
   static override summary = 'Restart a virtual host that has failed on a node'

@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {listeners} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {listeners} from '../cli/via/reasons.js'
 
 export default class ResumeListeners extends UnsupportedCommand<typeof ResumeListeners> {
   static override summary = 'Accept client connections again'

@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {disk} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {disk} from '../cli/via/reasons.js'
 
 export default class RotateLogs extends UnsupportedCommand<typeof RotateLogs> {
   static override summary = "Rotate the node's logs; fails from 3.10 on, where they rotate by themselves"

@@ -1,7 +1,7 @@
-import {columnArgs} from '../base_commands/list.js'
-import {columnNames, UnsupportedCommand} from '../base_commands/unsupported.js'
-import {timeout} from '../command_line/flags.js'
-import {runtime} from '../node_tools/reasons.js'
+import {columnArgs} from '../cli/base/list.js'
+import {columnNames, UnsupportedCommand} from '../cli/base/unsupported.js'
+import {timeout} from '../cli/parser/flags.js'
+import {runtime} from '../cli/via/reasons.js'
 
 export default class SchemaInfo extends UnsupportedCommand<typeof SchemaInfo> {
   static override summary = 'List the tables of the Mnesia database'

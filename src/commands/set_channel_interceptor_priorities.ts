@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {timeout} from '../command_line/flags.js'
-import {UsageError} from '../errors.js'
-import {setting} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {timeout} from '../cli/parser/flags.js'
+import {setting} from '../cli/via/reasons.js'
+import {UsageError} from '../lib/errors.js'
 
 export default class SetChannelInterceptorPriorities extends UnsupportedCommand<
   typeof SetChannelInterceptorPriorities

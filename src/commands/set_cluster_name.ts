@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-
-import * as cluster from '../api/cluster.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import * as cluster from '../client/api/cluster.js'
 
 export default class SetClusterName extends ActionCommand<typeof SetClusterName> {
   static override summary = 'Set the name of the cluster'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {expectDiskLimit} from '../arguments/thresholds.js'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {setting} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {expectDiskLimit} from '../cli/flags/thresholds.js'
+import {setting} from '../cli/via/reasons.js'
 
 export default class SetDiskFreeLimit extends UnsupportedCommand<typeof SetDiskFreeLimit> {
   static override summary = 'Set how much disk space must stay free, until the node restarts'

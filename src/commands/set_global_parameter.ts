@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import * as parameters from '../api/parameters.js'
-import {parseJsonArgument} from '../arguments/json_argument.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {parseJsonArgument} from '../cli/flags/json_argument.js'
+import * as parameters from '../client/api/parameters.js'
 
 export default class SetGlobalParameter extends ActionCommand<typeof SetGlobalParameter> {
   static override summary = 'Create or replace a global runtime parameter'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {ToolError} from '../errors.js'
-import {setting} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {setting} from '../cli/via/reasons.js'
+import {ToolError} from '../lib/errors.js'
 
 const levels = ['debug', 'info', 'warning', 'error', 'critical', 'none']
 

@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import * as parameters from '../api/parameters.js'
-import {parseJsonArgument} from '../arguments/json_argument.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {parseJsonArgument} from '../cli/flags/json_argument.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as parameters from '../client/api/parameters.js'
 
 export default class SetParameter extends ActionCommand<typeof SetParameter> {
   static override summary = 'Create or replace a runtime parameter of a component'

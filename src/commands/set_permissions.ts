@@ -1,8 +1,8 @@
-import * as permissions from '../api/permissions.js'
-import {permissionArgs} from '../arguments/permissions.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {permissionErrorTexts} from '../base_commands/error_texts.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {permissionErrorTexts} from '../cli/base/error_texts.js'
+import {permissionArgs} from '../cli/flags/permissions.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as permissions from '../client/api/permissions.js'
 
 export default class SetPermissions extends ActionCommand<typeof SetPermissions> {
   static override summary = "Set a user's permissions in a virtual host"

@@ -1,7 +1,7 @@
-import * as permissions from '../api/permissions.js'
-import {permissionArgs} from '../arguments/permissions.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {permissionErrorTexts} from '../base_commands/error_texts.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {permissionErrorTexts} from '../cli/base/error_texts.js'
+import {permissionArgs} from '../cli/flags/permissions.js'
+import * as permissions from '../client/api/permissions.js'
 
 export default class SetPermissionsGlobally extends ActionCommand<typeof SetPermissionsGlobally> {
   static override summary = "Set a user's permissions in every virtual host"

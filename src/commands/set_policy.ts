@@ -1,7 +1,7 @@
-import * as policies from '../api/policies.js'
-import {parsePolicy, policyArgs, policyFlags} from '../arguments/policies.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {parsePolicy, policyArgs, policyFlags} from '../cli/flags/policies.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as policies from '../client/api/policies.js'
 
 export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   static override summary = 'Create or replace a policy'

@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import * as limits from '../api/limits.js'
-import {parseObjectArgument} from '../arguments/json_argument.js'
-import {ActionCommand} from '../base_commands/action.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {parseObjectArgument} from '../cli/flags/json_argument.js'
+import * as limits from '../client/api/limits.js'
 
 export default class SetUserLimits extends ActionCommand<typeof SetUserLimits> {
   static override summary = 'Set limits of a user'

@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import * as users from '../api/users.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {userErrorTexts} from '../base_commands/error_texts.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {userErrorTexts} from '../cli/base/error_texts.js'
+import * as users from '../client/api/users.js'
 
 export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
   static override summary = 'Set the tags of a user'

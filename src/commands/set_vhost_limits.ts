@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import * as limits from '../api/limits.js'
-import {parseObjectArgument} from '../arguments/json_argument.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {vhost} from '../command_line/flags.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {parseObjectArgument} from '../cli/flags/json_argument.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as limits from '../client/api/limits.js'
 
 export default class SetVhostLimits extends ActionCommand<typeof SetVhostLimits> {
   static override summary = 'Set the limits of a virtual host'

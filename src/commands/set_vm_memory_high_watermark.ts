@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {expectWatermark} from '../arguments/thresholds.js'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {setting} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {expectWatermark} from '../cli/flags/thresholds.js'
+import {setting} from '../cli/via/reasons.js'
 
 export default class SetVmMemoryHighWatermark extends UnsupportedCommand<typeof SetVmMemoryHighWatermark> {
   static override summary = 'Set how much memory the node may use, until it restarts'

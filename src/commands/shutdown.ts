@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {timeout} from '../command_line/flags.js'
-import {within} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {timeout} from '../cli/parser/flags.js'
+import {within} from '../cli/via/reasons.js'
 
 export default class Shutdown extends UnsupportedCommand<typeof Shutdown> {
   static override summary = 'Stop the node and its runtime, and wait until the process has ended'

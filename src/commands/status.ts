@@ -1,13 +1,12 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as overview from '../api/overview.js'
-import * as status from '../api/status.js'
-import {describeGaps, printReport} from '../base_commands/description.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {timeout, watching} from '../command_line/flags.js'
-import {UsageError} from '../errors.js'
-import {StatusReport} from '../views/status.js'
-import {isUnit} from '../views/units.js'
+import {describeGaps, printReport} from '../cli/base/description.js'
+import {NodeCommand} from '../cli/base/node.js'
+import {timeout, watching} from '../cli/parser/flags.js'
+import {StatusReport} from '../cli/views/status.js'
+import {isUnit} from '../cli/views/units.js'
+import * as overview from '../client/api/overview.js'
+import * as status from '../client/api/status.js'
+import {UsageError} from '../lib/errors.js'
 
 export default class Status extends NodeCommand<typeof Status> {
   static override summary =

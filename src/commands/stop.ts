@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {within} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {within} from '../cli/via/reasons.js'
 
 export default class Stop extends UnsupportedCommand<typeof Stop> {
   static override summary = 'Stop the node and its runtime'

@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {within} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {within} from '../cli/via/reasons.js'
 
 export default class StopApp extends UnsupportedCommand<typeof StopApp> {
   static override summary = 'Stop RabbitMQ but keep the runtime running'

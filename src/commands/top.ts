@@ -1,15 +1,15 @@
 import * as Flags from '@oclif/core/flags'
 
-import {BrokerCommand} from '../base_commands/broker.js'
-import {vhost} from '../command_line/flags.js'
+import {BrokerCommand} from '../cli/base/broker.js'
+import {vhost} from '../cli/parser/flags.js'
+import {App} from '../cli/top/app.js'
+import {look, secondsBetween} from '../cli/top/monitor.js'
+import {deliverRate, publishRate} from '../cli/top/queues.js'
+import {type Choice, firstChoice, type Snapshot} from '../cli/top/state.js'
+import {draw, rowsBeside} from '../cli/top/view.js'
+import {sizeOf} from '../output/screen/frame.js'
+import {lineText} from '../output/screen/lines.js'
 import {canDraw, isAscii, print, showsColor, stdin, stdout} from '../output/streams.js'
-import {sizeOf} from '../screen/frame.js'
-import {lineText} from '../screen/lines.js'
-import {App} from '../screen/top/app.js'
-import {look, secondsBetween} from '../screen/top/monitor.js'
-import {deliverRate, publishRate} from '../screen/top/queues.js'
-import {type Choice, firstChoice, type Snapshot} from '../screen/top/state.js'
-import {draw, rowsBeside} from '../screen/top/view.js'
 
 /** How much is printed where there is no screen. */
 const paper = {columns: 120, rows: 20 + rowsBeside + 1}

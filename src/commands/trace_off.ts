@@ -1,6 +1,6 @@
-import * as vhosts from '../api/vhosts.js'
-import {NodeCommand} from '../base_commands/node.js'
-import {vhost} from '../command_line/flags.js'
+import {NodeCommand} from '../cli/base/node.js'
+import {vhost} from '../cli/parser/flags.js'
+import * as vhosts from '../client/api/vhosts.js'
 
 export default class TraceOff extends NodeCommand<typeof TraceOff> {
   static override summary = 'Stop copying the messages of a virtual host to amq.rabbitmq.trace'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {membership} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {membership} from '../cli/via/reasons.js'
 
 export default class UpdateClusterNodes extends UnsupportedCommand<typeof UpdateClusterNodes> {
   static override summary = "Update the node's list of cluster members from a running member (before RabbitMQ 4.0)"

@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {parseTags} from '../api/session.js'
-import * as vhosts from '../api/vhosts.js'
-import {defaultQueueType, expectQueueType} from '../arguments/queue_types.js'
-import {ActionCommand} from '../base_commands/action.js'
-import {UsageError} from '../errors.js'
+import {ActionCommand} from '../cli/base/action.js'
+import {defaultQueueType, expectQueueType} from '../cli/flags/queue_types.js'
+import {parseTags} from '../client/api/session.js'
+import * as vhosts from '../client/api/vhosts.js'
+import {UsageError} from '../lib/errors.js'
 
 export default class UpdateVhostMetadata extends ActionCommand<typeof UpdateVhostMetadata> {
   static override summary = 'Change the description, tags, default queue type or protection of a virtual host'

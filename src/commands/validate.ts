@@ -1,10 +1,10 @@
-import {LocalCommand} from '../base_commands/local.js'
-import {vhost} from '../command_line/flags.js'
+import {LocalCommand} from '../cli/base/local.js'
+import {files, overrideFlag} from '../cli/flags/definitions.js'
+import {vhost} from '../cli/parser/flags.js'
+import {counted} from '../lib/text.js'
+import {readWanted} from '../operations/definitions/load/reader.js'
+import {notesOnMissing} from '../operations/definitions/plan/dependencies.js'
 import {remark} from '../output/streams.js'
-import {counted} from '../output/words.js'
-import {notesOnMissing} from '../provisioning/needs.js'
-import {files, overrideFlag} from '../provisioning/options.js'
-import {readWanted} from '../provisioning/reader.js'
 
 export default class Validate extends LocalCommand<typeof Validate> {
   static override isOwn = true

@@ -1,7 +1,7 @@
-import * as overview from '../api/overview.js'
-import {BrokerCommand} from '../base_commands/broker.js'
-import {termMap} from '../erlang/term.js'
-import {ToolError, UsageError} from '../errors.js'
+import {BrokerCommand} from '../cli/base/broker.js'
+import * as overview from '../client/api/overview.js'
+import {termMap} from '../lib/erlang/term.js'
+import {ToolError, UsageError} from '../lib/errors.js'
 import {remark} from '../output/streams.js'
 
 export default class Version extends BrokerCommand<typeof Version> {

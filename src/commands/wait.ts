@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {UnsupportedCommand} from '../base_commands/unsupported.js'
-import {timeout} from '../command_line/flags.js'
-import {UsageError} from '../errors.js'
-import {disk} from '../node_tools/reasons.js'
+import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {timeout} from '../cli/parser/flags.js'
+import {disk} from '../cli/via/reasons.js'
+import {UsageError} from '../lib/errors.js'
 
 export default class Wait extends UnsupportedCommand<typeof Wait> {
   static override summary = 'Wait until the node on this machine has started'

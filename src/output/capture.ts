@@ -1,7 +1,7 @@
 import {AsyncLocalStorage} from 'node:async_hooks'
 import {Readable} from 'node:stream'
 
-import {Redactor} from './hidden.js'
+import {Redactor} from './redactor.js'
 import {type Output, redactor, redirect, type Streams} from './streams.js'
 
 /** Collects the output of a command instead of printing it. Standard input is empty. */

@@ -1,6 +1,6 @@
-import {addressText} from '../erlang/address.js'
-import {numberText, oneLine, pretty} from '../erlang/print.js'
-import {Atom, atomName, Bytes, isList, isNumber, type Term, TermMap, Tuple} from '../erlang/term.js'
+import {addressText} from '../lib/erlang/address.js'
+import {numberText, oneLine, pretty} from '../lib/erlang/print.js'
+import {Atom, atomName, Bytes, isList, isNumber, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 
 /**
  * Formats a value like the tables of rabbitmqctl: text as it is, lists and pairs in brackets, the rest as Erlang terms.

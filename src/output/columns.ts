@@ -1,6 +1,6 @@
-import {byBytes} from '../erlang/byte_order.js'
-import {atom, atoms, type Row, type Term, TermMap} from '../erlang/term.js'
-import {UsageError} from '../errors.js'
+import {byBytes} from '../lib/byte_order.js'
+import {atom, atoms, type Row, type Term, TermMap} from '../lib/erlang/term.js'
+import {UsageError} from '../lib/errors.js'
 
 /** A column of a list: the members of the API's answer that it needs, and how to turn them into a term. */
 export interface Column<R> {

@@ -1,7 +1,7 @@
 import {fstatSync, fsyncSync} from 'node:fs'
 
-import {UsageError} from '../errors.js'
-import {endForOutput} from './interruption.js'
+import {UsageError} from '../lib/errors.js'
+import {endForOutput} from './signals.js'
 import {outputWritten, stdout} from './streams.js'
 
 /**

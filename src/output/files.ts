@@ -3,7 +3,7 @@ import {rmSync, type Stats} from 'node:fs'
 import {type FileHandle, lstat, open, realpath, rename, rm, stat, writeFile} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
 
-import {whenInterrupted} from './interruption.js'
+import {whenInterrupted} from './signals.js'
 
 /**
  * Writes all of a file or nothing: the text goes to a temporary file, which then replaces the old one. Only the owner

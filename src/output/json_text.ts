@@ -1,6 +1,6 @@
-import {numberText} from '../erlang/print.js'
-import {atomName, Bytes, getPairs, isList, isNumber, type Row, type Term, TermMap, Tuple} from '../erlang/term.js'
-import type {FormatOptions} from './formatter.js'
+import {numberText} from '../lib/erlang/print.js'
+import {atomName, Bytes, getPairs, isList, isNumber, type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
+import type {FormatOptions} from './formatters/formatter.js'
 import {escapeInQuotes} from './terminal.js'
 
 /** Prints a term on one line, as the original's JSON does. A list of pairs becomes an object. */

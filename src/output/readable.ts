@@ -1,8 +1,8 @@
-import {isInteger, isNumber, type Row, type Term} from '../erlang/term.js'
+import {isInteger, isNumber, type Row, type Term} from '../lib/erlang/term.js'
+import {count, dateAndTime, number, rate, size} from '../lib/numbers.js'
 import {cell} from './cell.js'
 import type {Look} from './columns.js'
-import type {FormatOptions} from './formatter.js'
-import {count, dateAndTime, number, rate, size} from './numbers.js'
+import type {FormatOptions} from './formatters/formatter.js'
 import {cellForTerminal} from './terminal.js'
 
 /** A column as people read it. */

@@ -1,8 +1,7 @@
 import {fstatSync} from 'node:fs'
 import type {Readable} from 'node:stream'
-
-import {Redactor} from './hidden.js'
 import type {Activity} from './progress.js'
+import {Redactor} from './redactor.js'
 import {fold, forTerminal, styledForTerminal} from './terminal.js'
 
 /** A stream of the process, or an object that collects the text. */

@@ -4,7 +4,7 @@ import timers from 'node:timers/promises'
 
 import {onTestFinished, vi} from 'vitest'
 
-import {deadlineTimer} from '../../src/http/clock.js'
+import {deadlineTimer} from '../../src/client/http/deadline.js'
 
 /**
  * Stops the clock until the test ends, so that no timeout depends on the load of the machine. Time passes only when the

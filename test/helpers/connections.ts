@@ -1,10 +1,9 @@
 import {inspect} from 'node:util'
 
 import {afterEach, expect} from 'vitest'
-
-import {ToolError} from '../../src/errors.js'
-import {Http} from '../../src/http/client.js'
-import type {Limits} from '../../src/http/endpoint.js'
+import {Http} from '../../src/client/http/client.js'
+import type {Limits} from '../../src/client/http/endpoint.js'
+import {ToolError} from '../../src/lib/errors.js'
 import {Servers} from './servers.js'
 import {type More, settings} from './settings.js'
 

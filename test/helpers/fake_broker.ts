@@ -1,4 +1,4 @@
-import type {Received} from '../../src/api/messages.js'
+import type {Received} from '../../src/client/api/messages.js'
 import {management, notFound} from './management.js'
 
 type Fields = Record<string, unknown>

@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 
 import {parse} from 'shell-quote'
 
-import type {Manifest} from '../../src/command_line/manifest.js'
+import type {Manifest} from '../../src/cli/parser/manifest.js'
 
 /** A command line that is refused: its arguments, the exit code, and the error. */
 type Wrong = [words: string, exitCode: number, problem: string]

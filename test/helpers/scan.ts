@@ -1,6 +1,6 @@
 import {TestRunner} from 'vitest'
 
-import {toolNamed} from '../../src/command_line/tools.js'
+import {toolNamed} from '../../src/cli/parser/tools.js'
 
 declare module 'vitest' {
   interface TaskMeta {

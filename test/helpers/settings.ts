@@ -1,4 +1,4 @@
-import type {Settings, Target} from '../../src/settings/resolve.js'
+import type {Settings, Target} from '../../src/config/resolve.js'
 
 export type More = Partial<Settings> & {username?: string; password?: string; login?: Target['login']} & Partial<
     Omit<Target, 'url' | 'login'>

@@ -7,7 +7,7 @@ import {join} from 'node:path'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import type {Manifest} from '../../src/command_line/manifest.js'
+import type {Manifest} from '../../src/cli/parser/manifest.js'
 import {api} from '../helpers/broker/api.js'
 import {definitionsFile} from '../helpers/definitions_file.js'
 import {openAmqp10} from '../helpers/live/amqp10_client.js'

@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import type {Manifest} from '../../src/command_line/manifest.js'
+import type {Manifest} from '../../src/cli/parser/manifest.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {linkTo, ours, ownName, startedOurs} from '../helpers/live/tools.js'
 

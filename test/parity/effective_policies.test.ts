@@ -2,9 +2,9 @@ import {isDeepStrictEqual} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {effectivePolicy} from '../../src/api/effective_policy.js'
-import type {NamedPolicy} from '../../src/api/policies.js'
-import {fromPcre} from '../../src/erlang/pcre.js'
+import {effectivePolicy} from '../../src/client/api/effective_policy.js'
+import type {NamedPolicy} from '../../src/client/api/policies.js'
+import {fromPcre} from '../../src/lib/erlang/pcre.js'
 import {api} from '../helpers/broker/api.js'
 import {until} from '../helpers/live/clients.js'
 import {broker} from '../helpers/live/shared_broker.js'

@@ -6,8 +6,8 @@ import {promisify, stripVTControlCharacters} from 'node:util'
 
 import {afterAll, describe, expect, inject, it} from 'vitest'
 
-import {parseTerm} from '../../src/erlang/parse.js'
-import type {Atom} from '../../src/erlang/term.js'
+import {parseTerm} from '../../src/lib/erlang/parse.js'
+import type {Atom} from '../../src/lib/erlang/term.js'
 import type {Outcome} from '../helpers/broker/index.js'
 import {main} from '../helpers/built.js'
 import {type Case, compareOutcomes} from '../helpers/live/compare.js'

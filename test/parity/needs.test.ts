@@ -1,7 +1,7 @@
 import {readFileSync} from 'node:fs'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import type {Manifest} from '../../src/command_line/manifest.js'
+import type {Manifest} from '../../src/cli/parser/manifest.js'
 import {api} from '../helpers/broker/api.js'
 import {makeVhost} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'

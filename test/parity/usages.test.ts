@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 
 import {describe, inject} from 'vitest'
 
-import type {Entry, Manifest} from '../../src/command_line/manifest.js'
+import type {Entry, Manifest} from '../../src/cli/parser/manifest.js'
 import {isOf, type Release} from '../helpers/broker/releases.js'
 import {aboveUsage, type Case, compareOutcomes} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'

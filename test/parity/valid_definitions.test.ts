@@ -1,8 +1,8 @@
 import {expect, inject, it} from 'vitest'
 
-import {queue} from '../../src/provisioning/kinds/index.js'
-import {policySettings, queueArguments} from '../../src/provisioning/known_settings.js'
-import {violationsOf} from '../../src/provisioning/schema.js'
+import {queue} from '../../src/operations/definitions/kinds/index.js'
+import {policySettings, queueArguments} from '../../src/operations/definitions/kinds/known_settings.js'
+import {violationsOf} from '../../src/operations/definitions/load/schema.js'
 import {api} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
 

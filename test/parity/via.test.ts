@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import * as amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {shellWords} from '../../src/command_line/shell.js'
+import {shellWords} from '../../src/lib/shell_quote.js'
 import {api} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {broker} from '../helpers/live/shared_broker.js'

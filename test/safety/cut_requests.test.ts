@@ -1,6 +1,6 @@
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {holderOf} from '../../src/replacing/item.js'
+import {holderOf} from '../../src/operations/recreate/item.js'
 import {api} from '../helpers/broker/api.js'
 import {Gate} from '../helpers/gate.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'

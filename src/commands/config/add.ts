@@ -1,9 +1,9 @@
-import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../arguments/profile_settings.js'
-import {ConfigEdit} from '../../base_commands/config_edit.js'
-import {ToolError} from '../../errors.js'
+import {ConfigEdit} from '../../cli/base/config_edit.js'
+import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
+import {type Changes, withProfile} from '../../config/file/edits.js'
+import type {Profiles} from '../../config/profiles.js'
+import {ToolError} from '../../lib/errors.js'
 import {remark} from '../../output/streams.js'
-import {type Changes, withProfile} from '../../settings/file/edits.js'
-import type {Profiles} from '../../settings/profiles.js'
 
 export default class Add extends ConfigEdit<typeof Add> {
   static override summary = 'Add a profile to the configuration file'

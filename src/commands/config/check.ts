@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {ConfigCommand} from '../../base_commands/config.js'
-import {ConfigError, NoProfile} from '../../errors.js'
-import {checkProfiles} from '../../settings/check.js'
+import {ConfigCommand} from '../../cli/base/config.js'
+import {checkProfiles} from '../../config/check.js'
+import {ConfigError, NoProfile} from '../../lib/errors.js'
 
 export default class Check extends ConfigCommand<typeof Check> {
   static override summary = 'Check all settings of all profiles'

@@ -1,11 +1,11 @@
 import * as Flags from '@oclif/core/flags'
-import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../arguments/profile_settings.js'
-import {ConfigEdit} from '../../base_commands/config_edit.js'
-import {NoProfile} from '../../errors.js'
+import {ConfigEdit} from '../../cli/base/config_edit.js'
+import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
+import {type Changes, withProfile} from '../../config/file/edits.js'
+import type {Profiles} from '../../config/profiles.js'
+import {isTable} from '../../config/toml.js'
+import {NoProfile} from '../../lib/errors.js'
 import {remark} from '../../output/streams.js'
-import {type Changes, withProfile} from '../../settings/file/edits.js'
-import type {Profiles} from '../../settings/profiles.js'
-import {isTable} from '../../settings/toml.js'
 
 export default class Edit extends ConfigEdit<typeof Edit> {
   static override summary = 'Change settings of a profile'

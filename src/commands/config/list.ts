@@ -1,7 +1,7 @@
-import {ConfigCommand, sortByProfile} from '../../base_commands/config.js'
-import {withoutUserinfo} from '../../command_line/masking.js'
+import {ConfigCommand, sortByProfile} from '../../cli/base/config.js'
+import {withoutUserinfo} from '../../cli/parser/masking.js'
+import {isTable} from '../../config/toml.js'
 import {remark} from '../../output/streams.js'
-import {isTable} from '../../settings/toml.js'
 
 export default class List extends ConfigCommand<typeof List> {
   static override isReadOnly = true

@@ -1,8 +1,8 @@
-import {ConfigCommand} from '../../base_commands/config.js'
-import {termMap} from '../../erlang/term.js'
-import type {FormatterName} from '../../output/index.js'
-import {locateConfig} from '../../settings/profiles.js'
-import {findGivenConfig} from '../../settings/sources.js'
+import {ConfigCommand} from '../../cli/base/config.js'
+import {locateConfig} from '../../config/profiles.js'
+import {findGivenConfig} from '../../config/sources.js'
+import {termMap} from '../../lib/erlang/term.js'
+import type {FormatterName} from '../../output/formatters/index.js'
 
 export default class Path extends ConfigCommand<typeof Path> {
   static override summary = 'Print the path of the configuration file, whether it exists or not'

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {ConfigEdit} from '../../base_commands/config_edit.js'
-import {NoProfile, ToolError} from '../../errors.js'
-import {withoutProfile} from '../../settings/file/edits.js'
-import type {Profiles} from '../../settings/profiles.js'
+import {ConfigEdit} from '../../cli/base/config_edit.js'
+import {withoutProfile} from '../../config/file/edits.js'
+import type {Profiles} from '../../config/profiles.js'
+import {NoProfile, ToolError} from '../../lib/errors.js'
 
 export default class Remove extends ConfigEdit<typeof Remove> {
   static override summary = 'Remove a profile from the configuration file'

@@ -1,5 +1,5 @@
-import {ConfigCommand} from '../../base_commands/config.js'
-import {effectiveSettings} from '../../settings/effective.js'
+import {ConfigCommand} from '../../cli/base/config.js'
+import {effectiveSettings} from '../../config/effective.js'
 
 export default class Show extends ConfigCommand<typeof Show> {
   static override isReadOnly = true

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {ConfigEdit} from '../../base_commands/config_edit.js'
-import {NoProfile} from '../../errors.js'
+import {ConfigEdit} from '../../cli/base/config_edit.js'
+import {withTopKey} from '../../config/file/edits.js'
+import {currentKey, type Profiles} from '../../config/profiles.js'
+import {NoProfile} from '../../lib/errors.js'
 import {remark} from '../../output/streams.js'
-import {withTopKey} from '../../settings/file/edits.js'
-import {currentKey, type Profiles} from '../../settings/profiles.js'
 
 export default class Use extends ConfigEdit<typeof Use> {
   static override summary = 'Choose the profile for all commands that name none'

@@ -1,7 +1,7 @@
-import * as health from '../../api/health.js'
-import {ShowCommand} from '../../base_commands/show.js'
-import {timeout} from '../../command_line/flags.js'
-import {alarmLines, alarmsObject} from '../../views/checks.js'
+import {ShowCommand} from '../../cli/base/show.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {alarmLines, alarmsObject} from '../../cli/views/checks.js'
+import * as health from '../../client/api/health.js'
 
 export default class Alarms extends ShowCommand<typeof Alarms> {
   static override summary = 'List the resource alarms in effect in the cluster'

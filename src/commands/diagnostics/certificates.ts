@@ -1,4 +1,4 @@
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
 
 export default class Certificates extends UnsupportedCommand<typeof Certificates> {
   static override summary = "Show the certificates of the node's TLS listeners"

@@ -1,7 +1,7 @@
-import * as health from '../../api/health.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {alarmLines, alarmsObject} from '../../views/checks.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {alarmLines, alarmsObject} from '../../cli/views/checks.js'
+import * as health from '../../client/api/health.js'
 
 export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
   static override summary = 'Fail if a resource alarm is in effect in the cluster'

@@ -1,11 +1,10 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as health from '../../api/health.js'
-import {isSince} from '../../api/releases.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {integer} from '../../command_line/flags.js'
-import {UsageError} from '../../errors.js'
-import {certificateLines, certificateMap} from '../../views/certificates.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {integer} from '../../cli/parser/flags.js'
+import {certificateLines, certificateMap} from '../../cli/views/certificates.js'
+import * as health from '../../client/api/health.js'
+import {isSince} from '../../client/api/versions.js'
+import {UsageError} from '../../lib/errors.js'
 
 const units = ['days', 'weeks', 'months', 'years']
 

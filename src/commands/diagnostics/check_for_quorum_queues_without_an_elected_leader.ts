@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as health from '../../api/health.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {vhost} from '../../command_line/flags.js'
-import {endangeredQueuesObject} from '../../views/checks.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {vhost} from '../../cli/parser/flags.js'
+import {endangeredQueuesObject} from '../../cli/views/checks.js'
+import * as health from '../../client/api/health.js'
 
 export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCommand<
   typeof CheckForQuorumQueuesWithoutAnElectedLeader

@@ -1,8 +1,8 @@
-import * as policies from '../../api/policies.js'
-import {mirrorColumns} from '../../arguments/policies.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {termMap} from '../../erlang/term.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {mirrorColumns} from '../../cli/flags/policies.js'
+import {timeout} from '../../cli/parser/flags.js'
+import * as policies from '../../client/api/policies.js'
+import {termMap} from '../../lib/erlang/term.js'
 import {toRow} from '../../output/columns.js'
 
 export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckCommand<

@@ -1,7 +1,7 @@
-import * as health from '../../api/health.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {metadataStoreVerdict} from '../../views/checks.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {metadataStoreVerdict} from '../../cli/views/checks.js'
+import * as health from '../../client/api/health.js'
 
 export default class CheckIfMetadataStoreIsInitializedWithData extends CheckCommand<
   typeof CheckIfMetadataStoreIsInitializedWithData

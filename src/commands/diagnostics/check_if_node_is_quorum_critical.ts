@@ -1,8 +1,8 @@
-import * as health from '../../api/health.js'
-import {isSince} from '../../api/releases.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {endangeredQueuesObject, singleNodeVerdict} from '../../views/checks.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {endangeredQueuesObject, singleNodeVerdict} from '../../cli/views/checks.js'
+import * as health from '../../client/api/health.js'
+import {isSince} from '../../client/api/versions.js'
 
 export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof CheckIfNodeIsQuorumCritical> {
   static override summary = 'Fail if queues or streams would lose their quorum without the node'

@@ -1,8 +1,8 @@
-import * as health from '../../api/health.js'
-import {isSince} from '../../api/releases.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {alarmLines, alarmsObject} from '../../views/checks.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {alarmLines, alarmsObject} from '../../cli/views/checks.js'
+import * as health from '../../client/api/health.js'
+import {isSince} from '../../client/api/versions.js'
 
 export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlarms> {
   static override summary = 'Fail if a resource alarm is in effect on the node'

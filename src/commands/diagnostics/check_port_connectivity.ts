@@ -1,14 +1,13 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as cluster from '../../api/cluster.js'
-import {isSince} from '../../api/releases.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {findUnreachable} from '../../doctor/ports.js'
-import {machineReadable} from '../../output/index.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {reachedVerdict, unreachedVerdict} from '../../cli/views/checks.js'
+import {sortListeners} from '../../cli/views/listeners.js'
+import * as cluster from '../../client/api/cluster.js'
+import {isSince} from '../../client/api/versions.js'
+import {findUnreachable} from '../../operations/diagnostics/connectivity/ports.js'
+import {machineReadable} from '../../output/formatters/index.js'
 import {printLine} from '../../output/streams.js'
-import {reachedVerdict, unreachedVerdict} from '../../views/checks.js'
-import {sortListeners} from '../../views/listeners.js'
 
 export default class CheckPortConnectivity extends CheckCommand<typeof CheckPortConnectivity> {
   static override summary = 'Fail if this machine cannot connect to every port that the node listens on'

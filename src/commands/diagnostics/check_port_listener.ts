@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
-
-import * as cluster from '../../api/cluster.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {UsageError} from '../../errors.js'
-import {listenerMap, sortedPorts, sortListeners} from '../../views/listeners.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {listenerMap, sortedPorts, sortListeners} from '../../cli/views/listeners.js'
+import * as cluster from '../../client/api/cluster.js'
+import {UsageError} from '../../lib/errors.js'
 
 export default class CheckPortListener extends CheckCommand<typeof CheckPortListener> {
   static override summary = 'Fail if the node does not listen on a port'

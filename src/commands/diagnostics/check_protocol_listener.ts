@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
-
-import * as cluster from '../../api/cluster.js'
-import {findProtocol} from '../../arguments/protocols.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {byBytes} from '../../erlang/byte_order.js'
-import {listenerMap, sortListeners} from '../../views/listeners.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {findProtocol} from '../../cli/flags/protocols.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {listenerMap, sortListeners} from '../../cli/views/listeners.js'
+import * as cluster from '../../client/api/cluster.js'
+import {byBytes} from '../../lib/byte_order.js'
 
 export default class CheckProtocolListener extends CheckCommand<typeof CheckProtocolListener> {
   static override summary = 'Fail if the node has no listener for a protocol'

@@ -1,8 +1,8 @@
-import * as cluster from '../../api/cluster.js'
-import * as nodes from '../../api/nodes.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
-import {runningText} from '../../views/checks.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {runningText} from '../../cli/views/checks.js'
+import * as cluster from '../../client/api/cluster.js'
+import * as nodes from '../../client/api/nodes.js'
 
 export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
   static override summary = 'Fail if RabbitMQ is not fully booted on the node'

@@ -1,7 +1,7 @@
-import * as health from '../../api/health.js'
-import * as vhosts from '../../api/vhosts.js'
-import {CheckCommand} from '../../base_commands/check.js'
-import {timeout} from '../../command_line/flags.js'
+import {CheckCommand} from '../../cli/base/check.js'
+import {timeout} from '../../cli/parser/flags.js'
+import * as health from '../../client/api/health.js'
+import * as vhosts from '../../client/api/vhosts.js'
 
 export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualHosts> {
   static override summary = 'Fail if a virtual host is down on the node'

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout} from '../../command_line/flags.js'
-import {UsageError} from '../../errors.js'
-import {runtime} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {runtime} from '../../cli/via/reasons.js'
+import {UsageError} from '../../lib/errors.js'
 
 export default class CipherSuites extends UnsupportedCommand<typeof CipherSuites> {
   static override summary = 'List the TLS cipher suites that the node supports'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {vhost} from '../../command_line/flags.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {vhost} from '../../cli/parser/flags.js'
 
 export default class ConsistentHashExchangeRingState extends UnsupportedCommand<
   typeof ConsistentHashExchangeRingState

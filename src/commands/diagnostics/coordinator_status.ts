@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {runtime} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {runtime} from '../../cli/via/reasons.js'
 
 export default class CoordinatorStatus extends UnsupportedCommand<typeof CoordinatorStatus> {
   static override summary = 'Show the Raft state of the stream coordinator'

@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {setting} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {setting} from '../../cli/via/reasons.js'
 
 export default class DisableAuthAttemptSourceTracking extends UnsupportedCommand<
   typeof DisableAuthAttemptSourceTracking

@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout} from '../../command_line/flags.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {timeout} from '../../cli/parser/flags.js'
 
 export default class ErlangCookieHash extends UnsupportedCommand<typeof ErlangCookieHash> {
   static override summary = "Print the MD5 hash of the node's Erlang cookie"

@@ -1,8 +1,8 @@
-import {LocalCommand} from '../../base_commands/local.js'
-import {timeout} from '../../command_line/flags.js'
-import {termMap} from '../../erlang/term.js'
+import {LocalCommand} from '../../cli/base/local.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {cookieLines, cookieTerms, findCookieSources} from '../../cli/views/cookie_sources.js'
+import {termMap} from '../../lib/erlang/term.js'
 import {bold, stdout} from '../../output/streams.js'
-import {cookieLines, cookieTerms, findCookieSources} from '../../views/cookie_sources.js'
 
 export default class ErlangCookieSources extends LocalCommand<typeof ErlangCookieSources> {
   static override summary = "Show where RabbitMQ's own tools look for the Erlang cookie on this machine"

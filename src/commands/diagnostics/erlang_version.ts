@@ -1,9 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as overview from '../../api/overview.js'
-import {ShowCommand} from '../../base_commands/show.js'
-import {timeout} from '../../command_line/flags.js'
-import {MissingFromApi} from '../../errors.js'
+import {ShowCommand} from '../../cli/base/show.js'
+import {timeout} from '../../cli/parser/flags.js'
+import * as overview from '../../client/api/overview.js'
+import {MissingFromApi} from '../../lib/errors.js'
 
 export default class ErlangVersion extends ShowCommand<typeof ErlangVersion> {
   static override summary = 'Print the Erlang/OTP version of the node'

@@ -1,7 +1,7 @@
-import * as cluster from '../../api/cluster.js'
-import * as nodes from '../../api/nodes.js'
-import {ShowCommand} from '../../base_commands/show.js'
-import {timeout} from '../../command_line/flags.js'
+import {ShowCommand} from '../../cli/base/show.js'
+import {timeout} from '../../cli/parser/flags.js'
+import * as cluster from '../../client/api/cluster.js'
+import * as nodes from '../../client/api/nodes.js'
 
 export default class IsBooting extends ShowCommand<typeof IsBooting> {
   static override summary = 'Show whether RabbitMQ is booting on the node'

@@ -1,8 +1,8 @@
-import * as cluster from '../../api/cluster.js'
-import * as nodes from '../../api/nodes.js'
-import {ShowCommand} from '../../base_commands/show.js'
-import {timeout} from '../../command_line/flags.js'
-import {runningText} from '../../views/checks.js'
+import {ShowCommand} from '../../cli/base/show.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {runningText} from '../../cli/views/checks.js'
+import * as cluster from '../../client/api/cluster.js'
+import * as nodes from '../../client/api/nodes.js'
 
 export default class IsRunning extends ShowCommand<typeof IsRunning> {
   static override summary = 'Show whether RabbitMQ is fully booted on the node'

@@ -1,7 +1,7 @@
-import {offline} from '../../arguments/node_options.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout} from '../../command_line/flags.js'
-import {runtime} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {offline} from '../../cli/flags/node_options.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {runtime} from '../../cli/via/reasons.js'
 
 export default class ListNetworkInterfaces extends UnsupportedCommand<typeof ListNetworkInterfaces> {
   static override summary = "List the network interfaces of the node's machine"

@@ -1,7 +1,7 @@
-import * as policies from '../../api/policies.js'
-import {mirrorColumns} from '../../arguments/policies.js'
-import {ListCommand} from '../../base_commands/list.js'
-import {timeout} from '../../command_line/flags.js'
+import {ListCommand} from '../../cli/base/list.js'
+import {mirrorColumns} from '../../cli/flags/policies.js'
+import {timeout} from '../../cli/parser/flags.js'
+import * as policies from '../../client/api/policies.js'
 
 export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListCommand<
   typeof ListOperatorPoliciesWithClassicQueueMirroring,

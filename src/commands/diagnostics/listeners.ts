@@ -1,8 +1,8 @@
-import * as cluster from '../../api/cluster.js'
-import {NodeCommand} from '../../base_commands/node.js'
-import {timeout} from '../../command_line/flags.js'
-import {termMap} from '../../erlang/term.js'
-import {listenerLine, listenerMap, listenerRow, sortListeners} from '../../views/listeners.js'
+import {NodeCommand} from '../../cli/base/node.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {listenerLine, listenerMap, listenerRow, sortListeners} from '../../cli/views/listeners.js'
+import * as cluster from '../../client/api/cluster.js'
+import {termMap} from '../../lib/erlang/term.js'
 
 export default class Listeners extends NodeCommand<typeof Listeners> {
   static override summary = 'List the interfaces, ports and protocols that the node listens on'

@@ -1,9 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as nodes from '../../api/nodes.js'
-import {ShowCommand} from '../../base_commands/show.js'
-import {timeout} from '../../command_line/flags.js'
-import {ToolError} from '../../errors.js'
+import {ShowCommand} from '../../cli/base/show.js'
+import {timeout} from '../../cli/parser/flags.js'
+import * as nodes from '../../client/api/nodes.js'
+import {ToolError} from '../../lib/errors.js'
 
 export default class LogLocation extends ShowCommand<typeof LogLocation> {
   static override summary = "Print the path of the node's log file"

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout} from '../../command_line/flags.js'
-import {disk} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {disk} from '../../cli/via/reasons.js'
 
 export default class LogTail extends UnsupportedCommand<typeof LogTail> {
   static override summary = "Print the last lines of the node's log"

@@ -1,7 +1,7 @@
-import {duration} from '../../arguments/node_options.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout} from '../../command_line/flags.js'
-import {follow} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {duration} from '../../cli/flags/node_options.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {follow} from '../../cli/via/reasons.js'
 
 export default class LogTailStream extends UnsupportedCommand<typeof LogTailStream> {
   static override summary = "Follow the node's log"

@@ -1,12 +1,11 @@
 import * as Flags from '@oclif/core/flags'
-
-import * as nodes from '../../api/nodes.js'
-import {NodeCommand} from '../../base_commands/node.js'
-import {timeout, watching} from '../../command_line/flags.js'
-import {UsageError} from '../../errors.js'
+import {NodeCommand} from '../../cli/base/node.js'
+import {timeout, watching} from '../../cli/parser/flags.js'
+import {MemoryReport} from '../../cli/views/memory.js'
+import {isUnit} from '../../cli/views/units.js'
+import * as nodes from '../../client/api/nodes.js'
+import {UsageError} from '../../lib/errors.js'
 import {print} from '../../output/streams.js'
-import {MemoryReport} from '../../views/memory.js'
-import {isUnit} from '../../views/units.js'
 
 export default class MemoryBreakdown extends NodeCommand<typeof MemoryBreakdown> {
   static override summary = "Show what uses the node's memory"

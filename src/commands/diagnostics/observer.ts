@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {code} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {code} from '../../cli/via/reasons.js'
 
 export default class Observer extends UnsupportedCommand<typeof Observer> {
   static override summary = 'Monitor the node interactively in the terminal'

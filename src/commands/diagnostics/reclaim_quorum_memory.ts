@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {vhost} from '../../command_line/flags.js'
-import {code} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {vhost} from '../../cli/parser/flags.js'
+import {code} from '../../cli/via/reasons.js'
 
 export default class ReclaimQuorumMemory extends UnsupportedCommand<typeof ReclaimQuorumMemory> {
   static override summary = 'Compact the log of a quorum queue'

@@ -1,6 +1,6 @@
-import * as attempts from '../../api/auth_attempts.js'
-import {NodeCommand} from '../../base_commands/node.js'
-import {termMap} from '../../erlang/term.js'
+import {NodeCommand} from '../../cli/base/node.js'
+import * as attempts from '../../client/api/auth_attempts.js'
+import {termMap} from '../../lib/erlang/term.js'
 
 export default class ResetNodeAuthAttemptMetrics extends NodeCommand<typeof ResetNodeAuthAttemptMetrics> {
   static override summary = "Reset the node's counters of login attempts"

@@ -1,12 +1,12 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BaseCommand} from '../../base_commands/base.js'
-import {lookUpAddresses} from '../../doctor/host_name.js'
-import {termMap} from '../../erlang/term.js'
-import {ToolError, UsageError} from '../../errors.js'
-import type {NodeCall} from '../../node_tools/call.js'
+import {BaseCommand} from '../../cli/base/base.js'
+import type {NodeCall} from '../../cli/via/call.js'
+import {fullName} from '../../config/node_name.js'
+import {termMap} from '../../lib/erlang/term.js'
+import {ToolError, UsageError} from '../../lib/errors.js'
+import {lookUpAddresses} from '../../operations/diagnostics/connectivity/host_name.js'
 import {remark} from '../../output/streams.js'
-import {fullName} from '../../settings/node_name.js'
 
 export default class ResolveHostname extends BaseCommand<typeof ResolveHostname> {
   static override summary = 'Resolve a host name to its addresses'

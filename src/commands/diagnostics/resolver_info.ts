@@ -1,6 +1,6 @@
-import {offline} from '../../arguments/node_options.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {runtime} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {offline} from '../../cli/flags/node_options.js'
+import {runtime} from '../../cli/via/reasons.js'
 
 export default class ResolverInfo extends UnsupportedCommand<typeof ResolverInfo> {
   static override summary = "Show how the node's runtime resolves host names"

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {runtime} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {runtime} from '../../cli/via/reasons.js'
 
 export default class RuntimeThreadStats extends UnsupportedCommand<typeof RuntimeThreadStats> {
   static override summary = "Measure the activity of the node's runtime threads"

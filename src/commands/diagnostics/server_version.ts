@@ -1,6 +1,6 @@
-import * as overview from '../../api/overview.js'
-import {ShowCommand} from '../../base_commands/show.js'
-import {timeout} from '../../command_line/flags.js'
+import {ShowCommand} from '../../cli/base/show.js'
+import {timeout} from '../../cli/parser/flags.js'
+import * as overview from '../../client/api/overview.js'
 
 export default class ServerVersion extends ShowCommand<typeof ServerVersion> {
   static override summary = 'Print the RabbitMQ version of the node'

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {vhost} from '../../command_line/flags.js'
-import {runtime} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {vhost} from '../../cli/parser/flags.js'
+import {runtime} from '../../cli/via/reasons.js'
 
 export default class StreamStatus extends UnsupportedCommand<typeof StreamStatus> {
   static override summary = 'Show the replicas of a stream'

@@ -1,6 +1,6 @@
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout} from '../../command_line/flags.js'
-import {runtime} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {timeout} from '../../cli/parser/flags.js'
+import {runtime} from '../../cli/via/reasons.js'
 
 export default class TlsVersions extends UnsupportedCommand<typeof TlsVersions> {
   static override summary = 'List the TLS versions that the node supports'

@@ -1,8 +1,8 @@
-import {clusters, MigrationCommand, queueType} from '../../base_commands/migration.js'
-import {clientText, subjectText} from '../../findings/text.js'
-import {listUse} from '../../migration/progress.js'
+import {clusters, MigrationCommand, queueType} from '../../cli/base/migration.js'
+import {groupsOf, listed} from '../../lib/text.js'
+import {clientText, subjectText} from '../../operations/diagnostics/text.js'
+import {listUse} from '../../operations/migrate/progress.js'
 import {remark} from '../../output/streams.js'
-import {groupsOf, listed} from '../../output/words.js'
 
 export default class Plan extends MigrationCommand<typeof Plan> {
   static override summary = 'Show what a new cluster would get from an old one'

@@ -1,12 +1,12 @@
-import {clusters, MigrationCommand} from '../../base_commands/migration.js'
-import {clientText} from '../../findings/text.js'
-import {expectPartner} from '../../migration/clusters.js'
-import {listLinks} from '../../migration/links.js'
-import {countBoth, listPeople} from '../../migration/progress.js'
-import {count} from '../../output/numbers.js'
+import {clusters, MigrationCommand} from '../../cli/base/migration.js'
+import {count} from '../../lib/numbers.js'
+import {counted} from '../../lib/text.js'
+import {binding} from '../../operations/definitions/kinds/index.js'
+import {clientText} from '../../operations/diagnostics/text.js'
+import {expectPartner} from '../../operations/migrate/clusters.js'
+import {listLinks} from '../../operations/migrate/links.js'
+import {countBoth, listPeople} from '../../operations/migrate/progress.js'
 import {remark} from '../../output/streams.js'
-import {counted} from '../../output/words.js'
-import {binding} from '../../provisioning/kinds/index.js'
 
 /** People see this many queues. Programs get all. */
 const shown = 15

@@ -1,7 +1,7 @@
-import {expectOneMode, pluginModes} from '../../arguments/node_options.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {UsageError} from '../../errors.js'
-import {pluginsFile} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {expectOneMode, pluginModes} from '../../cli/flags/node_options.js'
+import {pluginsFile} from '../../cli/via/reasons.js'
+import {UsageError} from '../../lib/errors.js'
 
 export default class Directories extends UnsupportedCommand<typeof Directories> {
   static override summary = 'Show the plugin directories and the enabled plugins file'

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {expectPlugins, pluginModes} from '../../arguments/node_options.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {pluginsFile} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {expectPlugins, pluginModes} from '../../cli/flags/node_options.js'
+import {pluginsFile} from '../../cli/via/reasons.js'
 
 export default class Enable extends UnsupportedCommand<typeof Enable> {
   static override summary = 'Enable plugins'

@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as plugins from '../../api/plugins.js'
-import {NodeCommand} from '../../base_commands/node.js'
-import {termMap} from '../../erlang/term.js'
-import {MissingFromApi, ToolError, UsageError} from '../../errors.js'
-import {delay} from '../../views/plugins.js'
+import {NodeCommand} from '../../cli/base/node.js'
+import {delay} from '../../cli/views/plugins.js'
+import * as plugins from '../../client/api/plugins.js'
+import {termMap} from '../../lib/erlang/term.js'
+import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
 
 export default class IsEnabled extends NodeCommand<typeof IsEnabled> {
   static override summary = 'Fail if any of the plugins is not enabled on a node'

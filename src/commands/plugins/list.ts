@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {compileBytePattern} from '../../api/byte_pattern.js'
-import * as plugins from '../../api/plugins.js'
-import {NodeCommand} from '../../base_commands/node.js'
-import {UsageError} from '../../errors.js'
+import {NodeCommand} from '../../cli/base/node.js'
+import {delay, pluginLines, pluginTerm} from '../../cli/views/plugins.js'
+import {compileBytePattern} from '../../client/api/byte_pattern.js'
+import * as plugins from '../../client/api/plugins.js'
+import {UsageError} from '../../lib/errors.js'
 import {printLine} from '../../output/streams.js'
-import {delay, pluginLines, pluginTerm} from '../../views/plugins.js'
 
 export default class List extends NodeCommand<typeof List> {
   static override summary = 'List the plugins that are enabled on a node'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {expectOneMode, pluginModes} from '../../arguments/node_options.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {pluginsFile} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {expectOneMode, pluginModes} from '../../cli/flags/node_options.js'
+import {pluginsFile} from '../../cli/via/reasons.js'
 
 export default class SetPlugins extends UnsupportedCommand<typeof SetPlugins> {
   static override summary = 'Enable the given plugins and disable all others'

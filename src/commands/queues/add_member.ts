@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import * as replicas from '../../api/replicas.js'
-import {expectMembership, membership} from '../../arguments/replicas.js'
-import {ActionCommand} from '../../base_commands/action.js'
-import {timeout, vhost} from '../../command_line/flags.js'
+import {ActionCommand} from '../../cli/base/action.js'
+import {expectMembership, membership} from '../../cli/flags/replicas.js'
+import {timeout, vhost} from '../../cli/parser/flags.js'
+import * as replicas from '../../client/api/replicas.js'
 
 export default class AddMember extends ActionCommand<typeof AddMember> {
   static override summary = 'Add a replica of a quorum queue on a node'

@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import * as replicas from '../../api/replicas.js'
-import {ActionCommand} from '../../base_commands/action.js'
-import {vhost} from '../../command_line/flags.js'
+import {ActionCommand} from '../../cli/base/action.js'
+import {vhost} from '../../cli/parser/flags.js'
+import * as replicas from '../../client/api/replicas.js'
 
 export default class DeleteMember extends ActionCommand<typeof DeleteMember> {
   static override summary = 'Remove the replica of a quorum queue from a node'

@@ -1,6 +1,6 @@
-import {errorsOnly, patterns} from '../../arguments/replicas.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {code} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {errorsOnly, patterns} from '../../cli/flags/replicas.js'
+import {code} from '../../cli/via/reasons.js'
 
 export default class ForceCheckpoint extends UnsupportedCommand<typeof ForceCheckpoint> {
   static override summary = 'Write a checkpoint for every matching quorum queue'

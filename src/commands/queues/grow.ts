@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {compileBytePattern} from '../../api/byte_pattern.js'
-import * as replicas from '../../api/replicas.js'
-import {errorsOnly, expectMembership, membership, patterns} from '../../arguments/replicas.js'
-import {ListCommand} from '../../base_commands/list.js'
-import {UsageError} from '../../errors.js'
-import {changeColumns, failedOnly} from '../../views/replica_changes.js'
+import {ListCommand} from '../../cli/base/list.js'
+import {errorsOnly, expectMembership, membership, patterns} from '../../cli/flags/replicas.js'
+import {changeColumns, failedOnly} from '../../cli/views/replica_changes.js'
+import {compileBytePattern} from '../../client/api/byte_pattern.js'
+import * as replicas from '../../client/api/replicas.js'
+import {UsageError} from '../../lib/errors.js'
 
 export default class Grow extends ListCommand<typeof Grow, replicas.Change> {
   static override summary = 'Add a replica on a node to every matching quorum queue'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout, vhost} from '../../command_line/flags.js'
-import {UsageError} from '../../errors.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {timeout, vhost} from '../../cli/parser/flags.js'
+import {UsageError} from '../../lib/errors.js'
 
 export default class Peek extends UnsupportedCommand<typeof Peek> {
   static override summary = 'Show the message at a position in a quorum queue without removing it'

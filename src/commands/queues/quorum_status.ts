@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
-
-import * as overview from '../../api/overview.js'
-import * as status from '../../api/quorum_status.js'
-import {supportsAllTypes} from '../../api/replicas.js'
-import {SummaryCommand} from '../../base_commands/summary.js'
-import {vhost} from '../../command_line/flags.js'
-import {atom, type Term} from '../../erlang/term.js'
+import {SummaryCommand} from '../../cli/base/summary.js'
+import {vhost} from '../../cli/parser/flags.js'
+import * as overview from '../../client/api/overview.js'
+import * as status from '../../client/api/quorum_status.js'
+import {supportsAllTypes} from '../../client/api/replicas.js'
+import {atom, type Term} from '../../lib/erlang/term.js'
 
 export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
   static override summary = 'Show the Raft state of the replicas of a quorum queue'

@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
-
-import * as leaders from '../../api/leaders.js'
-import * as overview from '../../api/overview.js'
-import {patterns} from '../../arguments/replicas.js'
-import {SummaryCommand} from '../../base_commands/summary.js'
-import {MissingFromApi, ToolError} from '../../errors.js'
-import {leaderRows, leaderTerms} from '../../views/leaders.js'
+import {SummaryCommand} from '../../cli/base/summary.js'
+import {patterns} from '../../cli/flags/replicas.js'
+import {leaderRows, leaderTerms} from '../../cli/views/leaders.js'
+import * as leaders from '../../client/api/leaders.js'
+import * as overview from '../../client/api/overview.js'
+import {MissingFromApi, ToolError} from '../../lib/errors.js'
 
 export default class Rebalance extends SummaryCommand<typeof Rebalance> {
   static override summary = 'Distribute the leaders of replicated queues evenly across the nodes'

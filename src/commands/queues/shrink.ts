@@ -1,12 +1,11 @@
 import * as Args from '@oclif/core/args'
-
-import * as replicas from '../../api/replicas.js'
-import {errorsOnly} from '../../arguments/replicas.js'
-import {ListCommand} from '../../base_commands/list.js'
-import {inspect} from '../../erlang/inspect.js'
-import {atom} from '../../erlang/term.js'
-import {ToolError} from '../../errors.js'
-import {changeColumns, failedOnly} from '../../views/replica_changes.js'
+import {ListCommand} from '../../cli/base/list.js'
+import {errorsOnly} from '../../cli/flags/replicas.js'
+import {changeColumns, failedOnly} from '../../cli/views/replica_changes.js'
+import * as replicas from '../../client/api/replicas.js'
+import {inspect} from '../../lib/erlang/inspect.js'
+import {atom} from '../../lib/erlang/term.js'
+import {ToolError} from '../../lib/errors.js'
 
 export default class Shrink extends ListCommand<typeof Shrink, replicas.Change> {
   static override summary = 'Remove the replicas of all quorum queues from a node'

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout, vhost} from '../../command_line/flags.js'
-import {replicas} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {timeout, vhost} from '../../cli/parser/flags.js'
+import {replicas} from '../../cli/via/reasons.js'
 
 export default class AddReplica extends UnsupportedCommand<typeof AddReplica> {
   static override summary = 'Add a replica of a stream on a node'

@@ -1,12 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as releases from '../../api/releases.js'
-import {checkOptions, checkPartitions, getBindingKeys} from '../../api/stream_arguments.js'
-import * as superStreams from '../../api/super_streams.js'
-import {ActionCommand} from '../../base_commands/action.js'
-import {superStreamErrorTexts} from '../../base_commands/error_texts.js'
-import {vhost} from '../../command_line/flags.js'
+import {ActionCommand} from '../../cli/base/action.js'
+import {superStreamErrorTexts} from '../../cli/base/error_texts.js'
+import {vhost} from '../../cli/parser/flags.js'
+import {checkOptions, checkPartitions, getBindingKeys} from '../../client/api/stream_arguments.js'
+import * as superStreams from '../../client/api/super_streams.js'
+import * as releases from '../../client/api/versions.js'
 
 const text = (helpValue: string, summary: string) => Flags.string({helpValue, summary})
 const number = (helpValue: string, summary: string) => Flags.integer({helpValue, summary})

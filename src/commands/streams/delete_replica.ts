@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {vhost} from '../../command_line/flags.js'
-import {replicas} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {vhost} from '../../cli/parser/flags.js'
+import {replicas} from '../../cli/via/reasons.js'
 
 export default class DeleteReplica extends UnsupportedCommand<typeof DeleteReplica> {
   static override summary = 'Remove the replica of a stream from a node'

@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
-
-import * as releases from '../../api/releases.js'
-import * as superStreams from '../../api/super_streams.js'
-import {ActionCommand} from '../../base_commands/action.js'
-import {vhost} from '../../command_line/flags.js'
-import {ToolError} from '../../errors.js'
+import {ActionCommand} from '../../cli/base/action.js'
+import {vhost} from '../../cli/parser/flags.js'
+import * as superStreams from '../../client/api/super_streams.js'
+import * as releases from '../../client/api/versions.js'
+import {ToolError} from '../../lib/errors.js'
 
 export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperStream> {
   static override summary = 'Delete a super stream: its exchange and the stream of each partition'

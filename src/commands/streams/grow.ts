@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {errorsOnly, patterns} from '../../arguments/replicas.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {UsageError} from '../../errors.js'
-import {replicas} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {errorsOnly, patterns} from '../../cli/flags/replicas.js'
+import {replicas} from '../../cli/via/reasons.js'
+import {UsageError} from '../../lib/errors.js'
 
 export default class Grow extends UnsupportedCommand<typeof Grow> {
   static override summary = 'Add a replica on a node to every matching stream'

@@ -1,13 +1,12 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import * as streams from '../../api/streams.js'
-import {BrokerCommand} from '../../base_commands/broker.js'
-import {vhost} from '../../command_line/flags.js'
-import {byBytes} from '../../erlang/byte_order.js'
-import {atom, type Row} from '../../erlang/term.js'
-import {UsageError} from '../../errors.js'
-import type {FormatterName} from '../../output/index.js'
+import {BrokerCommand} from '../../cli/base/broker.js'
+import {vhost} from '../../cli/parser/flags.js'
+import * as streams from '../../client/api/streams.js'
+import {byBytes} from '../../lib/byte_order.js'
+import {atom, type Row} from '../../lib/erlang/term.js'
+import {UsageError} from '../../lib/errors.js'
+import type {FormatterName} from '../../output/formatters/index.js'
 
 const types = ['all', 'offset', 'writer'] as const
 

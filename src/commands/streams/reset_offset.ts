@@ -1,7 +1,7 @@
-import {expectReference, streamReference} from '../../arguments/node_options.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {vhost} from '../../command_line/flags.js'
-import {code} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {expectReference, streamReference} from '../../cli/flags/node_options.js'
+import {vhost} from '../../cli/parser/flags.js'
+import {code} from '../../cli/via/reasons.js'
 
 export default class ResetOffset extends UnsupportedCommand<typeof ResetOffset> {
   static override summary = 'Reset the stored offset of a stream consumer to zero'

@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
-
-import {errorsOnly} from '../../arguments/replicas.js'
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {replicas} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {errorsOnly} from '../../cli/flags/replicas.js'
+import {replicas} from '../../cli/via/reasons.js'
 
 export default class Shrink extends UnsupportedCommand<typeof Shrink> {
   static override summary = 'Remove the replicas of all streams from a node'

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {timeout, vhost} from '../../command_line/flags.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {timeout, vhost} from '../../cli/parser/flags.js'
 
 export default class TransferLeadership extends UnsupportedCommand<typeof TransferLeadership> {
   static override summary = 'Move the leader of a stream to a node'

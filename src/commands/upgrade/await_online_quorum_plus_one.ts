@@ -1,7 +1,7 @@
-import * as health from '../../api/health.js'
-import * as nodes from '../../api/nodes.js'
-import {isSince} from '../../api/releases.js'
-import {WaitCommand} from '../../base_commands/wait.js'
+import {WaitCommand} from '../../cli/base/wait.js'
+import * as health from '../../client/api/health.js'
+import * as nodes from '../../client/api/nodes.js'
+import {isSince} from '../../client/api/versions.js'
 
 export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOnlineQuorumPlusOne> {
   static override summary = 'Wait until no quorum queue or stream would lose its majority without the node'

@@ -1,7 +1,7 @@
-import * as health from '../../api/health.js'
-import * as mirrors from '../../api/mirrors.js'
-import * as nodes from '../../api/nodes.js'
-import {WaitCommand} from '../../base_commands/wait.js'
+import {WaitCommand} from '../../cli/base/wait.js'
+import * as health from '../../client/api/health.js'
+import * as mirrors from '../../client/api/mirrors.js'
+import * as nodes from '../../client/api/nodes.js'
 
 export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof AwaitOnlineSynchronizedMirror> {
   static override summary =

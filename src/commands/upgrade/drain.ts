@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {maintenance} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {maintenance} from '../../cli/via/reasons.js'
 
 export default class Drain extends UnsupportedCommand<typeof Drain> {
   static override summary = 'Put a node into maintenance mode: close its connections and move its leaders away'

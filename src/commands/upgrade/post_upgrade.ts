@@ -1,8 +1,8 @@
-import * as leaders from '../../api/leaders.js'
-import * as overview from '../../api/overview.js'
-import {SummaryCommand} from '../../base_commands/summary.js'
-import type {FormatterName} from '../../output/index.js'
-import {leaderRows, leaderTerms} from '../../views/leaders.js'
+import {SummaryCommand} from '../../cli/base/summary.js'
+import {leaderRows, leaderTerms} from '../../cli/views/leaders.js'
+import * as leaders from '../../client/api/leaders.js'
+import * as overview from '../../client/api/overview.js'
+import type {FormatterName} from '../../output/formatters/index.js'
 
 export default class PostUpgrade extends SummaryCommand<typeof PostUpgrade> {
   static override summary = 'Run the tasks that follow an upgrade: distribute queue leaders across the nodes'

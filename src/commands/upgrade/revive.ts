@@ -1,5 +1,5 @@
-import {UnsupportedCommand} from '../../base_commands/unsupported.js'
-import {maintenance} from '../../node_tools/reasons.js'
+import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {maintenance} from '../../cli/via/reasons.js'
 
 export default class Revive extends UnsupportedCommand<typeof Revive> {
   static override summary = 'Take a node out of maintenance mode'

@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {fileURLToPath} from 'node:url'
 
-import {shellWord, shellWords} from '../../../src/command_line/shell.js'
+import {shellWord, shellWords} from '../../../src/lib/shell_quote.js'
 import {program} from '../built.js'
 import {type Broker, configuration, connect, password, plugins, supervise, username} from './index.js'
 import {locate} from './locate.js'

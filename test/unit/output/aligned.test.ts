@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {rows, value} from '../../../src/output/aligned.js'
 import {type Columns, fields, shownAs} from '../../../src/output/columns.js'
-import type {FormatOptions} from '../../../src/output/formatter.js'
+import type {FormatOptions} from '../../../src/output/formatters/formatter.js'
 import {atom, float, hostile, map, onTerminal, row} from './terms.js'
 
 const list = [

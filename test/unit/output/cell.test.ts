@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import type {Term} from '../../../src/erlang/term.js'
+import type {Term} from '../../../src/lib/erlang/term.js'
 import {cell} from '../../../src/output/cell.js'
 import {atom, float, longstr, map, pair, tuple} from './terms.js'
 

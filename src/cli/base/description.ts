@@ -1,0 +1,53 @@
+import type {Term} from '../../lib/erlang/term.js'
+import type {FormatterName} from '../../output/formatters/index.js'
+import {type Section, sectionsText} from '../../output/sections.js'
+import {bold, isForPeople, print, remark, stdout} from '../../output/streams.js'
+import {forTerminal} from '../../output/terminal.js'
+
+/** The description of a node or a cluster, in the three forms that it is printed in. */
+export interface Report {
+  /** For people. */
+  sections: Section[]
+  /** For JSON and YAML. */
+  object: Term
+  /** For the formatter `erlang`. */
+  term: Term
+  /** What the API does not tell, as clauses. */
+  gaps: string[]
+}
+
+export const describeGaps = ({gaps}: Report): string => `does not tell ${gaps.join(', nor ')}`
+
+/** @param printValue prints a term in the format that the user asked for */
+export async function printReport(
+  report: Report,
+  format: FormatterName,
+  printValue: (term: Term) => Promise<void>,
+): Promise<void> {
+  const isText = format === 'string' || format === 'table'
+  if (isText && isForPeople(stdout())) return printForPeople(report.sections)
+  if (report.gaps.length > 0) remark(`Warning: the management API ${describeGaps(report)}.`)
+  if (format === 'json' || format === 'yaml') await printValue(report.object)
+  else if (format === 'erlang') await printValue(report.term)
+  else if (isText) printSections(report.sections)
+  else await printValue(sectionsText(report.sections))
+}
+
+function printSections(sections: readonly Section[]): void {
+  const line = stdout().isTTY ? forTerminal : undefined
+  print(`${sectionsText(sections, bold(stdout()), line)}\n`)
+}
+
+/** Leaves out the lines without a value, such as `OS: `, and names them in one line. */
+function printForPeople(sections: readonly Section[]): void {
+  const isEmpty = (line: string) => line.endsWith(': ')
+  const missing = sections.flatMap(({lines}) => lines.filter(isEmpty)).map((line) => line.slice(0, -': '.length))
+  printSections(
+    sections.map(({heading, lines}) => ({
+      heading,
+      lines: lines.filter((line) => !isEmpty(line)).map((line) => line.replaceAll(': , ', ': unknown, ')),
+    })),
+  )
+  if (missing.length > 0)
+    remark(`\nNot known to the management API: ${missing.join(', ')}. With --via, the node itself tells them.`)
+}

@@ -1,0 +1,64 @@
+import {AmqpError, QueueNotFound} from '../../client/api/broker_errors.js'
+import * as overview from '../../client/api/overview.js'
+import * as releases from '../../client/api/versions.js'
+import type {Http} from '../../client/http/client.js'
+import {type Exit, ToolError} from '../../lib/errors.js'
+
+interface ErrorText {
+  text: string
+  exit: Exit
+  /** The message inside the object that JSON and YAML print. Without one, they print the text. */
+  json?: string
+}
+
+/** How one command words the errors that differ from command to command, by the error's name. */
+export type ErrorTexts = Partial<Record<string, (subject: string) => ErrorText>>
+
+/** For the commands on users and their tags. */
+export const userErrorTexts: ErrorTexts = {
+  UserNotFound: (username) => ({
+    text: `User "${username}" does not exist`,
+    exit: 'noUser',
+    json: `User ${username} does not exists`,
+  }),
+}
+
+/** For add_user. */
+export const newUserErrorTexts: ErrorTexts = {
+  UserExists: (username) => ({
+    text: `User "${username}" already exists`,
+    exit: 'software',
+    json: `User ${username} already exists`,
+  }),
+}
+
+/** For the commands on permissions. */
+export const permissionErrorTexts: ErrorTexts = {
+  UserNotFound: (username) => sameText(`User ${username} does not exist`, 'noUser'),
+  VhostNotFound: (vhost) => sameText(`Virtual host ${vhost} does not exist`, 'unavailable'),
+  ExchangeNotFound: (exchange) => sameText(`Exchange ${exchange} does not exist`, 'unavailable'),
+}
+
+const sameText = (text: string, exit: Exit): ErrorText => ({text, exit, json: text})
+
+/** For add_super_stream. The original crashes when the virtual host does not exist. */
+export const superStreamErrorTexts: ErrorTexts = {
+  VhostNotFound: (vhost) => ({text: `Virtual host '${vhost}' does not exist`, exit: 'software'}),
+}
+
+/** The exit code differs from command to command. */
+export const missingPassword = (exit: Exit) =>
+  new ToolError('Password is not provided via argument or stdin', exit, {layout: 'block'})
+
+/**
+ * Words an error of delete_queue as the original does. Up to 3.x, an unmet condition is a usage error. From 4.1 on, an unknown
+ * queue has another text.
+ */
+export async function toDeletionError(http: Http, error: unknown): Promise<unknown> {
+  const usageError = (text: string) => new ToolError(text, 'usage', {layout: 'block'})
+  if (error instanceof QueueNotFound)
+    return (await releases.isSince(http, '4.1')) ? usageError('No such queue was found') : error
+  if (!(error instanceof AmqpError && error.code === 'precondition_failed')) return error
+  if ((await overview.majorRelease(http)) >= 4) return error
+  return usageError(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty')
+}

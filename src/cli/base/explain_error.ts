@@ -1,0 +1,62 @@
+import {NodeNotRunning, VhostNotFound} from '../../client/api/broker_errors.js'
+import * as vhosts from '../../client/api/vhosts.js'
+import type {Http} from '../../client/http/client.js'
+import {retryAdvice} from '../../client/http/unknown_outcomes.js'
+import {BrokerError, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
+import {isForPeople, stderr} from '../../output/streams.js'
+import type {ErrorTexts} from './error_texts.js'
+
+/** What a command knows that its errors should say. */
+export interface ErrorContext {
+  texts: ErrorTexts
+  verifyWith: string | undefined
+  /** Missing when the command failed before it had a client. */
+  http: Http | undefined
+  /** The option, variable or key that names the node. */
+  nodeSource: string | undefined
+  wantsObject: boolean
+  findNode: () => Promise<string>
+  timeoutError: () => ToolError
+}
+
+/** Words an error as the original does for this command, and adds what the user can do about it. */
+export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
+  const {http, timeoutError} = context
+  const unknown = UnknownOutcome.findBehind(error)
+  if (unknown) return withRetryAdvice(error as ToolError, unknown, context)
+  if (isTimeout(error)) return timeoutError()
+  if (!(error instanceof ToolError) && http && http.answered.length > 0) return toUnexpectedResponse(error, http)
+  if (error instanceof NodeNotRunning) return withNodeAdvice(error, context)
+  if (!(error instanceof BrokerError)) return error
+  const worded = await toOriginalText(error, context)
+  const isMisspelt = error instanceof VhostNotFound && http && isForPeople(stderr()) && !context.wantsObject
+  return isMisspelt ? vhosts.withSimilarName(http, error.subject, worded) : worded
+}
+
+const isTimeout = (error: Error) => error instanceof TimedOut && error.limit === 'deadline'
+
+function withRetryAdvice(error: ToolError, unknown: UnknownOutcome, {verifyWith, timeoutError}: ErrorContext) {
+  const {cause, sentence} = unknown
+  const message = error === unknown && isTimeout(cause) ? `${timeoutError().message}. ${sentence}` : error.message
+  return new ToolError(`${message} ${retryAdvice(verifyWith)}`, error.exit, {cause: error, layout: error.layout})
+}
+
+/** For an error of our own code while it reads an answer: the answer is more likely to be wrong than the code. */
+function toUnexpectedResponse(error: Error, {url, answered}: Http) {
+  const message = `what ${url} answered to ${answered.join(', ')} makes no sense (${error.message}): is it RabbitMQ's management API?`
+  return new UnexpectedResponse(message, {cause: error})
+}
+
+/** The name of the node may have been set long ago, in a variable or a profile. */
+function withNodeAdvice({message, subject, exit}: NodeNotRunning, {nodeSource = '--node'}: ErrorContext) {
+  return new ToolError(`${message} Set the URL of ${subject}, or do without ${nodeSource}.`, exit)
+}
+
+async function toOriginalText(error: BrokerError, {texts, wantsObject, findNode}: ErrorContext): Promise<ToolError> {
+  const found = texts[error.name]?.(error.subject)
+  if (!found) return error
+  const {text, exit, json} = found
+  if (!json || !wantsObject) return new ToolError(text, exit, {layout: 'block'})
+  const object = {message: json, node: await findNode(), result: 'error'}
+  return new ToolError(JSON.stringify(object), exit, {layout: 'bare'})
+}

@@ -1,0 +1,91 @@
+import type {Command} from '@oclif/core/command'
+import * as Flags from '@oclif/core/flags'
+import type {InferredFlags} from '@oclif/core/interfaces'
+import {resolveCluster} from '../../config/clusters.js'
+import type {Settings} from '../../config/resolve.js'
+import {UsageError} from '../../lib/errors.js'
+import {listed} from '../../lib/text.js'
+import {vhost as vhosts} from '../../operations/definitions/kinds/index.js'
+import {fullNameIn} from '../../operations/definitions/load/naming.js'
+import {toWanted} from '../../operations/definitions/load/reader.js'
+import {Comparison} from '../../operations/definitions/plan/comparison.js'
+import type {Change} from '../../operations/definitions/plan/plan.js'
+import {describeTarget, OldCluster} from '../../operations/migrate/clusters.js'
+import {translate} from '../../operations/migrate/definitions.js'
+import {printLine, remark} from '../../output/streams.js'
+import {vhost} from '../parser/flags.js'
+import {PlanCommand} from './plan.js'
+
+export const clusters = {
+  from: Flags.string({helpValue: '<cluster>', summary: 'Old cluster: a profile or a URL'}),
+  to: Flags.string({helpValue: '<cluster>', summary: 'New cluster: a profile or a URL (default: the usual one)'}),
+  ...vhost,
+}
+
+export const queueType = {
+  'queue-type': Flags.string({
+    helpValue: '<type>',
+    summary: 'Type that durable classic queues get on the new cluster: quorum or classic (default: as they are)',
+  }),
+}
+
+/** A command between two clusters, where `http` is the new one. What it needs to know later stands in the new cluster. */
+export abstract class MigrationCommand<T extends typeof Command> extends PlanCommand<T> {
+  static override forOne = 'it moves applications between two'
+  static override section = 'Definitions'
+  static override guides = ['blue-green-upgrade']
+  static override access = 'the administrator tag on both clusters'
+
+  protected old!: OldCluster
+
+  private get sides() {
+    return this.flags as unknown as InferredFlags<typeof clusters & typeof queueType>
+  }
+
+  protected override get allowed() {
+    return {}
+  }
+
+  protected override validate() {
+    const {from, 'queue-type': type = 'quorum'} = this.sides
+    if (type !== 'quorum' && type !== 'classic') throw new UsageError('--queue-type takes quorum or classic')
+    if (from === undefined) throw new UsageError('--from is missing: name the old cluster')
+  }
+
+  protected override findSettings(): Promise<Settings> {
+    const {to} = this.sides
+    return to === undefined ? super.findSettings() : resolveCluster(to, this.flags, process.env)
+  }
+
+  protected override async prepare() {
+    await super.prepare()
+    const flags = {...this.flags, vhost: undefined}
+    this.old = await OldCluster.connect(String(this.sides.from), flags, this.rehearsal?.recorder)
+  }
+
+  override async finally() {
+    await this.old?.http.close()
+    await super.finally()
+  }
+
+  /** Says what was done. If a program reads the output, the sentence is kept out of it. */
+  protected printEnd(sentence: string): void {
+    if (this.formatterName === 'json') remark(sentence)
+    else printLine(sentence)
+  }
+
+  /** All virtual hosts, unless --vhost names one. What the new cluster has already may belong to somebody else, and stays. */
+  protected override async compare() {
+    const {'queue-type': type} = this.sides
+    const target = await describeTarget(this.http, type)
+    const {definitions, notes} = await translate(this.old.http, target, this.askedVhost)
+    const wanted = await toWanted(this.old.name, definitions, {defaultVhost: '/'})
+    const leaves = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
+    const comparison = await Comparison.of(this.http, {...wanted, notes}, {leaves})
+    for (const change of comparison.left) notes.push(stayingNote(change))
+    return comparison
+  }
+}
+
+const stayingNote = (change: Change): string =>
+  `${fullNameIn(change)} has another ${listed(change.differences.map(({path}) => path))} on the new cluster, and stays as it is`

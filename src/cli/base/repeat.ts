@@ -1,0 +1,72 @@
+import {setTimeout} from 'node:timers/promises'
+import {now} from '../../client/http/deadline.js'
+import {type Exit, ToolError} from '../../lib/errors.js'
+import {Capture, captured} from '../../output/capture.js'
+import type {Invocation} from '../parser/invocation.js'
+import {type CommandClass, createCommand} from '../parser/load.js'
+import {BrokerCommand} from './broker.js'
+import {CheckCommand} from './check.js'
+import {ListCommand} from './list.js'
+
+const pauseMs = 500
+
+/** After these, the same command may pass later. */
+const mayPass: ReadonlySet<Exit> = new Set<Exit>(['dataError', 'unavailable', 'temporary'])
+
+/** Commands that only ask, beside checks and lists. */
+const asking = ['authenticate_user', 'node_health_check', 'ping', 'plugins:is_enabled']
+
+/** Whether a command only asks the broker, so that it can be repeated. */
+export function isQuestion(id: string, Class: CommandClass): boolean {
+  const {prototype, reason, verifyWith} = Class
+  if (reason !== undefined || verifyWith !== undefined || !(prototype instanceof BrokerCommand)) return false
+  return asking.includes(id) || prototype instanceof CheckCommand || prototype instanceof ListCommand
+}
+
+/**
+ * Repeats a command until it passes.
+ *
+ * @param seconds how long to go on
+ * @param say is told why the command is still to be repeated
+ * @returns the output of the command
+ * @throws ToolError (75) when the time is over, and any error that will not go away by itself
+ */
+export async function repeatUntilPassed(
+  Class: CommandClass,
+  invocation: Invocation,
+  seconds: number,
+  say: (reason: string) => void,
+): Promise<Capture> {
+  const end = now() + seconds * 1000
+  let reason = ''
+  let passedAt: number | undefined
+  for (;;) {
+    let waitMs = pauseMs
+    const left = Math.max(1, Math.ceil((end - now()) / 1000))
+    const options = new Map([...invocation.options, ['timeout', [`${left}`]]])
+    const command = createCommand(Class, {...invocation, options})
+    const capture = new Capture()
+    const start = now()
+    const error = await captured(capture, () => command.start()).catch((thrown: unknown) => thrown)
+    if (error === undefined) {
+      passedAt ??= start
+      const lasting = command instanceof CheckCommand ? command.secondsToLast : 0
+      if (start - passedAt >= lasting * 1000) return capture
+      waitMs = Math.min(pauseMs, passedAt + lasting * 1000 - now())
+      say(`it passes now, and must still pass after ${lasting} seconds`)
+    } else {
+      if (!(error instanceof ToolError) || !mayPass.has(error.exit)) throw error
+      passedAt = undefined
+      reason = error.message.replace(/^Error: /, '')
+      say(reason)
+    }
+    if (now() + waitMs >= end) throw tooLate(invocation.name, seconds, passedAt === undefined ? reason : '')
+    await setTimeout(waitMs)
+  }
+}
+
+const tooLate = (name: string, seconds: number, reason: string) =>
+  new ToolError(
+    `${name} did not pass within ${seconds} ${seconds === 1 ? 'second' : 'seconds'}: ${reason || 'it has passed only just now, and its numbers may be old.'}`,
+    'temporary',
+  )

@@ -1,0 +1,59 @@
+import {setTimeout} from 'node:timers/promises'
+
+import type {Command} from '@oclif/core/command'
+import {termMap} from '../../lib/erlang/term.js'
+import {TimedOut, ToolError} from '../../lib/errors.js'
+import {withProgress} from '../../output/streams.js'
+import {NodeCommand} from './node.js'
+
+const pollMs = 500
+
+/**
+ * Repeats a question until there is no obstacle left. People at a terminal see the obstacle.
+ *
+ * @param findObstacle returns a sentence, or `undefined` when there is nothing more to wait for
+ */
+export async function waitFor(findObstacle: () => Promise<string | undefined>): Promise<void> {
+  let latest = ''
+  const describe = () => latest && `Waiting: ${latest}`
+  await withProgress({kind: 'work', describe}, async () => {
+    for (let reason = await findObstacle(); reason !== undefined; reason = await findObstacle()) {
+      latest = reason
+      await setTimeout(pollMs)
+    }
+  })
+}
+
+const alone = 'Target node seems to be the only one in a single node cluster, the'
+
+/** A command that waits until a node reports something. */
+export abstract class WaitCommand<T extends typeof Command> extends NodeCommand<T> {
+  static override isReadOnly = true
+
+  /** The sentence for when the time is over. */
+  protected abstract readonly complaint: string
+
+  protected override async work(): Promise<void> {
+    try {
+      await waitFor(() => this.findObstacle())
+    } catch (error) {
+      throw error instanceof TimedOut && error.limit === 'deadline' ? await this.stillWaitingError() : error
+    }
+    if (this.wantsObject) await this.printValue(termMap({node: `${this.flags.node}`, result: 'ok'}))
+  }
+
+  /** Asks the broker. Returns a sentence that says why the command still waits, or `undefined` when it need not. */
+  protected abstract findObstacle(): Promise<string | undefined>
+
+  protected async stillWaitingError(): Promise<ToolError> {
+    if (!this.wantsObject) return new ToolError(this.complaint, 'unavailable', {layout: 'block'})
+    const object = termMap({message: this.complaint, node: `${this.flags.node}`, result: 'error'})
+    return new ToolError((await this.valueText(object)).trimEnd(), 'unavailable', {layout: 'bare'})
+  }
+
+  /** For a command that waits for other nodes, in a cluster that has none. */
+  protected async printDoesNotApply(): Promise<void> {
+    if (this.wantsObject) await this.printValue(termMap({message: `${alone} check does not apply`, result: 'ok'}))
+    else if (!this.isQuiet) await this.printValue(`${alone} command does not apply`)
+  }
+}

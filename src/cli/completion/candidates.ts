@@ -1,0 +1,116 @@
+import {cellForTerminal} from '../../output/terminal.js'
+import {findCommand} from '../parser/find_command.js'
+import {argumentsOf, globals, optionsOf, originalOptionsOf} from '../parser/flags.js'
+import type {Invocation} from '../parser/invocation.js'
+import {type CommandClass, loadCommand} from '../parser/load.js'
+import {commandsOf, readManifest} from '../parser/manifest.js'
+import {indexOfArgument, isOption, optionTyped, type Switches, scan} from '../parser/tokenize.js'
+import {describeTopic, type Tool} from '../parser/tools.js'
+import {readValues} from '../parser/values.js'
+import type {Offer} from './offer.js'
+import {type Place, valuesAt} from './values.js'
+
+/**
+ * Finds what the last word can become.
+ * @throws ToolError for settings that cannot be used
+ */
+export async function findCandidates(words: readonly string[], tool: Tool, env: NodeJS.ProcessEnv): Promise<Offer> {
+  const before = words.slice(0, -1)
+  const start = words.at(-1) ?? ''
+  const found = await findCommand(before, {tool, manifest: readManifest(tool)})
+  const Class = found.command && (await loadCommand(found.command.id))
+  if (Class?.takesAll || found.command?.id === 'help') return findCandidates(await withoutCommand(words), tool, env)
+  const options = !Class ? globals : tool.isOriginal ? originalOptionsOf(Class) : optionsOf(Class)
+  const offer = await offerAt({found, Class, options, before, start, env})
+  const candidates = offer.candidates.filter(
+    ({value}) => value !== '' && value.startsWith(start) && cellForTerminal(value) === value,
+  )
+  return {...offer, candidates}
+}
+
+/** The words of the command that another one takes, such as `explain`. */
+const withoutCommand = async (words: readonly string[]) => words.toSpliced(await indexOfArgument(words, 0, globals), 1)
+
+interface Cursor {
+  found: Invocation
+  Class: CommandClass | undefined
+  options: Switches
+  before: readonly string[]
+  start: string
+  env: NodeJS.ProcessEnv
+}
+
+async function offerAt({found, Class, options, before, start, env}: Cursor): Promise<Offer> {
+  const given = await scan(found.words, options)
+  const {flags} = await readValues({args: [], options: given.options}, {args: {}, flags: options})
+  const place = {id: found.command?.id ?? '', Class, flags, env}
+  const hasEnded = before.includes('--')
+  const last = before.at(-1) ?? ''
+  const open = !hasEnded && isOption(last) ? optionTyped(last, options) : undefined
+  if (open !== undefined && options[open]?.type === 'option')
+    return withoutOptions(await offerValues(open, options, place, start))
+  if (!hasEnded && start.startsWith('-')) return offerOptions(start, options, given.options, place)
+  if (!Class) return offerCommands(found)
+  const name = argumentAt(argumentsOf(Class, given.options), given.args.length - found.nameLength)
+  if (name === undefined)
+    return start === '' && !hasEnded ? offerOptions(start, options, given.options, place) : {candidates: []}
+  const offer = await valuesAt({...place, name, kind: name, isArgument: true, start})
+  return hasEnded ? offer : withoutOptions(offer)
+}
+
+/** The name of an argument; the last one may be repeated. */
+function argumentAt(args: CommandClass['args'], index: number): string | undefined {
+  const names = Object.keys(args)
+  const last = names.at(-1)
+  return names[index] ?? (last !== undefined && args[last]?.multiple ? last : undefined)
+}
+
+const offerValues = (name: string, options: Switches, place: Place, start: string): Promise<Offer> => {
+  const kind = /^<(.*)>$/.exec((options[name] as {helpValue?: string}).helpValue ?? '')?.[1] ?? ''
+  return valuesAt({...place, name, kind, isArgument: false, start})
+}
+
+/** A name that begins with a dash would be taken for an option. */
+const withoutOptions = (offer: Offer): Offer => ({
+  ...offer,
+  candidates: offer.candidates.filter(({value}) => !isOption(value)),
+})
+
+function offerCommands({manifest, tool, topic, name}: Invocation): Offer {
+  if (name !== '') return {candidates: []}
+  const commands = [...commandsOf(manifest, topic).values()].map(({name: value, entry: {summary}}) => ({
+    value,
+    summary,
+  }))
+  const topics = topic === tool.topic ? tool.subtopics : []
+  return {
+    candidates: [
+      ...commands,
+      ...topics.map((value) => ({
+        value,
+        summary: describeTopic(value),
+      })),
+    ],
+  }
+}
+
+/** Offers options, or the values of one that stands before an `=`. */
+async function offerOptions(
+  start: string,
+  options: Switches,
+  given: ReadonlyMap<string, unknown>,
+  place: Place,
+): Promise<Offer> {
+  const at = start.indexOf('=')
+  if (at !== -1) {
+    const typed = start.slice(0, at + 1)
+    const name = optionTyped(start.slice(0, at), options)
+    if (name === undefined || options[name]?.type !== 'option') return {candidates: []}
+    const {candidates, ...offer} = await offerValues(name, options, place, start.slice(at + 1))
+    return {...offer, candidates: candidates.map(({value, summary}) => ({value: `${typed}${value}`, summary}))}
+  }
+  const left = Object.entries(options).filter(
+    ([name, flag]) => !flag.hidden && (('multiple' in flag && flag.multiple) || !given.has(name)),
+  )
+  return {candidates: left.map(([name, {summary}]) => ({value: `--${name}`, summary}))}
+}

@@ -1,0 +1,43 @@
+/** What `declare_binding` and `delete_binding` share. */
+
+import * as Args from '@oclif/core/args'
+import * as Flags from '@oclif/core/flags'
+
+import type {Identity} from '../../client/api/bindings.js'
+import {timeout, vhost} from '../parser/flags.js'
+import {pairsFlag, parsePairs} from './pairs.js'
+
+export const bindingArgs = {
+  source: Args.string({required: true, description: 'Exchange that the messages come from'}),
+  destination: Args.string({required: true, description: 'Queue that they go to, or with --to-exchange an exchange'}),
+}
+
+export const bindingFlags = {
+  ...vhost,
+  'routing-key': Flags.string({helpValue: '<key>', summary: 'Routing key, or pattern for a topic exchange'}),
+  argument: pairsFlag('Argument such as x-match=any; JSON if it parses, else text; may be repeated'),
+  'to-exchange': Flags.boolean({summary: 'Take the destination for an exchange'}),
+  ...timeout,
+}
+
+type Ends = {source: string; destination: string}
+
+interface BindingFlags {
+  vhost: string
+  'routing-key'?: string | undefined
+  argument?: string[] | undefined
+  'to-exchange': boolean
+}
+
+/** The binding that a command line describes. */
+export const bindingOf = async (ends: Ends, flags: BindingFlags): Promise<Identity> => ({
+  vhost: flags.vhost,
+  ...ends,
+  destination_type: flags['to-exchange'] ? 'exchange' : 'queue',
+  routing_key: flags['routing-key'] ?? '',
+  arguments: await parsePairs('argument', flags.argument),
+})
+
+/** Such as `'events' to queue 'invoices'`. */
+export const describeBinding = ({source, destination}: Ends, flags: BindingFlags) =>
+  `'${source}' to ${flags['to-exchange'] ? 'exchange' : 'queue'} '${destination}' in vhost '${flags.vhost}'`

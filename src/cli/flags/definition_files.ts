@@ -1,0 +1,77 @@
+import {existsSync} from 'node:fs'
+
+import * as Flags from '@oclif/core/flags'
+import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
+import {findMistake, isTooDeep, type JsonObject, parseGiven} from '../../lib/json.js'
+import {replaceFile} from '../../output/files.js'
+import {NotText, readTextFile} from '../../output/input.js'
+import {readStdinText} from '../../output/input_streams.js'
+
+export const formatFlag = {
+  format: Flags.string({
+    default: 'json',
+    helpValue: '<json | erlang>',
+    summary: 'Format of the definitions; only json is supported',
+  }),
+}
+
+/**
+ * Erlang's format keeps types that JSON does not have, so it cannot be converted without loss.
+ * @throws UsageError for an unknown format; ToolError (69) for erlang
+ */
+export function expectJson(format: string): void {
+  const name = format.toLowerCase()
+  if (name !== 'json' && name !== 'erlang') throw UsageError.badArgument('Format should be either json or erlang')
+  if (name === 'json') return
+  throw new MissingFromApi('the management API supports definitions only as JSON', 'use --format json')
+}
+
+export function expectThere(path: string, what: 'File' | 'Directory'): void {
+  if (!existsSync(path)) throw UsageError.badArgument(`${what} ${path} does not exist`)
+}
+
+/** @throws ToolError (65) */
+export async function writeText(path: string, text: string): Promise<void> {
+  await replaceFile(path, text).catch((error: unknown) => {
+    throw fileError(error, path, 'write to')
+  })
+}
+
+/** Reads a file, or standard input. @throws ToolError (65) */
+export async function readText(path: string | undefined): Promise<string> {
+  if (path === undefined) return readStdinText()
+  const text = await readTextFile(path).catch((error: unknown) => {
+    throw error instanceof NotText ? error : fileError(error, path, 'read from')
+  })
+  if (text === '') throw dataError(`File ${path} is zero-sized`)
+  return text
+}
+
+/** The error does not quote the text, which may hold secrets. @throws ToolError (65) */
+export async function parseDefinitions(text: string): Promise<JsonObject> {
+  const value = await parseGiven(text).catch(async () => {
+    throw dataError(`Failed to deserialise input (format: JSON) (error: ${await reasonIn(text)})`)
+  })
+  if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
+  throw dataError('Failed to deserialise input (format: JSON) (error: it is not a JSON object)')
+}
+
+async function reasonIn(text: string): Promise<string> {
+  if (isTooDeep(text)) return 'it is nested too deeply'
+  const {place, reason} = await findMistake(text)
+  return `${place}: ${reason}`
+}
+
+function fileError(error: unknown, path: string, doing: 'write to' | 'read from'): ToolError {
+  const {code = ''} = error as NodeJS.ErrnoException
+  const texts: Record<string, string> = {
+    ENOENT: `Parent directory or file ${path} does not exist`,
+    ENOTDIR: `Parent directory of file ${path} is not a directory`,
+    ENOSPC: `No space left on device hosting ${path}`,
+    EACCES: `No permissions to ${doing} file ${path} or its parent directory`,
+    EISDIR: `Path ${path} is a directory`,
+  }
+  return dataError(texts[path === '' ? 'EISDIR' : code] ?? `Could not ${doing} file ${path}: ${code.toLowerCase()}`)
+}
+
+const dataError = (text: string) => new ToolError(text, 'dataError', {layout: 'block'})

@@ -1,0 +1,62 @@
+import * as Args from '@oclif/core/args'
+import * as Flags from '@oclif/core/flags'
+
+import type {NamedPolicy, Policy} from '../../client/api/policies.js'
+import type {Http} from '../../client/http/client.js'
+import {propertyList} from '../../lib/erlang/term.js'
+import {type JsonObject, stringify} from '../../lib/json.js'
+import {type Columns, fields} from '../../output/columns.js'
+import {integer} from '../parser/flags.js'
+import {parseObjectArgument} from './json_argument.js'
+
+export const policyArgs = {
+  name: Args.string({required: true, description: 'Name of the policy'}),
+  pattern: Args.string({required: true, description: 'Regular expression for the names that the policy applies to'}),
+  definition: Args.string({required: true, description: 'Settings as a JSON object'}),
+}
+
+export const policyFlags = {
+  priority: integer({
+    default: 0,
+    helpValue: '<priority>',
+    summary: 'Priority, a whole number; the matching policy with the highest priority applies',
+  }),
+  'apply-to': Flags.string({
+    default: 'all',
+    helpValue: '<apply-to>',
+    summary:
+      'Objects that the policy applies to: queues, exchanges or all; from 3.12 on also classic_queues, quorum_queues or streams',
+  }),
+}
+
+/** The API answers 500 if the definition is not an object, so this is checked first. */
+export async function parsePolicy(
+  http: Http,
+  {pattern, definition}: {pattern: string; definition: string},
+  {priority, 'apply-to': applyTo}: {priority: number | bigint; 'apply-to': string},
+): Promise<Policy> {
+  const settings = await parseObjectArgument(http, definition, 'The definition of a policy')
+  return {pattern, definition: settings, priority, 'apply-to': applyTo}
+}
+
+/** The definition is printed as JSON text. */
+export type ListedPolicy = Omit<NamedPolicy, 'definition'> & {definition: string}
+
+export const policyColumns = fields<ListedPolicy>()(
+  'vhost',
+  'name',
+  'pattern',
+  'apply-to',
+  'definition',
+  'priority',
+) satisfies Columns<ListedPolicy>
+
+export const stringifyDefinitions = (policies: NamedPolicy[]): Promise<ListedPolicy[]> =>
+  Promise.all(policies.map(async (policy) => ({...policy, definition: await stringify(policy.definition)})))
+
+/** For lists that print the definition as an Erlang term, not as JSON text. */
+export const mirrorColumns = {
+  ...fields<NamedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
+  ...fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition'),
+  ...fields<NamedPolicy>()('priority'),
+} satisfies Columns<NamedPolicy>

@@ -1,0 +1,33 @@
+import type {Command, Manifest} from './manifest.js'
+import type {Options} from './tokenize.js'
+import type {Tool} from './tools.js'
+
+/** One call of the program: which tool it is, which command was named, and its arguments and options. It never changes. */
+export interface Invocation {
+  readonly tool: Tool
+  readonly manifest: Manifest
+  /** All words as they were typed. */
+  readonly typed: readonly string[]
+  /** The same words, but with its meaning in the place of an alias. */
+  readonly words: readonly string[]
+  /** The topic of the command, such as `diagnostics`. */
+  readonly topic: string
+  /** The name of the command within its topic; empty if the words ended before it. */
+  readonly name: string
+  /** Missing if no command has the name. */
+  readonly command?: Command
+  /** How many words name the command: 2 for `diagnostics ping`. */
+  readonly nameLength: number
+  /** How many arguments come from an alias and were not typed. */
+  readonly aliasArguments: number
+  /** The arguments of the command, as text. */
+  readonly args: readonly string[]
+  /** The options that were given, as text. */
+  readonly options: Options
+}
+
+/** The last value that was given for an option. */
+export const lastValue = (options: Options, name: string): string | undefined => {
+  const given = options.get(name)
+  return typeof given === 'object' ? given.at(-1) : undefined
+}

@@ -1,0 +1,56 @@
+import type {ArgInput, Config} from '@oclif/core/interfaces'
+import type {FormatterName} from '../../output/formatters/index.js'
+import type {Invocation} from './invocation.js'
+import {registry} from './manifest.js'
+import type {Switches} from './tokenize.js'
+
+/** A command that is ready to run. */
+export interface Runnable {
+  /** Checks the command line without running it. @throws UsageError */
+  checkWords(): Promise<void>
+  /** Runs the command. */
+  start(): Promise<void>
+}
+
+export interface CommandClass {
+  /** Set when the class is loaded. */
+  id?: string
+  args: ArgInput
+  flags: Switches
+  /** Options that all commands of its kind take, such as all lists. */
+  sharedFlags?: Switches
+  /** Options that it has only under rmqctl's own name. */
+  ownFlags?: Switches
+  defaultFormatter: FormatterName
+  /** The columns that a list can print, by name. */
+  columns?: object
+  /** Why the management API cannot serve it, if it cannot. */
+  reason?: string
+  /** The command that shows what this one has changed; missing if it changes nothing. */
+  verifyWith?: string
+  /** Whether it is known to change nothing. */
+  isReadOnly?: boolean
+  /** Why it works with one cluster at a time, as a clause; missing if several are possible. */
+  forOne?: string | undefined
+  /** Whether its first argument is a file that it writes. */
+  writesFile?: boolean
+  /** Whether all words after its name belong to another command. */
+  takesAll?: boolean
+  /** Whether it ignores its arguments. */
+  ignoresMore?: boolean
+  new (argv: string[], config: Config): Runnable
+}
+
+const loaded = new Map<string, CommandClass>()
+
+/** Loads the class of a command from the command's own file. */
+export async function loadCommand(id: string): Promise<CommandClass> {
+  const Class = loaded.get(id) ?? ((await registry().importCommand(id))?.default as CommandClass)
+  Class.id = id
+  loaded.set(id, Class)
+  return Class
+}
+
+/** The invocation stands in for oclif's `Config`, which takes longer to load than everything else. */
+export const createCommand = (Class: CommandClass, invocation: Invocation): Runnable =>
+  new Class([...invocation.args], invocation as unknown as Config)

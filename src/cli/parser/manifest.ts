@@ -1,0 +1,141 @@
+import type {Exit} from '../../lib/errors.js'
+import {built} from './built.js'
+import type {Tool} from './tools.js'
+
+/** A command in the manifest. It is enough to find the command and to print its help, without loading its file. */
+export interface Entry {
+  id: string
+  aliases: string[]
+  summary: string
+  description?: string
+  usage: string
+  section: string
+  examples: string[]
+  guides: string[]
+  gap?: string
+  access?: string
+  /** Why the management API cannot do it; missing if it can. */
+  reason?: string
+  /** The meanings of exit codes that are particular to it, by their names in `exitCodes`. */
+  exits?: Partial<Record<Exit, string>>
+  /** Whether only rmqctl has the command, and none of RabbitMQ's tools. */
+  isOwn?: true
+  args: Record<
+    string,
+    {name: string; description?: string; required?: boolean; multiple?: boolean; secret?: 'all' | 'value'}
+  >
+  flags: Record<
+    string,
+    {
+      name: string
+      char?: string
+      helpValue?: string
+      summary?: string
+      hidden?: boolean
+      type: string
+      /** Whether the command has it only under rmqctl's own name. */
+      isOwn?: true
+    }
+  >
+  /** The columns that it prints, or that its conditions are about. */
+  columns?: string[]
+}
+
+/** A command, with the name and the topic by which it was found. */
+export interface Command {
+  name: string
+  topic: string
+  id: string
+  readonly entry: Entry
+}
+
+/** All commands, as the build has listed them. */
+export interface Manifest {
+  readonly version: string
+  readonly commands: Record<string, Entry>
+  /** The aliases of each command by its id. */
+  readonly names: Record<string, string[]>
+}
+
+/** Where the program finds its commands: in the build, or in the sources for tests and `bin/dev.js`. */
+export interface Registry {
+  /** Reads the aliases of each command by its id, and the ids that only rmqctl has. The caller may change the result. */
+  readNames(): {names: Manifest['names']; own: string[]}
+  /** Reads the whole manifest, which is much larger than the names. */
+  readManifest(): Pick<Manifest, 'version' | 'commands'>
+  /** Loads the file of a command. */
+  importCommand(id: string): Promise<{default: unknown}> | undefined
+}
+
+let current: Registry = built
+
+export const registry = (): Registry => current
+
+export function setRegistry(other: Registry): void {
+  current = other
+}
+
+/**
+ * Reads the list of a tool's commands. RabbitMQ's tools lack those that only rmqctl has. To run a command, only the names are
+ * needed: the rest is read when it is first used.
+ */
+export function readManifest(tool: Tool): Manifest {
+  const {names, own} = registry().readNames()
+  if (tool.isOriginal) for (const id of own) delete names[id]
+  let whole: Pick<Manifest, 'version' | 'commands'> | undefined
+  const all = () => (whole ??= registry().readManifest())
+  return {
+    names,
+    get version() {
+      return all().version
+    },
+    get commands() {
+      return all().commands
+    },
+  }
+}
+
+/** The commands of one topic by name. rabbitmqctl's commands have the topic ''. */
+export function commandsOf(manifest: Manifest, topic: string): Map<string, Command> {
+  const prefix = topic === '' ? '' : `${topic}:`
+  const found = Object.entries(manifest.names).flatMap(([id, aliases]) =>
+    [id, ...aliases]
+      .filter((name) => name.startsWith(prefix) && !name.slice(prefix.length).includes(':'))
+      .map((name) => command(manifest, id, topic, name.slice(prefix.length))),
+  )
+  return new Map(found.map((command) => [command.name, command]))
+}
+
+const command = (manifest: Manifest, id: string, topic: string, name: string): Command => ({
+  id,
+  topic,
+  name,
+  get entry() {
+    return manifest.commands[id] as Entry
+  },
+})
+
+/** The command that the arguments of a tool begin with. */
+export interface Lookup {
+  /** The topic that the first argument names, or the tool's own. */
+  topic: string
+  /** The name of the command, also if there is no such command; '' if there are no more arguments. */
+  name: string
+  command?: Command
+  /** The arguments after the name. */
+  rest: string[]
+}
+
+/** Finds the id of a command by its full name or by an alias. */
+const idOf = ({names}: Manifest, full: string) =>
+  Object.hasOwn(names, full) ? full : Object.keys(names).find((id) => names[id]?.includes(full))
+
+/** Finds the command that `words` begin with, for a tool: `list_queues …`, and for rmqctl `diagnostics check_alarms …`. */
+export function lookUp(manifest: Manifest, tool: Tool, words: readonly string[]): Lookup {
+  const [topic, ...behind] = tool.subtopics.includes(words[0] ?? '') ? words : [tool.topic, ...words]
+  const [name = '', ...rest] = behind
+  const full = topic ? `${topic}:${name}` : name
+  const isNamed = name !== '' && !name.includes(':')
+  const id = isNamed && idOf(manifest, full)
+  return {topic: topic ?? '', name, rest, ...(id && {command: command(manifest, id, topic ?? '', name)})}
+}

@@ -1,0 +1,46 @@
+import {ConfigError} from '../../lib/errors.js'
+import type {CommandClass} from './load.js'
+
+/** The global options that have no variable `RMQCTL_…`. docs/configuration.md lists them. */
+export const withoutVariable = [
+  'quiet',
+  'silent',
+  'formatter',
+  'print-stacktrace',
+  'print-curl',
+  'help',
+  'script-name',
+  'yes',
+] as const
+
+const variableOf = (option: string) => `RMQCTL_${option.toUpperCase().replaceAll('-', '_')}`
+
+/** Reads `1`, `true`, `0` or `false`. An empty text is false. @throws ConfigError (78) that names `source` */
+export function parseSwitch(source: string, text: string): boolean {
+  if (/^(1|true)$/i.test(text)) return true
+  if (/^(0|false|)$/i.test(text)) return false
+  throw new ConfigError(`${source} must be 1 or true, or 0 or false.`)
+}
+
+/**
+ * Whether RMQCTL_DRY_RUN is on.
+ * @throws ConfigError (78) for an invalid value, and for RMQCTL_PRINT_CURL, whose user also expects that nothing changes
+ */
+export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
+  if (parseSwitch('RMQCTL_PRINT_CURL', env.RMQCTL_PRINT_CURL ?? ''))
+    throw new ConfigError('RMQCTL_PRINT_CURL is not supported: unset it, and use --print-curl.')
+  return parseSwitch('RMQCTL_DRY_RUN', env.RMQCTL_DRY_RUN ?? '')
+}
+
+/**
+ * Whether RMQCTL_DRY_RUN adds --dry-run to a command. Read-only commands still run: a skipped health check would look like
+ * success, and a skipped list like an empty one.
+ *
+ * @throws ConfigError as `isDryRunSet` does
+ */
+export const isDryRunByVariable = ({isReadOnly, verifyWith}: CommandClass, env: NodeJS.ProcessEnv): boolean =>
+  isDryRunSet(env) && !(isReadOnly && verifyWith === undefined)
+
+/** The variables that are set and look like those of options, but have no effect. */
+export const findIgnoredVariables = (env: NodeJS.ProcessEnv): string[] =>
+  [...withoutVariable, 'allow-data-loss', 'node', 'aliases-file'].map(variableOf).filter((name) => env[name])

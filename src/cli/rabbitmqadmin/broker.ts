@@ -1,0 +1,93 @@
+import type {Http} from '../../client/http/client.js'
+import {whenInterrupted} from '../../output/signals.js'
+import {complain, printLine} from '../../output/streams.js'
+import {type Configuration, isOn} from './configuration.js'
+import {connect} from './connection.js'
+import {explainFailure} from './explain_failure.js'
+import {Failure} from './failures.js'
+
+/** What the options say about the work itself. */
+interface Settings {
+  format: string
+  /** The virtual host, if one was chosen. */
+  vhost: string | undefined
+  /** The virtual host to use otherwise, unless a command works on all of them. */
+  declareVhost: string
+  sort: string | undefined
+  isSortReversed: boolean
+  depth: number
+  /** Whether a depth was chosen. Then all columns are printed. */
+  hasDepth: boolean
+  isVerbose: boolean
+}
+
+function parseDepth(text = '1'): number {
+  if (/^\d+$/.test(text)) return Number(text)
+  throw new Failure(`The depth must be a whole number, not ${text}.`)
+}
+
+/** A connection to a broker, and how to speak about it. */
+export class Broker {
+  readonly #requestTimeout: number
+
+  private constructor(
+    readonly http: Http,
+    readonly settings: Settings,
+    requestTimeout: number,
+  ) {
+    this.#requestTimeout = requestTimeout
+  }
+
+  static async connect(configuration: Configuration, env: NodeJS.ProcessEnv): Promise<Broker> {
+    const {http, vhost, requestTimeout} = await connect(configuration, env)
+    const {values} = configuration
+    const settings = {
+      format: values.format ?? 'table',
+      vhost: values.vhost || vhost,
+      declareVhost: values.declare_vhost ?? '/',
+      sort: values.sort,
+      isSortReversed: isOn(values.sort_reverse),
+      depth: parseDepth(values.depth),
+      hasDepth: values.depth !== undefined,
+      isVerbose: isOn(values.verbose ?? 'True'),
+    }
+    return new Broker(http, settings, requestTimeout)
+  }
+
+  /** The host that answers, for messages. */
+  get host(): string {
+    return new URL(this.http.url).hostname
+  }
+
+  /** Prints a remark, unless `--quiet` is given. */
+  say(sentence: string): void {
+    if (this.settings.isVerbose) printLine(sentence)
+  }
+
+  /**
+   * Sends requests. If one of them fails, the error has the words of the original.
+   * @param address what the original calls the object: its path and query below `/api`
+   */
+  async send<T>(address: string, requests: (http: Http) => Promise<T>): Promise<T> {
+    const stopWatching = this.#watch()
+    try {
+      return await requests(this.http)
+    } catch (error) {
+      const {pathname} = new URL(this.http.url)
+      throw explainFailure(error, `${pathname.replace(/\/$/, '')}/api${address}`, this.#requestTimeout)
+    } finally {
+      stopWatching()
+    }
+  }
+
+  /** If a change is interrupted, says that it may have taken effect. */
+  #watch(): () => void {
+    const {changes} = this.http
+    let stopWatching = () => {}
+    changes.onFirst = async () => {
+      const {summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
+      stopWatching = whenInterrupted(() => complain(summarizeChanges(changes)))
+    }
+    return () => stopWatching()
+  }
+}

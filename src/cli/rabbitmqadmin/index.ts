@@ -1,0 +1,69 @@
+import {exitCodes, rabbitmqadminExitCodes, ToolError} from '../../lib/errors.js'
+import {complain, print} from '../../output/streams.js'
+import {withoutSecrets} from '../parser/masking.js'
+import {isDryRunSet} from '../parser/variables.js'
+import {Broker} from './broker.js'
+import {commands} from './commands.js'
+import {completionScript} from './completion.js'
+import {configure, isOn} from './configuration.js'
+import {withOwnOptions} from './explain_failure.js'
+import {Failure, Refusal} from './failures.js'
+import {help, optionHelp} from './help.js'
+import {parseCommandLine} from './options.js'
+
+/** The release of RabbitMQ whose rabbitmqadmin this is. */
+const version = '4.0.5'
+
+/**
+ * Runs a command line of rabbitmqadmin, version 1.
+ * @returns the exit code
+ */
+export async function runRabbitmqadmin(argv: readonly string[]): Promise<number> {
+  try {
+    await run(argv)
+    return exitCodes.success
+  } catch (error) {
+    return reportFailure(error)
+  }
+}
+
+async function run(argv: readonly string[]): Promise<void> {
+  const {values: typed, words} = parseCommandLine(withoutScriptName(argv))
+  if (typed.help) return print(optionHelp())
+  if (typed.version) return print(`rabbitmqadmin ${version}\n`)
+  const configuration = configure(typed, process.env)
+  if (isOn(configuration.values.bash_completion)) return print(completionScript(Object.keys(commands)))
+  const [verb, ...rest] = words
+  if (verb === undefined) throw new Refusal('Action not specified')
+  if (verb === 'help') return print(help(rest))
+  const command = Object.hasOwn(commands, verb) ? commands[verb] : undefined
+  if (!command) throw new Refusal(`Action ${verb} not understood`)
+  if (isDryRunSet(process.env) && verb !== 'list' && verb !== 'show')
+    throw new Failure(`RMQCTL_DRY_RUN is set, and rabbitmqadmin has no dry run: ${verb} was not run.`)
+  const broker = await Broker.connect(configuration, process.env)
+  try {
+    await command(broker, rest)
+  } finally {
+    await broker.http.close()
+  }
+}
+
+/** Leaves out `--script-name rabbitmqadmin`, which has done its work. */
+function withoutScriptName(argv: readonly string[]): string[] {
+  const at = argv.findIndex((word) => /^--script-name(=|$)/.test(word))
+  const length = argv[at] === '--script-name' ? 2 : 1
+  return argv.filter((_, i) => at === -1 || i < at || i >= at + length)
+}
+
+function reportFailure(error: unknown): number {
+  if (error instanceof Refusal || error instanceof Failure) {
+    complain(withoutSecrets(error.report))
+    return error.exitCode
+  }
+  const message = error instanceof Error ? error.message : String(error)
+  const isOurs = !(error instanceof ToolError)
+  complain(
+    withoutSecrets(new Failure(isOurs ? `This is a fault of rmqctl: ${message}` : withOwnOptions(message)).report),
+  )
+  return rabbitmqadminExitCodes.failure
+}

@@ -1,0 +1,115 @@
+import {open, rm} from 'node:fs/promises'
+import type {Received} from '../../client/api/messages.js'
+import {expectList, expectObject} from '../../client/http/validate.js'
+import type {JsonObject} from '../../lib/json.js'
+import {counted} from '../../lib/text.js'
+import {Keepsakes} from '../../operations/messages/backup/recovery_buffer.js'
+import {deliver} from '../../output/delivery.js'
+import {readBytes} from '../../output/input_streams.js'
+import {whenInterrupted} from '../../output/signals.js'
+import {complain, print} from '../../output/streams.js'
+import type {Broker} from './broker.js'
+import {Failure, Refusal} from './failures.js'
+import {expectFormat, formatList} from './formats.js'
+import * as objects from './objects.js'
+import {fillIn, parseWords} from './words.js'
+
+/** Publishes a message. Without a `payload`, it is read from stdin. */
+export async function publishMessage(broker: Broker, words: readonly string[]): Promise<void> {
+  const body = await parseWords(words, objects.publish, broker.settings)
+  const path = fillIn(objects.publish.path, body)
+  const message = 'payload' in body ? body : {...body, payload: await readBase64(), payload_encoding: 'base64'}
+  const {value, source} = await broker.send(path, (http) => http.submit(path, message))
+  const {routed} = expectObject<{routed: boolean}>(value, {routed: 'boolean'}, source)
+  broker.say(routed ? 'Message published' : 'Message published but NOT routed')
+}
+
+const readBase64 = async () => (await readBytes('-')).toString('base64')
+
+/** Older releases, such as 4.0, fail at other words with an error of the server. */
+const ackModes = ['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false']
+
+/** Prints messages, or writes the payload of one to a file. */
+export async function getMessages(broker: Broker, words: readonly string[]): Promise<void> {
+  const {settings} = broker
+  const format = expectFormat(settings.format)
+  const body = await parseWords(words, objects.get, settings)
+  const path = fillIn(objects.get.path, body)
+  const {payload_file: file, ackmode, count} = body
+  if (!ackModes.includes(String(ackmode)))
+    throw new Failure(`Invalid ackmode value: ${ackmode}. Valid values are: ${ackModes.join(', ')}`)
+  if (file && count !== '1') throw new Refusal('Cannot get multiple messages using payload_file')
+  const get = async () => {
+    const {value, source} = await broker.send(path, (http) => http.submit(path, body))
+    return expectList<JsonObject>(value, {}, source)
+  }
+  const output = async (request: Get) => {
+    const messages = file ? await writePayload(String(file), request) : await request()
+    const columns = file ? ['routing_key', 'exchange', 'message_count', 'payload_bytes', 'redelivered'] : []
+    print(await formatList(messages, format, {...settings, columns}))
+  }
+  if (String(ackmode).endsWith('_requeue_true')) await output(get)
+  else await withRecoveryFile(String(body.queue), get, output)
+}
+
+type Get = () => Promise<JsonObject[]>
+
+/**
+ * Saves removed messages to a file if their output fails or is interrupted. They are not read before they are removed,
+ * as by `get_messages`: scripts that share a queue rely on the single request to get each message once.
+ */
+async function withRecoveryFile(queue: string, get: Get, output: (get: Get) => Promise<void>): Promise<void> {
+  let removal: Promise<JsonObject[]> | undefined
+  let saving: Promise<void> | undefined
+  const save = () => (saving ??= saveRemoved(queue, removal))
+  const release = whenInterrupted(save)
+  try {
+    await output(() => (removal = get()))
+    await deliver()
+  } catch (error) {
+    await save()
+    throw error
+  } finally {
+    // Otherwise the program would end before an interruption has saved the messages.
+    await saving
+    release()
+  }
+}
+
+async function saveRemoved(queue: string, removal: Promise<JsonObject[]> | undefined): Promise<void> {
+  const messages = (await removal?.catch(() => undefined)) ?? []
+  const removed = new Keepsakes()
+  removed.add(messages.map((message) => ({...message, queue}) as unknown as Received))
+  const saved = await removed.write()
+  if (!saved) return
+  const {count, file, lines} = saved
+  const copy =
+    file === undefined
+      ? `No copy can be saved, so here it is:\n${lines}`
+      : `A copy is in ${file}, which rmqctl publish_message --from restores.`
+  complain(`The output may lack ${counted(count, 'message')} removed from '${queue}'. ${copy}`)
+}
+
+/** Opens the file first, so that no message is taken from its queue that then cannot be written. */
+async function writePayload(path: string, get: Get): Promise<JsonObject[]> {
+  const fail = ({code}: NodeJS.ErrnoException) => {
+    throw new Failure(`The file ${path} cannot be written (${code}).`)
+  }
+  const file = await open(path, 'a').catch(fail)
+  let isWritten = false
+  try {
+    const messages = await get()
+    const [message] = messages
+    if (!message) throw new Failure('The queue is empty: no file was written.')
+    const {payload, payload_encoding: encoding} = message
+    await file.truncate().catch(fail)
+    await file.writeFile(Buffer.from(String(payload), encoding === 'base64' ? 'base64' : 'utf8')).catch(fail)
+    await file.sync().catch(fail)
+    isWritten = true
+    return messages
+  } finally {
+    const {size} = await file.stat()
+    await file.close()
+    if (!isWritten && size === 0) await rm(path, {force: true})
+  }
+}

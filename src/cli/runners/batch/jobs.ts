@@ -1,0 +1,104 @@
+import type {Http} from '../../../client/http/client.js'
+import type {Settings} from '../../../config/resolve.js'
+import {ToolError} from '../../../lib/errors.js'
+import {Capture, captured} from '../../../output/capture.js'
+import {ActionCommand} from '../../base/action.js'
+import {BaseCommand, type Rehearsal} from '../../base/base.js'
+import {BrokerCommand} from '../../base/broker.js'
+import {printHelp} from '../../help/index.js'
+import {findCommand} from '../../parser/find_command.js'
+import {connection, selectsObjects} from '../../parser/flags.js'
+import {type Invocation, lastValue} from '../../parser/invocation.js'
+import {createCommand, loadCommand} from '../../parser/load.js'
+import {mask, nameWithoutSecrets} from '../../parser/masking.js'
+import {readOptions} from '../../parser/read_options.js'
+import {runCaptured} from '../../parser/report_error.js'
+import {type Claims, claimsOf, claimsOfAll} from './conflicts.js'
+import type {Line} from './lines.js'
+
+/** What the commands of a batch take from the `batch` command itself. */
+export interface Batch {
+  invocation: Invocation
+  settings: Settings
+  http: Http
+  quiet: boolean
+  silent: boolean
+  /** Set under `explain` and `--print-curl`. */
+  rehearsal: Rehearsal | undefined
+}
+
+/** One command of a batch. */
+export class Job {
+  readonly capture = new Capture()
+  /** Missing until the command has ended. */
+  exitCode: number | undefined
+
+  constructor(
+    readonly line: number,
+    readonly claims: Claims,
+    /** Whether it changes something, so that its output only says that it did. */
+    readonly isChange: boolean,
+    private readonly invocation: Invocation,
+    private readonly start: () => Promise<void>,
+  ) {}
+
+  /** The command line, with stars in the place of secrets. */
+  get shown(): readonly string[] {
+    const {words, command, nameLength} = this.invocation
+    return mask(words, command, nameLength)
+  }
+
+  async run(): Promise<void> {
+    this.exitCode = await runCaptured(this.capture, this.invocation, this.start)
+  }
+}
+
+/** Options for the whole program, which a line of a batch cannot change. */
+const ofProgram = [...Object.keys(connection), 'script-name', 'aliases-file']
+
+/**
+ * Reads a line of a batch as the program reads its command line, and checks it without asking the broker.
+ *
+ * @throws ToolError
+ */
+export async function prepareJob({number, words}: Line, batch: Batch): Promise<Job> {
+  const found = await findCommand(words, batch.invocation)
+  const {command, name, options} = found
+  if (!command) throw new ToolError(`there is no command '${nameWithoutSecrets(name, words)}'`, 'usage')
+  if (command.id === batch.invocation.name) throw new ToolError('a batch cannot contain another batch', 'usage')
+  const foreign = ofProgram.find((option) => options.has(option))
+  if (foreign) throw new ToolError(`--${foreign} applies to the whole batch, not to one line`, 'usage')
+
+  const Class = await loadCommand(command.id)
+  const invocation = withQuiet(await readOptions(found, Class), batch)
+  if (invocation.options.has('to'))
+    throw new ToolError('--to names another cluster, but all lines of a batch use the same one', 'usage')
+  const vhost = lastValue(invocation.options, 'vhost') ?? batch.settings.vhost
+  // With --match or --where, nobody knows yet which objects it will change.
+  const isNamed = !selectsObjects(Class, invocation.options)
+  const claims = isNamed ? claimsOf(command.id, vhost, invocation.args) : claimsOfAll
+  if (invocation.options.get('help') === true)
+    return new Job(number, claims, false, invocation, () => printHelp(invocation))
+  if (Class.reason !== undefined || (batch.settings.isViaAlways && Class.prototype instanceof BrokerCommand))
+    throw new ToolError("a batch cannot run commands that need the node's own tool", 'usage')
+  const create = () => {
+    const created = createCommand(Class, invocation)
+    if (created instanceof BrokerCommand) created.adopt(batch.settings, batch.http)
+    if (batch.rehearsal && created instanceof BaseCommand) created.rehearsal = {recorder: batch.rehearsal.recorder}
+    return created
+  }
+  // The check sees the same kind of streams as the run.
+  await captured(new Capture(), () => create().checkWords())
+  // The command is created again when its turn comes: while thousands wait, their words take the least memory.
+  const isChange = Class.prototype instanceof ActionCommand && Class.verifyWith !== undefined
+  return new Job(number, claims, isChange, invocation, () => create().start())
+}
+
+/** A quiet batch has quiet commands. */
+function withQuiet(invocation: Invocation, {quiet, silent}: Batch): Invocation {
+  if (!quiet && !silent) return invocation
+  const options = new Map(invocation.options)
+  if (quiet) options.set('quiet', true)
+  if (silent) options.set('silent', true)
+  return {...invocation, options}
+}

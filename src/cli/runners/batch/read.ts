@@ -1,0 +1,44 @@
+import {ToolError} from '../../../lib/errors.js'
+import {readTextFileSync} from '../../../output/input.js'
+import {readStdinText} from '../../../output/input_streams.js'
+import {type Batch, type Job, prepareJob} from './jobs.js'
+import {type InvalidLine, splitLines} from './lines.js'
+
+/** Reads the text of a batch from a file, or from stdin for `-`. @throws ToolError (65) */
+export async function readBatch(file: string): Promise<string> {
+  if (file === '-') return readStdinText()
+  try {
+    return readTextFileSync(file)
+  } catch (error) {
+    throw new ToolError(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`, 'dataError')
+  }
+}
+
+/** Checks all commands of a batch. @throws ToolError (64) that names each invalid line */
+export async function prepareJobs(text: string, batch: Batch): Promise<Job[]> {
+  const {lines, invalid} = splitLines(text)
+  const jobs: Job[] = []
+  for (const line of lines) {
+    try {
+      jobs.push(await prepareJob(line, batch))
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      invalid.push({number: line.number, message: error.message})
+    }
+  }
+  if (invalid.length === 0) return jobs
+  throw new ToolError(`nothing was run: ${list(invalid)}`, 'usage')
+}
+
+function list(invalid: readonly InvalidLine[]): string {
+  const sorted = invalid.toSorted((a, b) => a.number - b.number)
+  const shown = sorted.slice(0, 20).map(
+    ({number, message}) =>
+      `line ${number}: ${message
+        .trim()
+        .replace(/\s*\n\s*/g, ' ')
+        .replace(/\.$/, '')}`,
+  )
+  if (sorted.length > shown.length) shown.push(`and ${sorted.length - shown.length} more lines`)
+  return `${shown.join('; ')}.`
+}

@@ -1,0 +1,92 @@
+import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
+import {exitCodes, findExit, ToolError} from '../../../lib/errors.js'
+import {shellWords} from '../../../lib/shell_quote.js'
+import type {Job} from './jobs.js'
+
+/** The result of a command as a row. A command that did not run has no exit code. */
+export const toRow = ({line, shown, exitCode, capture}: Job): Row => [
+  ['line', line],
+  ['command', shellWords(shown)],
+  ['exit_code', exitCode ?? atom('nil')],
+  ['stdout', binaryTerm(capture.bytes)],
+  ['stderr', capture.err],
+]
+
+/** Prints the output of the commands in their order. */
+export class Printer {
+  #next = 0
+  #isDue = false
+  #out: Buffer[] = []
+
+  constructor(
+    readonly jobs: readonly Job[],
+    readonly write: {out: (bytes: Buffer) => void; err: (text: string) => void},
+    /** Whether to leave out that changes have succeeded. */
+    readonly isBrief = false,
+  ) {}
+
+  /** Prints soon, together with other output: each write takes time. */
+  flushSoon(): void {
+    if (this.#isDue) return
+    this.#isDue = true
+    setImmediate(() => this.flush())
+  }
+
+  /** Prints the output up to the first command that is not done. */
+  flush(): void {
+    this.#isDue = false
+    for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) {
+      const {line, capture, exitCode, isChange} = job
+      if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out.push(capture.bytes)
+      if (capture.err) this.#complain(capture.err)
+      if (exitCode !== exitCodes.success)
+        this.#complain(`Line ${line} failed with code ${exitCode}: ${shellWords(job.shown)}\n`)
+    }
+    this.#writeOut()
+  }
+
+  /** Writes earlier output first, in case both streams go to the same terminal. */
+  #complain(text: string): void {
+    this.#writeOut()
+    this.write.err(text)
+  }
+
+  #writeOut(): void {
+    this.write.out(Buffer.concat(this.#out))
+    this.#out = []
+  }
+}
+
+/**
+ * Makes the error for a batch that was not completed.
+ *
+ * @param cause why it ended early, if not because a command failed
+ */
+export function summarizeFailures(jobs: readonly Job[], cause?: string): ToolError | undefined {
+  const done = jobs.filter(({exitCode}) => exitCode === exitCodes.success)
+  const failed = jobs.filter(({exitCode}) => exitCode !== undefined && exitCode !== exitCodes.success)
+  const left = jobs.filter(({exitCode}) => exitCode === undefined)
+  if (failed.length === 0 && left.length === 0) return undefined
+  const parts = [
+    ...(done.length > 0 ? [`done: ${linesOf(done)}`] : []),
+    ...(failed.length > 0 ? [`failed: ${linesOf(failed)}`] : []),
+    ...(left.length > 0 ? [`not run: ${linesOf(left)}`] : []),
+  ]
+  const [first] = failed
+  const exit = done.length > 0 || !first ? 'partial' : findExit(first.exitCode ?? exitCodes.software)
+  return new ToolError(`${cause ?? 'not all commands succeeded'}; ${parts.join('; ')}.`, exit)
+}
+
+/** Such as `lines 1 to 4, 7`. */
+function linesOf(jobs: readonly Job[]): string {
+  const numbers = jobs.map(({line}) => line)
+  const ranges: [from: number, to: number][] = []
+  for (const number of numbers) {
+    const last = ranges.at(-1)
+    if (last && number === last[1] + 1) last[1] = number
+    else ranges.push([number, number])
+  }
+  const shown = ranges.slice(0, 20).map(([from, to]) => (from === to ? `${from}` : `${from} to ${to}`))
+  if (ranges.length > shown.length) shown.push('…')
+  return `${numbers.length === 1 ? 'line' : 'lines'} ${shown.join(', ')}`
+}

@@ -1,0 +1,37 @@
+import type {Recorder} from '../../../client/http/recorder.js'
+import {shellWords} from '../../../lib/shell_quote.js'
+import type {Rehearsal} from '../../base/base.js'
+import type {Entry} from '../../parser/manifest.js'
+import {withoutSecrets} from '../../parser/masking.js'
+
+/** How many characters of a body to show. Definitions may have many more. */
+const longest = 2000
+
+/** Says what would serve a command, with which requests or which command line, and why. */
+export function explanation(name: string, {gap}: Entry, {route, call, recorder}: Rehearsal): string {
+  if (route === 'local') return `${name} is answered by this program: nothing is sent to a broker or a node.`
+  if (!call)
+    return [`${name} is served by the management API.`, ...requestsOf(recorder), ...describeGap(gap)].join('\n')
+  const stdin = call.stdin === undefined ? [] : ['The password goes to its standard input.']
+  return [
+    `${name} is served by the node's own tool, reached by ${call.source}, ${call.why}:`,
+    shellWords(call.shown),
+    ...stdin,
+  ].join('\n')
+}
+
+function requestsOf({requests, awaited}: Recorder): string[] {
+  const lines = requests.map((request) => {
+    const {method, body, endpoint} = request
+    const note = method === 'GET' ? '' : '  (not sent)'
+    return `${method} ${endpoint.urlOf(request)}${note}${body === undefined ? '' : `\n    ${shortened(withoutSecrets(body))}`}`
+  })
+  return awaited
+    ? [...lines, `GET ${awaited.endpoint.urlOf(awaited)}  (repeated until the answer is as expected)`]
+    : lines
+}
+
+const describeGap = (gap: string | undefined) => (gap ? [`Over HTTP: ${gap}.`] : [])
+
+const shortened = (text: string) =>
+  text.length > longest ? `${text.slice(0, longest)}… (${text.length} characters)` : text

@@ -1,0 +1,166 @@
+import {isUtf8} from 'node:buffer'
+import {Readable} from 'node:stream'
+import {buffer} from 'node:stream/consumers'
+import {withoutCluster} from '../../../config/clusters.js'
+import {exitCodes, findExit, ToolError, UsageError} from '../../../lib/errors.js'
+import {type Json, parse, stringify} from '../../../lib/json.js'
+import {inParallel} from '../../../lib/parallel.js'
+import {Capture} from '../../../output/capture.js'
+import {whenInterrupted} from '../../../output/signals.js'
+import {complain, stdout, withProgress, writeBytes, writeRedacted} from '../../../output/streams.js'
+import {ListCommand} from '../../base/list.js'
+import {selectsObjects} from '../../parser/flags.js'
+import {type Invocation, lastValue} from '../../parser/invocation.js'
+import {type CommandClass, createCommand} from '../../parser/load.js'
+import {runCaptured} from '../../parser/report_error.js'
+import {matchProfiles} from './profiles.js'
+import {askedProfiles} from './requested_profiles.js'
+
+/** Options that can be right for one cluster alone. */
+const ofOne = [
+  'url',
+  'username',
+  'password',
+  'password-file',
+  'token',
+  'node',
+  'watch',
+  'print-curl',
+  'undo-file',
+] as const
+
+/** Gives all clusters the same standard input, which is read when the first one asks for it. Nobody can answer several prompts. */
+class SharedInput {
+  #text: Promise<Buffer> | undefined
+
+  async *read(): AsyncGenerator<Buffer> {
+    if (process.stdin.isTTY) return
+    this.#text ??= buffer(process.stdin)
+    yield await this.#text
+  }
+}
+
+class MemberStreams extends Capture {
+  constructor(private readonly input: SharedInput) {
+    super(stdout())
+  }
+
+  override get stdin(): Readable {
+    return Readable.from(this.input.read())
+  }
+}
+
+/** A command line as it runs on one of several clusters. */
+class Member {
+  readonly capture: Capture
+  /** Missing until the command has ended. */
+  exitCode: number | undefined
+  /** What a list has found. */
+  items: object[] = []
+
+  constructor(
+    readonly profile: string,
+    readonly command: ReturnType<typeof createCommand>,
+    private readonly invocation: Invocation,
+    input: SharedInput,
+  ) {
+    this.capture = new MemberStreams(input)
+    if (command instanceof ListCommand)
+      command.collect = (items) => {
+        this.items = items.map((item) => ({...(item as object), profile}))
+      }
+  }
+
+  async run(): Promise<void> {
+    this.exitCode = await runCaptured(this.capture, this.invocation, () => this.command.start())
+  }
+}
+
+/**
+ * Runs a command line on several clusters, each with its own address and login.
+ * @throws UsageError for what has no meaning for several; ToolError (2) for a change without --yes, (3) if only some have failed
+ */
+export async function runFleet(Class: CommandClass, invocation: Invocation): Promise<void> {
+  const {options, name} = invocation
+  const single = ofOne.find((option) => options.has(option))
+  if (single) throw new UsageError(`--${single} is for one cluster: leave it out, or name a single profile`)
+  if (Class.forOne !== undefined)
+    throw new UsageError(`${name} works with one cluster at a time, since ${Class.forOne}`)
+  const [file = '-'] = invocation.args
+  if (Class.writesFile && file !== '-')
+    throw new UsageError(`${file} has room for one cluster: use - for standard output, or name a single profile`)
+  const asked = askedProfiles(invocation, process.env)
+  const profiles = await matchProfiles(asked, process.env, lastValue(options, 'config'))
+  // With --match or --where, a command lists by itself what it would change.
+  const isListed = options.get('dry-run') === true || selectsObjects(Class, options)
+  const isChange = Class.verifyWith !== undefined && !isListed
+  if (isChange && options.get('yes') !== true)
+    throw new ToolError(`nothing was changed: this is for ${profiles.join(', ')}. Add --yes to do it.`, 'differs')
+  // A variable must not send the login of one cluster to the others.
+  const kept = withoutCluster(process.env)
+  for (const name of Object.keys(process.env)) if (!(name in kept)) delete process.env[name]
+  const input = new SharedInput()
+  const members = profiles.map((profile) => {
+    const own = {...invocation, options: new Map([...options, ['profile', [profile]]])}
+    return new Member(profile, createCommand(Class, own), own, input)
+  })
+  await runAll(members)
+  await printAll(members, lastValue(options, 'formatter')?.toLowerCase())
+  const failure = summarize(members)
+  if (failure) throw failure
+}
+
+async function runAll(members: readonly Member[]): Promise<void> {
+  const ended = () => members.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
+  const release = whenInterrupted(() => complain(`Interrupted. Done: ${ended().join(', ') || 'none'}.`))
+  const describe = () => `${ended().length} of ${members.length} clusters have answered`
+  await withProgress({kind: 'work', describe}, () => inParallel([...members], (member) => member.run()))
+  release()
+}
+
+/** Lists become one list. Everything else is printed for each cluster, as for one. */
+async function printAll(members: readonly Member[], format?: string): Promise<void> {
+  const first = members.find(({exitCode}) => exitCode === exitCodes.success)
+  if (first?.command instanceof ListCommand) await first.command.printTogether(members.flatMap(({items}) => items))
+  else if (format === 'json') writeRedacted(stdout(), `${await stringify(await Promise.all(members.map(toObject)))}\n`)
+  else if (!(members[0]?.command instanceof ListCommand))
+    for (const {profile, capture} of members) {
+      const {bytes} = capture
+      if (bytes.length > 0) writeBytes(Buffer.concat([Buffer.from(`${profile}:\n`), bytes]))
+    }
+  for (const {profile, capture} of members)
+    for (const line of capture.err.replaceAll(/^Error:(\n| )/gm, '').split('\n'))
+      if (line !== '') complain(`${profile}: ${line}`)
+}
+
+async function toObject({profile, exitCode = 0, capture}: Member) {
+  return {profile, exit: exitCode, result: await toResult(capture.bytes)}
+}
+
+/** The output of a command as JSON. Bytes that are not UTF-8 become a list of numbers, as in the JSON formatter. */
+async function toResult(output: Buffer): Promise<Json> {
+  if (!isUtf8(output)) return [...output]
+  const text = output.toString().trim()
+  if (text === '') return null
+  try {
+    return (await parse(text)) as Json
+  } catch {
+    return text
+  }
+}
+
+/** The common code if all have failed alike, and otherwise 3. Differences alone are no failure. */
+function summarize(members: readonly Member[]): ToolError | undefined {
+  const codes = new Set(members.map(({exitCode = 0}) => exitCode))
+  const [first = 0] = codes
+  if (codes.size === 1 && first === exitCodes.success) return undefined
+  const failed = members.filter(({exitCode}) => exitCode !== exitCodes.success)
+  const isUntouched = codes.size === 1 && first === exitCodes.differs
+  const isDiffering =
+    isUntouched || failed.every(({exitCode, capture}) => exitCode === exitCodes.differs && capture.err === '')
+  const exitCode = codes.size === 1 ? first : isDiffering ? exitCodes.differs : exitCodes.partial
+  const text = isDiffering
+    ? ''
+    : `${failed.length} of ${members.length} clusters failed: ${failed.map(({profile}) => profile).join(', ')}.`
+  return new ToolError(text, findExit(exitCode), {exitCode, layout: isDiffering ? 'bare' : 'inline'})
+}

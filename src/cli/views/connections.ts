@@ -1,0 +1,72 @@
+import type {Connection} from '../../client/api/connections.js'
+import {fromAddress} from '../../lib/erlang/address.js'
+import {amqpTable, type Term, Tuple} from '../../lib/erlang/term.js'
+import {
+  type Column,
+  type Columns,
+  column,
+  fields,
+  fromAtoms,
+  inPlaceOf,
+  own,
+  paths,
+  shownAs,
+  unavailable,
+} from '../../output/columns.js'
+import {toWord} from './connection_names.js'
+
+/** A word that close_connection takes in place of a process id. Empty when several connections share a name. */
+export const pid: Column<Connection> = inPlaceOf(
+  'process ids',
+  column(['name', 'node'], ({name, isShared}) => (isShared ? null : toWord(name))),
+)
+
+/** The columns that all protocols except AMQP 0-9-1 share. */
+export const connectionColumns = {
+  ...shownAs('exact', fields<Connection>()('port', 'peer_port')),
+  ...fields<Connection>()('user', 'vhost', 'ssl', 'frame_max'),
+  ...fields<Connection>(fromAtoms)('node', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
+  ...fields<Connection>(fromAddress)('host', 'peer_host'),
+  conn_name: column<Connection>(['name'], ({name}) => name),
+  connection_state: column<Connection>(['state'], ({state}) => fromAtoms(state)),
+  client_properties: column<Connection>(['client_properties'], ({client_properties: table}) =>
+    table ? amqpTable(table) : null,
+  ),
+  pid,
+}
+
+/** The columns that MQTT, STOMP and AMQP 1.0 share. */
+export const protocolColumns = {
+  ...connectionColumns,
+  ...fields<Connection>()('channel_max', 'protocol', 'recv_cnt', 'send_cnt', 'send_pend'),
+  ...shownAs('size', fields<Connection>()('recv_oct', 'send_oct')),
+  connection: pid,
+}
+
+/** Columns for which the API has no similar value either. */
+export const missingColumns = <K extends string>(...names: K[]) =>
+  unavailable(Object.fromEntries(names.map((name) => [name, 'none'])) as Record<K, string>)
+
+/** Converts `AMQP 0-9-1` to `{0,9,1}`. */
+const fromProtocol = (value: unknown): Term => new Tuple(String(value).match(/\d+/g)?.map(Number) ?? [])
+
+/** The columns of AMQP connections. */
+export const amqpColumns = {
+  ...fields<Connection>()('name', 'user', 'vhost', 'ssl', 'auth_mechanism'),
+  ...shownAs('exact', fields<Connection>()('port', 'peer_port')),
+  ...shownAs('time', fields<Connection>()('connected_at')),
+  ...fields<Connection>()('channels', 'channel_max', 'frame_max', 'timeout', 'container_id'),
+  ...own(fields<Connection>()('user_provided_name')),
+  ...fields<Connection>()('recv_cnt', 'send_cnt', 'send_pend'),
+  ...shownAs('size', fields<Connection>()('recv_oct', 'send_oct')),
+  ...fields<Connection>()('peer_cert_subject', 'peer_cert_issuer', 'peer_cert_validity', 'peer_cert_serial_number'),
+  ...fields<Connection>(fromAtoms)('state', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
+  ...own(fields<Connection>(fromAtoms)('node')),
+  ...fields<Connection>(fromAddress)('host', 'peer_host'),
+  ...fields<Connection>(fromProtocol)('protocol'),
+  ...own(shownAs('size', paths('recv_oct_details.rate', 'send_oct_details.rate'))),
+  pid,
+  client_properties: column<Connection>(['client_properties'], ({client_properties: table}) =>
+    table ? amqpTable(table) : null,
+  ),
+} satisfies Columns<Connection>

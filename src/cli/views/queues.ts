@@ -1,0 +1,48 @@
+import type {Queue} from '../../client/api/queues.js'
+import {amqpTable, propertyList} from '../../lib/erlang/term.js'
+import {
+  type Columns,
+  column,
+  fields,
+  fromAtoms,
+  fromJson,
+  own,
+  paths,
+  shownAs,
+  unavailable,
+} from '../../output/columns.js'
+
+/** rabbitmqctl leaves these empty for quorum queues and streams, even if the API has a value. */
+const classicFields = fields<Queue>((value, {type}) => (type === 'classic' ? fromJson(value) : null), 'type')
+
+export const queueColumns = {
+  ...fields<Queue>()('name', 'durable', 'auto_delete', 'policy', 'operator_policy', 'consumers'),
+  ...fields<Queue>()('messages', 'messages_ready', 'messages_unacknowledged'),
+  ...fields<Queue>()('exclusive_consumer_tag', 'messages_ram'),
+  ...shownAs('exact', fields<Queue>()('head_message_timestamp')),
+  ...shownAs('size', fields<Queue>()('memory', 'message_bytes_ram')),
+  ...fields<Queue>(fromAtoms)('type', 'state', 'online'),
+  ...own(fields<Queue>(fromAtoms)('node')),
+  ...fields<Queue>(fromAtoms, 'type', 'node')('members'),
+  ...own(fields<Queue>(fromAtoms)('slave_nodes', 'synchronised_slave_nodes')),
+  ...classicFields('exclusive', 'consumer_utilisation', 'consumer_capacity', 'messages_persistent'),
+  ...classicFields('messages_ready_ram', 'messages_unacknowledged_ram'),
+  ...shownAs('size', classicFields('message_bytes', 'message_bytes_ready')),
+  ...shownAs('size', classicFields('message_bytes_unacknowledged', 'message_bytes_persistent')),
+  ...own(shownAs('rate', paths('message_stats.publish_details.rate', 'message_stats.deliver_get_details.rate'))),
+  ...own(shownAs('rate', paths('message_stats.ack_details.rate', 'message_stats.redeliver_details.rate'))),
+  ...own(shownAs('rate', paths('messages_details.rate'))),
+  ...own(paths('idle_since')),
+  ...unavailable({pid: 'node', owner_pid: 'exclusive', exclusive_consumer_pid: 'exclusive_consumer_tag'}),
+  ...unavailable({slave_pids: 'slave_nodes', synchronised_slave_pids: 'synchronised_slave_nodes'}),
+  arguments: column<Queue>(['arguments'], (queue) => amqpTable(queue.arguments)),
+  disk_reads: column<Queue>(['message_stats.disk_reads'], (queue) => queue.message_stats?.disk_reads ?? null),
+  disk_writes: column<Queue>(['message_stats.disk_writes'], (queue) => queue.message_stats?.disk_writes ?? null),
+  effective_policy_definition: column<Queue>(['effective_policy_definition'], (queue) =>
+    propertyList(queue.effective_policy_definition ?? {}),
+  ),
+  // In 3.10.8 the leader of a stream is its `node`.
+  leader: column<Queue>(['leader', 'type', 'node'], ({leader, type, node}) =>
+    fromAtoms(leader ?? (type === 'stream' ? node : null)),
+  ),
+} satisfies Columns<Queue>

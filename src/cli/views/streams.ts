@@ -1,0 +1,33 @@
+import type {OfStream} from '../../client/api/streams.js'
+import {type Row, rowTerm, type Term} from '../../lib/erlang/term.js'
+import {column, fromAtoms, unavailable} from '../../output/columns.js'
+import type {FormatterName} from '../../output/formatters/index.js'
+
+/** The columns that publishers and consumers share. */
+export const streamColumns = {
+  stream: column<OfStream>(['queue.name'], ({queue}) => queue.name),
+  node: column<OfStream>(['connection_details.node'], ({connection_details: {node}}) => fromAtoms(node)),
+  'connection_details.name': column<OfStream>(['connection_details.name'], (item) => item.connection_details.name),
+  ...unavailable({connection_pid: 'connection_details.name'}),
+}
+
+/**
+ * The terms that `erlang` and `string` print: the original lists publishers and consumers connection by connection, which
+ * only these formatters show. Nothing for the other formatters.
+ */
+export function termsByConnection<T extends OfStream>(
+  items: readonly T[],
+  rowOf: (item: T) => Row,
+  format: FormatterName,
+): Term[] | undefined {
+  if (items.length === 0 || (format !== 'erlang' && format !== 'string')) return undefined
+  const lists = new Map<string, Term[]>()
+  for (const item of items) {
+    const {name} = item.connection_details
+    const rows = lists.get(name) ?? []
+    lists.set(name, rows)
+    rows.push(rowTerm(rowOf(item)))
+  }
+  const terms = [...lists.values()]
+  return format === 'erlang' ? [terms] : terms
+}

@@ -1,0 +1,42 @@
+import {lookUp, parseTerm, textOf} from '../../lib/erlang/parse.js'
+import {getPairs, isList, type Term} from '../../lib/erlang/term.js'
+import {HttpError} from '../../lib/errors.js'
+import type {Http} from '../http/client.js'
+import {compileBytePattern} from './byte_pattern.js'
+
+/** Returns the permissions that a user gets in a new virtual host, or `undefined` if it gets none. */
+export type DefaultPermissions = (vhost: string) => Record<'configure' | 'write' | 'read', string> | undefined
+
+/**
+ * Reads what `default_users.NAME.*` in rabbitmq.conf gives a user in new virtual hosts: `GET /api/config/effective`, for
+ * administrators. Versions without that endpoint (before 3.10.13 and 3.11.5) do not have the setting either.
+ *
+ * @throws ToolError or SyntaxError if the configuration cannot be read
+ */
+export async function getDefaultPermissions(http: Http, username: string): Promise<DefaultPermissions> {
+  const text = await http.text('/config/effective').catch((error) => {
+    if (HttpError.is(error, 404)) return ''
+    throw error
+  })
+  const users = text.includes('default_users') ? lookUp(parseTerm(text), 'rabbit', 'default_users') : undefined
+  const settings = findValue(users, username)
+  if (settings === undefined) return () => undefined
+  const matches = compileBytePattern(readPattern(settings, 'vhost_pattern'))
+  const permissions = {
+    configure: readPattern(settings, 'configure'),
+    write: readPattern(settings, 'write'),
+    read: readPattern(settings, 'read'),
+  }
+  return (vhost) => (matches(vhost) ? permissions : undefined)
+}
+
+const findValue = (pairs: Term | undefined, key: string): Term | undefined =>
+  getPairs(pairs ?? [])?.find(([name]) => textOf(name) === key)?.[1]
+
+/** A pattern that is not set matches everything (rabbit_db_vhost_defaults.erl). */
+function readPattern(settings: Term, key: string): string {
+  const value = findValue(settings, key) ?? '.*'
+  const pattern = isList(value) && value.length === 0 ? '' : textOf(value)
+  if (pattern === undefined) throw new SyntaxError(`${key} is not text`)
+  return pattern
+}

@@ -1,0 +1,43 @@
+import type {JsonObject} from '../../lib/json.js'
+
+export interface Queue {
+  name: string
+  vhost: string
+  /** The node of a classic queue's leader. Other types of queues have `leader`. */
+  node?: string
+  type: string
+  state: string
+  durable: boolean
+  auto_delete: boolean
+  exclusive: boolean | null
+  exclusive_consumer_tag?: string | null
+  arguments: JsonObject
+  policy?: string | null
+  operator_policy?: string | null
+  effective_policy_definition?: JsonObject
+  messages?: number
+  messages_ready?: number
+  messages_unacknowledged?: number
+  messages_ready_ram?: number
+  messages_unacknowledged_ram?: number
+  messages_ram?: number
+  messages_persistent?: number
+  message_bytes?: number
+  message_bytes_ready?: number
+  message_bytes_unacknowledged?: number
+  message_bytes_ram?: number
+  message_bytes_persistent?: number
+  head_message_timestamp?: number | null
+  consumers?: number
+  consumer_capacity?: number
+  consumer_utilisation?: number
+  memory?: number
+  /** By node. Only a quorum queue that runs reports it. */
+  open_files?: Record<string, number>
+  leader?: string
+  members?: string[]
+  online?: string[]
+  slave_nodes?: string[]
+  synchronised_slave_nodes?: string[]
+  message_stats?: {publish?: number; redeliver?: number; disk_reads?: number; disk_writes?: number}
+}

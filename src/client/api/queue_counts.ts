@@ -1,0 +1,60 @@
+import {ToolError} from '../../lib/errors.js'
+import {counted} from '../../lib/text.js'
+import type {Queue} from './queue.js'
+
+/**
+ * A number of messages or bytes. The API has none for a queue that is unavailable, and none from the statistics until they have
+ * refreshed. That is not `undefined`, so that no default can turn it into 0, and a comparison does not compile without a check.
+ */
+export type Count = number | 'unknown'
+
+/** The fields of `GET /api/queues` that `isAvailable` and `describeOutage` read. They need no statistics (3.10.8 to 4.3.6). */
+export const availabilityFields = ['type', 'state', 'node', 'members', 'online'] as const
+
+type Availability = Partial<Pick<Queue, (typeof availabilityFields)[number]>>
+
+const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority', 'nodedown']
+
+/** Whether a queue runs. A quorum queue that has lost quorum may still report `running` and its last count (3.10.8, 4.0.5). */
+export const isAvailable = (queue: Availability): boolean =>
+  !unavailableStates.includes(queue.state ?? '') && !hasLostQuorum(queue)
+
+const hasLostQuorum = ({type, members, online}: Availability): boolean =>
+  type === 'quorum' && Array.isArray(members) && Array.isArray(online) && online.length <= members.length / 2
+
+/** Whether a quorum queue is only between two leaders: it is `down` for some seconds, while most of its members are online. */
+export const isElecting = (queue: Availability): boolean =>
+  queue.type === 'quorum' && queue.state === 'down' && Array.isArray(queue.online) && !hasLostQuorum(queue)
+
+type CountField = 'messages' | 'messages_ready' | 'message_bytes'
+
+/** Reads a count from a queue of the API. */
+export function countOf(queue: Pick<Queue, CountField> & Availability, field: CountField = 'messages'): Count {
+  const value = queue[field]
+  return typeof value === 'number' && isAvailable(queue) ? value : 'unknown'
+}
+
+/** Adds counts. The sum is unknown if one of them is. */
+export const sumOf = (counts: readonly Count[]): Count =>
+  counts.reduce<Count>((sum, count) => (sum === 'unknown' || count === 'unknown' ? 'unknown' : sum + count), 0)
+
+/** Such as `3 messages`, or `an unknown number of messages`. */
+export const describeMessages = (count: Count): string =>
+  count === 'unknown' ? 'an unknown number of messages' : counted(count, 'message')
+
+/** Says why a queue has no count, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
+export function describeOutage(queue: Pick<Queue, 'vhost' | 'name'> & Availability): string {
+  const {vhost, name, state, node, members = [], online = []} = queue
+  const subject = `queue '${name}' in vhost '${vhost}'`
+  const location = node === undefined ? '' : ` on node ${node}`
+  if (isAvailable(queue)) return `${subject} reports no message count${location}`
+  if (state !== 'minority' && !hasLostQuorum(queue)) return `${subject} is ${state}${location}`
+  return `${subject} has lost quorum (offline: ${members.filter((member) => !online.includes(member)).join(', ')})`
+}
+
+/** A step needs a queue that is unavailable, or a count that is unknown. The exit code is 69. */
+export class QueueUnavailable extends ToolError {
+  constructor(queue: Parameters<typeof describeOutage>[0]) {
+    super(`${describeOutage(queue)}: try again when it is running.`, 'unavailable')
+  }
+}

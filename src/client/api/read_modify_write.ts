@@ -1,0 +1,17 @@
+import {canonical, type JsonObject} from '../../lib/json.js'
+import type {Http} from '../http/client.js'
+
+/**
+ * Changes part of an object that the API can only replace as a whole. The API has no conditional write, so a concurrent
+ * change between the read and the PUT is lost. The PUT therefore follows the read at once. If its response is lost, it
+ * is retried only if a new read gives the same body.
+ *
+ * @param buildBody reads the object and returns the body of the PUT; the read has to be its last request
+ * @returns 204, or 201 if the object was deleted after the read and the PUT has created it again
+ * @throws UnknownOutcome if the response was lost and somebody else has changed the object since
+ */
+export async function readModifyWrite(http: Http, path: string, buildBody: () => Promise<JsonObject>): Promise<number> {
+  const body = await buildBody()
+  const ifLost = async () => (canonical(await buildBody()) === canonical(body) ? 'undone' : 'unknown')
+  return http.put(path, body, {ifLost})
+}

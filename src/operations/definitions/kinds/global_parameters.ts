@@ -1,0 +1,34 @@
+import * as parameters from '../../../client/api/parameters.js'
+import type {Http} from '../../../client/http/client.js'
+import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import type {Kind} from './kind.js'
+import {fromPairs} from './values.js'
+
+/** Those that say who the cluster is, or what it has imported when it started. */
+const ofCluster = new Set(['internal_cluster_id', 'cluster_name', 'cluster_tags', 'imported_definition_hash_value'])
+
+export const globalParameter: Kind = {
+  name: 'global parameter',
+  plural: 'global_parameters',
+  category: 'global_parameters',
+  identity: ['name'],
+  access: 'administrator',
+  schema: {
+    type: 'object',
+    required: ['name', 'value'],
+    additionalProperties: false,
+    properties: {name: {type: 'string', minLength: 1}, value: {description: 'Any JSON'}},
+  },
+  normalise: ({name, value}) => ({name, value}) as JsonObject,
+  // rabbitmqctl 3.x exports a map as a list of pairs.
+  align: (wanted, live) => (isObject(live.value) ? {...wanted, value: fromPairs(wanted.value as Json)} : wanted),
+  list: async (http) => (await parameters.listGlobal(http)).map((each) => globalParameter.normalise({...each})),
+  isBuiltIn: ({name}) => ofCluster.has(String(name)),
+  create: set,
+  update: set,
+  remove: (http, {name}) => parameters.clearGlobal(http, String(name)),
+}
+
+function set(http: Http, item: JsonObject): Promise<unknown> {
+  return parameters.setGlobal(http, item as unknown as parameters.GlobalParameter)
+}

@@ -1,0 +1,50 @@
+import type {JsonObject} from '../../../lib/json.js'
+import {binding} from './bindings.js'
+import {exchange} from './exchanges.js'
+import {globalParameter} from './global_parameters.js'
+import type {Category, Kind} from './kind.js'
+import {parameter} from './parameters.js'
+import {permission} from './permissions.js'
+import {operatorPolicy, policy} from './policies.js'
+import {queue} from './queues.js'
+import {topicPermission} from './topic_permissions.js'
+import {user} from './users.js'
+import {vhostLimits} from './vhost_limits.js'
+import {vhost} from './vhosts.js'
+
+export {
+  binding,
+  exchange,
+  operatorPolicy,
+  parameter,
+  permission,
+  policy,
+  queue,
+  topicPermission,
+  user,
+  vhost,
+  vhostLimits,
+}
+
+/**
+ * In the order in which objects are created. Exchanges come before topic permissions, which name them; policies before the
+ * queues that they shape; queues before shovels, which would create missing ones as classic queues.
+ */
+export const kinds: readonly Kind[] = [
+  vhost,
+  user,
+  permission,
+  exchange,
+  topicPermission,
+  policy,
+  operatorPolicy,
+  queue,
+  binding,
+  globalParameter,
+  parameter,
+  vhostLimits,
+]
+
+/** The kind of an item that a file lists in a category. */
+export const kindOf = (category: Category, item: JsonObject): Kind =>
+  kinds.find((kind) => kind.category === category && (kind.includes?.(item) ?? true)) as Kind

@@ -1,0 +1,36 @@
+import * as permissions from '../../../client/api/permissions.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {type Kind, listEach} from './kind.js'
+import {patternSchema} from './known_settings.js'
+
+const pattern = {...patternSchema, description: 'A regular expression; an empty one denies everything'}
+
+const patterns = ({configure, write, read}: JsonObject) =>
+  ({configure, write, read}) as unknown as permissions.Permissions
+
+export const permission: Kind = {
+  name: 'permission',
+  plural: 'permissions',
+  category: 'permissions',
+  identity: ['vhost', 'user'],
+  access: 'administrator',
+  title: ({user}) => String(user),
+  schema: {
+    type: 'object',
+    required: ['user', 'configure', 'write', 'read'],
+    additionalProperties: false,
+    properties: {
+      vhost: {$ref: '#/definitions/vhost'},
+      user: {type: 'string'},
+      configure: pattern,
+      write: pattern,
+      read: pattern,
+    },
+  },
+  normalise: ({vhost, user, configure, write, read}) => ({vhost, user, configure, write, read}) as JsonObject,
+  list: (http, vhosts) =>
+    listEach(vhosts, (vhost) => permissions.listInVhost(http, vhost)) as unknown as Promise<JsonObject[]>,
+  create: (http, item) => permissions.set(http, String(item.vhost), String(item.user), patterns(item)),
+  update: (http, item) => permissions.set(http, String(item.vhost), String(item.user), patterns(item)),
+  remove: (http, {vhost, user}) => permissions.clear(http, String(vhost), String(user)),
+}

@@ -1,0 +1,39 @@
+import * as permissions from '../../../client/api/permissions.js'
+import type {Http} from '../../../client/http/client.js'
+import type {JsonObject} from '../../../lib/json.js'
+import {type Kind, listEach} from './kind.js'
+import {patternSchema} from './known_settings.js'
+
+const pattern = {...patternSchema, description: 'A regular expression for routing keys'}
+
+export const topicPermission: Kind = {
+  name: 'topic permission',
+  plural: 'topic_permissions',
+  category: 'topic_permissions',
+  identity: ['vhost', 'user', 'exchange'],
+  access: 'administrator',
+  title: ({user, exchange}) => `${user} on ${exchange}`,
+  schema: {
+    type: 'object',
+    required: ['user', 'exchange', 'write', 'read'],
+    additionalProperties: false,
+    properties: {
+      vhost: {$ref: '#/definitions/vhost'},
+      user: {type: 'string'},
+      exchange: {type: 'string'},
+      write: pattern,
+      read: pattern,
+    },
+  },
+  normalise: ({vhost, user, exchange, write, read}) => ({vhost, user, exchange, write, read}) as JsonObject,
+  list: (http, vhosts) =>
+    listEach(vhosts, (vhost) => permissions.listTopicsInVhost(http, vhost)) as unknown as Promise<JsonObject[]>,
+  create: set,
+  update: set,
+  remove: (http, {vhost, user, exchange}) =>
+    permissions.clearTopics(http, String(vhost), String(user), String(exchange)),
+}
+
+function set(http: Http, {vhost, user, ...permission}: JsonObject): Promise<void> {
+  return permissions.setTopic(http, String(vhost), String(user), permission as unknown as permissions.TopicPermissions)
+}

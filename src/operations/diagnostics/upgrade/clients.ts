@@ -1,0 +1,97 @@
+import {listWithGlobalPrefetch} from '../../../client/api/clients.js'
+import type {Connection} from '../../../client/api/connections.js'
+import {keyOf} from '../../../client/api/snapshot.js'
+import {agree, groupsOf} from '../../../lib/text.js'
+import type {UpgradeRule} from './facts.js'
+import {describeQueues, listMirrored} from './queues.js'
+
+const namesOf = (connections: readonly Connection[]) => connections.map(({name}) => name)
+
+const leastFrame = 8192
+
+export const smallFrames: UpgradeRule = {
+  name: 'small-frames',
+  level: 'breaks',
+  since: '4.1',
+  source: 'release notes of 4.1.0, seen on 4.3.6',
+  find({cluster}) {
+    const connections = cluster.now.connections.filter(
+      ({type, protocol, frame_max: size = 0}) =>
+        type === 'network' && protocol?.startsWith('AMQP 0') && size > 0 && size < leastFrame,
+    )
+    if (connections.length === 0) return []
+    return [
+      {
+        objects: [],
+        message:
+          'applications ask for frames below 8192 bytes, and 4.1 closes their connections: upgrade amqplib for Node.js to 0.10.7, and set no small frame_max',
+        clients: cluster.applications(namesOf(connections)),
+      },
+    ]
+  },
+}
+
+export const globalPrefetchOnMirrors: UpgradeRule = {
+  name: 'global-prefetch-on-mirrored-queues',
+  level: 'breaks',
+  since: '4.0',
+  source: 'https://www.rabbitmq.com/docs/quorum-queues#global-qos, seen on 3.10.8 and 4.0.5',
+  find({cluster, from}) {
+    const {connections: all, channels} = cluster.now
+    const names = new Set<string | undefined>(listWithGlobalPrefetch(from, all, channels))
+    const consumers = groupsOf(
+      cluster.now.consumers.filter(({channel_details: channel}) => names.has(channel.connection_name)),
+      ({queue}) => keyOf(queue),
+    )
+    const connections = new Map(
+      consumers.map((own) => [keyOf(own[0].queue), own.map(({channel_details: channel}) => channel.connection_name)]),
+    )
+    return describeQueues(
+      cluster,
+      listMirrored(cluster).filter((queue) => connections.has(keyOf(queue))),
+      (queues) => ({
+        message: `${agree(queues, 'has', 'have')} consumers with one prefetch limit for a whole channel (global), which quorum queues refuse before 4.3: limit each consumer instead, as Celery does from 5.5 on`,
+        clients: cluster.applications(queues.flatMap((queue) => connections.get(keyOf(queue)) ?? [])),
+      }),
+    )
+  },
+}
+
+export const globalPrefetch: UpgradeRule = {
+  name: 'global-prefetch',
+  level: 'changes',
+  since: '4.3',
+  source: 'https://www.rabbitmq.com/docs/deprecated-features, seen on 4.3.6',
+  find({cluster, from, permitted}) {
+    const {connections, channels} = cluster.now
+    const names = permitted?.has('global_qos') ? [] : listWithGlobalPrefetch(from, connections, channels)
+    if (names.length === 0) return []
+    return [
+      {
+        objects: [],
+        message:
+          'applications set one prefetch limit for a whole channel (global): 4.3 applies it to each consumer, so they may get more messages at a time',
+        clients: cluster.applications(names),
+      },
+    ]
+  },
+}
+
+export const oldAddresses: UpgradeRule = {
+  name: 'amqp-1.0-addresses',
+  level: 'unknown',
+  since: '4.3',
+  source: 'https://www.rabbitmq.com/docs/amqp#address-v1, release notes of 4.3.0',
+  find({cluster, permitted}) {
+    const connections = cluster.now.connections.filter(({protocol}) => /^AMQP 1[.-]0$/.test(protocol ?? ''))
+    if (connections.length === 0 || permitted?.has('amqp_address_v1')) return []
+    return [
+      {
+        objects: [],
+        message:
+          'whether applications with AMQP 1.0 use old addresses, such as /queue/orders: 4.3 accepts only new ones, such as /queues/orders, which came with 4.0',
+        clients: cluster.applications(namesOf(connections)),
+      },
+    ]
+  },
+}

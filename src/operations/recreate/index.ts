@@ -1,0 +1,114 @@
+import * as deletionMarks from '../../client/api/deletion_marks.js'
+import {expectOneLine} from '../../client/api/session.js'
+import * as vhosts from '../../client/api/vhosts.js'
+import {type Http, path} from '../../client/http/client.js'
+import {InvalidName, ToolError} from '../../lib/errors.js'
+import {inParallel} from '../../lib/parallel.js'
+import {remark} from '../../output/streams.js'
+import {isTemporary} from '../messages/move/temporary.js'
+import {expectMayStop, letBack, sendAway} from './block_clients.js'
+import {replaceExchange} from './exchange.js'
+import type {Item} from './item.js'
+import {Job} from './journal.js'
+import {replaceQueue} from './queue.js'
+import {Overtaken, Surplus, Unfinished} from './rollback.js'
+
+export interface Wishes {
+  /** Users whose clients are disconnected, and kept out until all is done. */
+  keepOut?: readonly string[]
+  /** The default queue type that the virtual host gets with the queues, if all of them are replaced. */
+  defaultType?: string | undefined
+  /** Whether to begin no other replacement. Those under way are finished. */
+  isOver?: () => boolean
+  /** Called after each item, with the error if it is as before. */
+  done?: (item: Item, error?: ToolError) => void
+}
+
+/**
+ * Replaces queues and exchanges of one virtual host with all that belongs to them. Whatever ends in the middle, nothing is lost:
+ * the broker knows what is left to do, and the next call finishes it first, from any machine.
+ *
+ * @returns whether all were replaced
+ * @throws ToolError if the broker is away, (75) if another program replaces something for long
+ */
+export async function replaceAll(http: Http, all: readonly Item[], wishes: Wishes = {}): Promise<boolean> {
+  const items = all.filter((item) => isAddressable(item, wishes))
+  const [first] = items
+  if (!first) return false
+  await expectMayStop(http, items)
+  const keptOut = (wishes.keepOut ?? []).map((user) => ({user}))
+  const {defaultType} = items.length === all.length ? wishes : {}
+  const notes = {vhost: first.vhost, items, shovels: [], keptOut, defaultType}
+  const job = await Job.start(http, notes, finish)
+  return job.whileOpen(() => work(job, wishes))
+}
+
+/** Whether requests for an item reach it, and no other object. */
+function isAddressable(item: Item, {done = () => {}}: Wishes): boolean {
+  try {
+    expectOneLine(item.name)
+    return path`/${item.vhost}/${item.name}` !== ''
+  } catch (error) {
+    if (!(error instanceof InvalidName)) throw error
+    done(item, error)
+    return false
+  }
+}
+
+/**
+ * Finishes what runs have left that were killed.
+ * @returns whether there was anything
+ * @throws Surplus at the end, if a new queue has no room for all messages
+ */
+export async function finishLeft(http: Http): Promise<boolean> {
+  let surplus: Surplus | undefined
+  const isFound = await Job.finishLeft(http, async (left) => {
+    surplus ??= await finish(left)
+  })
+  if (surplus) throw surplus
+  return isFound
+}
+
+async function finish(left: Job): Promise<Surplus | undefined> {
+  const names = left.notes.items.map(({name}) => `'${name}'`)
+  const shown = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} others` : ''}`
+  if (shown) remark(`Finishing an earlier run that was interrupted while it replaced ${shown}.`)
+  let surplus: Surplus | undefined
+  const done = ({name}: Item, error?: ToolError) => {
+    if (error instanceof Surplus) surplus = error
+    else if (error && !(error instanceof Unfinished)) remark(`Warning: '${name}' stays as it was: ${error.message}`)
+  }
+  await work(left, {done})
+  await deletionMarks.clear(left.http, ({vhost, name}) => vhost === left.notes.vhost && isTemporary(name))
+  return surplus
+}
+
+async function work(job: Job, {isOver = () => false, done = () => {}}: Wishes): Promise<boolean> {
+  const {http} = job
+  await sendAway(http, job.notes, job.write)
+  // Two exchanges may be bound to each other, so they are replaced one after the other.
+  const exchanges = job.notes.items.filter(({kind}) => kind === 'exchange')
+  const left = job.notes.items.filter(({kind}) => kind === 'queue')
+  let unfinished: ToolError | undefined
+  let open = job.notes.items.length
+  const goesOn = () => unfinished === undefined && !isOver()
+  const replace = async (item: Item): Promise<void> => {
+    try {
+      await (item.kind === 'queue' ? replaceQueue(http, item, {isOver, note: job.write}) : replaceExchange(http, item))
+      open--
+      done(item)
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      if (error instanceof Unfinished || error instanceof Overtaken) unfinished = error
+      done(item, error)
+    }
+  }
+  for (const exchange of exchanges) if (goesOn()) await replace(exchange)
+  await inParallel(left, replace, goesOn)
+  if (unfinished !== undefined) throw unfinished
+  const {vhost, defaultType} = job.notes
+  // With another default, clients that name no type could not declare the new queues.
+  if (open === 0 && defaultType !== undefined) await vhosts.update(http, vhost, {default_queue_type: defaultType})
+  await letBack(http, job.notes)
+  return open === 0
+}

@@ -1,0 +1,73 @@
+import {setTimeout} from 'node:timers/promises'
+
+import {ToolError} from '../../lib/errors.js'
+import {Capture, captured} from '../capture.js'
+import {canDraw, complain, print, stderr, stdout, writeAnnounced} from '../streams.js'
+import {sizeOf} from './frame.js'
+import {type Line, lineText, type Span} from './lines.js'
+
+/**
+ * Does some work again and again, and prints what it prints: on a terminal always in the same place, else one after the
+ * other. If the broker does not answer later, it goes on.
+ *
+ * @param isJson whether to print each result on one line
+ * @throws what the work throws the first time
+ */
+export async function watch(seconds: number, isJson: boolean, work: () => Promise<void>): Promise<never> {
+  const isTerminal = canDraw(stdout())
+  const shown = new Shown()
+  for (let isFirst = true; ; isFirst = false) {
+    const capture = new Capture(stdout())
+    let trouble = ''
+    try {
+      await captured(capture, work)
+    } catch (error) {
+      if (isFirst || !(error instanceof ToolError)) throw error
+      trouble = error.message
+    }
+    if (isTerminal) shown.update(trouble === '' ? capture.out : undefined, trouble)
+    else if (trouble !== '') complain(`Error: ${trouble}`)
+    // In JSON, a line feed is never within a text.
+    else print(isJson ? `${capture.out.replaceAll('\n', '')}\n` : capture.out)
+    if (isFirst && capture.err !== '') stderr().write(capture.err)
+    await setTimeout(seconds * 1000)
+  }
+}
+
+/** The last lines of a terminal, which are written again in place. */
+class Shown {
+  #texts: string[] = []
+  #height = 0
+  #since: Date | undefined
+
+  /** @param text nothing if the old one stays, because of some trouble */
+  update(text: string | undefined, trouble: string): void {
+    const {columns, rows} = sizeOf(process.stdout)
+    const texts = text === undefined ? this.#texts : text.trimEnd().split('\n')
+    this.#since = trouble === '' ? undefined : (this.#since ?? new Date())
+    const room = rows - 2
+    const lines: Line[] = texts.slice(0, room).map((line, row) => highlight(line, this.#texts[row]))
+    if (texts.length > room) lines.push([{text: `${texts.length - room} more lines do not fit`, style: 'dim'}])
+    if (this.#since)
+      lines.push([{text: `no answer since ${this.#since.toTimeString().slice(0, 8)}: ${trouble}`, style: 'red'}])
+    writeAnnounced()
+    // Line by line, since tmux keeps a screen that is cleared as a whole in its history.
+    const rest = Math.max(0, this.#height - lines.length)
+    const next = [...lines.map((line) => lineText(line, columns, true)), ...Array<string>(rest).fill('')]
+    process.stdout.write(up(this.#height) + next.map((text) => `${text}\u001b[K\n`).join('') + up(rest))
+    this.#height = lines.length
+    this.#texts = texts
+  }
+}
+
+const up = (lines: number) => (lines > 0 ? `\u001b[${lines}A\r` : '')
+
+/** Marks the words of a line that have changed. */
+function highlight(line: string, before: string | undefined): Line {
+  if (before === undefined || before === line) return [line]
+  const old = before.split(/( +)/)
+  return line.split(/( +)/).map((word, index): Span => {
+    const isNew = word !== old[index] && word.trim() !== ''
+    return isNew ? {text: word, style: 'inverse'} : word
+  })
+}

@@ -1,0 +1,148 @@
+import {writeFileSync} from 'node:fs'
+
+import {afterEach, beforeEach, describe, expect, it} from 'vitest'
+
+import {configFile} from '../../../helpers/config_file.js'
+import {management, notFound} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/mocked.js'
+import {brokerWith, classic, definitionsFile} from '../../../helpers/provisioning.js'
+import {run, runAs} from '../../../helpers/run.js'
+
+mockNetwork()
+
+/** What rmqctl says only on a terminal, and only under its own name. */
+
+const usual = {out: process.stdout.isTTY, err: process.stderr.isTTY}
+const onTerminal = (out: boolean, err: boolean) => {
+  process.stdout.isTTY = out
+  process.stderr.isTTY = err
+}
+beforeEach(() => onTerminal(true, true))
+afterEach(() => onTerminal(usual.out, usual.err))
+
+const config = configFile()
+const deletion = () => management().delete('/api/vhosts/orders').reply(204)
+
+describe('a change', () => {
+  it('names the broker, without credentials', async () => {
+    deletion()
+    const {stdout} = await run('--url', 'http://bob:s3cret@localhost:15672', 'delete_vhost', 'orders')
+    expect(stdout).toBe('Deleting vhost "orders" on http://localhost:15672 ...\n')
+  })
+
+  it('breaks its banner between words', async () => {
+    const usualWidth = process.stdout.columns
+    process.stdout.columns = 40
+    deletion()
+    const {stdout} = await run('delete_vhost', 'orders')
+    process.stdout.columns = usualWidth
+    expect(stdout).toBe('Deleting vhost "orders" on\nhttp://localhost:15672 ...\n')
+  })
+
+  it('breaks its usage between words, if the command line is wrong', async () => {
+    const usualWidth = process.stderr.columns
+    process.stderr.columns = 50
+    const {stderr} = await run('list_queues', '--where', 'x')
+    process.stderr.columns = usualWidth
+    expect(stderr).toContain('\nUsage: rmqctl list_queues ')
+    expect(stderr.split('\n').filter((line) => line.length > 50)).toEqual([])
+  })
+
+  it('names the profile that the URL comes from', async () => {
+    writeFileSync(config.file, '[prod]\nurl = "http://localhost:15672"\n', {mode: 0o600})
+    deletion()
+    const {stdout} = await runAs('rmqctl', {RMQCTL_CONFIG: config.file}, '--profile', 'prod', 'delete_vhost', 'orders')
+    expect(stdout).toBe('Deleting vhost "orders" on prod (http://localhost:15672) ...\n')
+  })
+
+  it('has the banner of the original in a pipe, and under its name', async () => {
+    deletion()
+    expect((await runAs('rabbitmqctl', {}, 'delete_vhost', 'orders')).stdout).toBe('Deleting vhost "orders" ...\n')
+    onTerminal(false, true)
+    deletion()
+    expect((await run('delete_vhost', 'orders')).stdout).toBe('Deleting vhost "orders" ...\n')
+  })
+})
+
+it('add_user names the tool that was called', async () => {
+  for (const tool of ['rmqctl', 'rabbitmqctl']) {
+    management().get('/api/users/alice').reply(404, notFound)
+    management().put('/api/users/alice').reply(201)
+    const {stdout} = await runAs(tool, {}, 'add_user', 'alice', 's3cret')
+    expect(stdout).toContain(` See '${tool} help set_permissions' to learn more.\n`)
+  }
+})
+
+it('names a virtual host that may be meant, but not under the name of the original', async () => {
+  const deletedAs = async (tool: string) => {
+    management().delete('/api/vhosts/dmeo').reply(404, notFound)
+    management().get('/api/whoami').reply(200, {name: 'guest', tags: 'administrator'})
+    return (await runAs(tool, {}, 'delete_vhost', 'dmeo')).stderr
+  }
+  expect(await deletedAs('rabbitmqctl')).toBe("Virtual host 'dmeo' does not exist\n")
+  management()
+    .get('/api/vhosts')
+    .query({columns: 'name', disable_stats: 'true'})
+    .reply(200, [{name: '/'}, {name: 'demo'}])
+  expect(await deletedAs('rmqctl')).toBe("Virtual host 'dmeo' does not exist\nDid you mean 'demo'?\n")
+})
+
+it('diff says how to see what no file lists, if --prune would delete it', async () => {
+  const file = definitionsFile('queues: [{name: a}]')
+  const noteWith = async (other: object) => {
+    brokerWith([classic('a'), other])
+    return (await run('diff', file)).stderr
+  }
+  expect(await noteWith(classic('b'))).toBe('Note: add --prune to see what is on the broker and not in the files.\n')
+  expect(await noteWith(classic('b', {auto_delete: true}))).toBe('')
+})
+
+it('names the command that checks a connection, with its options', async () => {
+  writeFileSync(config.file, '[prod]\nurl = "http://localhost:15672"\n', {mode: 0o600})
+  const refusedAs = async (tool: string) => {
+    const error = Object.assign(new Error('refused'), {code: 'ECONNREFUSED'})
+    management().get('/api/users').query(true).replyWithError(error)
+    return (await runAs(tool, {RMQCTL_CONFIG: config.file}, '--profile', 'prod', 'list_users')).stderr
+  }
+  const advice = "\n'rmqctl --profile prod doctor' checks a connection step by step.\n"
+  expect(await refusedAs('rmqctl')).toContain(advice)
+  expect(await refusedAs('rabbitmqctl')).not.toContain('doctor')
+})
+
+describe('RMQCTL_URL beside RMQCTL_PROFILE', () => {
+  const warning =
+    'Warning: RMQCTL_URL counts more than the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.\n'
+  const list = async (program: string, ...words: string[]) => {
+    writeFileSync(config.file, '[prod]\nurl = "http://localhost:15672"\n[bare]\nvhost = "x"\n', {mode: 0o600})
+    management()
+      .get('/api/users')
+      .query(true)
+      .reply(200, [{name: 'guest', tags: []}])
+    const env = {RMQCTL_CONFIG: config.file, RMQCTL_PROFILE: 'prod', RMQCTL_URL: 'http://localhost:15672'}
+    return (await runAs(program, env, '-q', 'list_users', ...words)).stderr
+  }
+
+  it('causes a warning', async () => {
+    expect(await list('rmqctl')).toBe(warning)
+  })
+
+  it('causes none if an option decides, in a pipe, and under the name of the original', async () => {
+    expect(await list('rmqctl', '--profile', 'prod')).toBe('')
+    expect(await list('rmqctl', '--url', 'http://localhost:15672')).toBe('')
+    expect(await list('rabbitmqctl')).toBe('')
+    onTerminal(true, false)
+    expect(await list('rmqctl')).toBe('')
+  })
+})
+
+describe('get_messages', () => {
+  it('says that a queue has no messages', async () => {
+    const api = management()
+    api.get('/api/queues/orders/invoices').query(true).reply(200, {type: 'classic', arguments: {}})
+    api.post('/api/queues/orders/invoices/get').reply(200, [])
+    expect(await run('get_messages', '-p', 'orders', 'invoices')).toEqual({
+      ...{exitCode: 0, stderr: ''},
+      stdout: "No messages are ready in 'invoices'.\n",
+    })
+  })
+})

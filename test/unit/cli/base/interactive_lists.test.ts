@@ -1,0 +1,233 @@
+import {afterEach, beforeEach, describe, expect, it} from 'vitest'
+
+import {configFile} from '../../../helpers/config_file.js'
+import {management, notFound, overview} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/mocked.js'
+import {runAs} from '../../../helpers/run.js'
+
+mockNetwork()
+
+const usual = process.stdout.isTTY
+beforeEach(() => {
+  process.stdout.isTTY = true
+})
+afterEach(() => {
+  process.stdout.isTTY = usual
+})
+
+const queues = (...found: object[]) => management().get('/api/queues/orders').query(true).reply(200, found)
+const whoami = () =>
+  management()
+    .get('/api/whoami')
+    .reply(200, {name: 'guest', tags: ['administrator']})
+
+/** The API has these at once. Without them, rmqctl waits for a new queue. */
+const known = {consumers: 0, state: 'running', exclusive: false, auto_delete: false}
+
+describe('a list on a terminal', () => {
+  const plain = {NO_COLOR: '1'}
+  const words = ['-q', 'list_queues', '-p', 'orders', 'name', 'messages']
+
+  it('is easy to read when called rmqctl', async () => {
+    queues({name: 'invoices', messages: 12408})
+    const {stdout} = await runAs('rmqctl', plain, ...words)
+    expect(stdout).toBe('name      messages\ninvoices    12,408\n')
+  })
+
+  it('has the bytes of the original under its name, and with --formatter table', async () => {
+    const table = 'name\tmessages\ninvoices\t12408\n'
+    for (const [name, more] of [
+      ['rabbitmqctl', []],
+      ['rmqctl', ['--formatter', 'table']],
+    ] as const) {
+      queues({name: 'invoices', messages: 12408})
+      expect(await runAs(name, plain, ...words, ...more)).toMatchObject({stdout: table})
+    }
+  })
+
+  it('says that it is empty, but not with -q, --limit 0 or under the name of the original', async () => {
+    const list = async (name: string, ...more: string[]) => {
+      queues()
+      whoami()
+      if (name === 'rmqctl')
+        management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
+      return (await runAs(name, plain, 'list_queues', '-p', 'orders', ...more)).stdout
+    }
+    const banner = 'Listing queues for vhost orders ...\n'
+    expect(await list('rmqctl')).toBe(`${banner}No queues in vhost orders.\n`)
+    expect(await list('rmqctl', '-q')).toBe('')
+    expect(await list('rmqctl', '--limit', '0')).toBe(banner)
+    expect(await list('rabbitmqctl')).toBe(`Timeout: 60.0 seconds ...\n${banner}`)
+  })
+
+  it('says that the virtual host does not exist, and which one may be meant', async () => {
+    queues()
+    whoami()
+    management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
+    management()
+      .get('/api/vhosts')
+      .query({columns: 'name', disable_stats: 'true'})
+      .reply(200, [{name: '/'}, {name: 'order'}])
+    const {exitCode, stderr} = await runAs('rmqctl', plain, 'list_queues', '-p', 'orders')
+    const message = "Virtual host 'orders' does not exist\nDid you mean 'order'?\n"
+    expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: message})
+  })
+
+  it('has no box, unless --formatter pretty_table asks for it', async () => {
+    const features = management().get('/api/deprecated-features').times(2)
+    features.reply(200, [{name: 'global_qos', deprecation_phase: 'removed', state: 'denied'}])
+    const words = ['-q', 'list_deprecated_features', 'name', 'deprecation_phase']
+    expect((await runAs('rmqctl', plain, ...words)).stdout).toContain('global_qos  removed')
+    expect((await runAs('rmqctl', plain, ...words, '--formatter', 'pretty_table')).stdout).toContain('│ global_qos │')
+  })
+
+  it('has no Erlang terms, also of federation links', async () => {
+    const link = {
+      ...{node: 'rabbit@one', vhost: '/', type: 'exchange', exchange: 'prices', status: 'error', error: 'nxdomain'},
+      ...{upstream: 'office', upstream_exchange: 'prices', id: '5c', uri: 'amqp://a', timestamp: '2026-11-22 9:05:07'},
+    }
+    const list = async (tool: string) => {
+      overview()
+      management().get('/api/federation-links').reply(200, [link])
+      whoami()
+      return (await runAs(tool, plain, '-q', 'federation_status')).stdout
+    }
+    expect(await list('rmqctl')).toMatch(/^nxdomain +prices /m)
+    expect(await list('rabbitmqctl')).toContain('exchange => <<"prices">>')
+  })
+
+  it('names the virtual host that --vhost filters by', async () => {
+    management()
+      .get('/api/connections')
+      .query(true)
+      .reply(200, [{name: 'a', vhost: 'web'}])
+    whoami()
+    management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
+    const {stdout} = await runAs('rmqctl', plain, 'list_connections', '-p', 'orders')
+    expect(stdout).toBe('Listing connections ...\nNo connections in vhost orders.\n')
+  })
+
+  it('keeps an empty column that was asked for, also if there is little room', async () => {
+    const all = [{name: 'invoices.of.the.last.year.and.the.year.before', policy: 'short-lived-messages', ...known}]
+    const usualWidth = process.stdout.columns
+    process.stdout.columns = 45
+    const list = async (...columns: string[]) => {
+      queues(...all)
+      return (await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', ...columns)).stdout
+    }
+    expect(await list('name', 'policy', 'head_message_timestamp')).toMatch(/^head_message_timestamp:? +-$/m)
+    process.stdout.columns = usualWidth
+  })
+
+  it('names the profile that was chosen', async () => {
+    const config = configFile()
+    config.write('[prod]\nurl = "http://localhost:15672"\n[default]\nurl = "http://localhost:15672"\n')
+    const list = async (profile: string) => {
+      management()
+        .get('/api/vhosts')
+        .query(true)
+        .reply(200, [{name: '/'}])
+      const env = {...plain, RMQCTL_CONFIG: config.file, RMQCTL_PROFILE: profile}
+      return (await runAs('rmqctl', env, 'list_vhosts')).stdout
+    }
+    expect(await list('prod')).toBe('Listing vhosts on prod ...\nname\n/\n')
+    expect(await list('default')).toBe('Listing vhosts ...\nname\n/\n')
+  })
+
+  it('says that other virtual hosts have some', async () => {
+    const api = management()
+    api.get('/api/queues/%2F').query(true).reply(200, [])
+    api
+      .get('/api/vhosts')
+      .query(true)
+      .reply(200, [{name: '/'}, {name: 'orders'}])
+    queues({name: 'invoices', messages: 1, ...known})
+    whoami()
+    const {stdout} = await runAs('rmqctl', plain, 'list_queues')
+    expect(stdout).toContain('No queues in vhost /. Others have some: add --all-vhosts.\n')
+  })
+
+  it('says that the user has no permissions', async () => {
+    const api = management()
+    api.get('/api/connections').query(true).reply(200, [])
+    api.get('/api/whoami').reply(200, {name: 'watcher', tags: ['monitoring']})
+    api.get('/api/exchanges').query(true).reply(200, [])
+    const {stdout} = await runAs('rmqctl', plain, 'list_connections')
+    expect(stdout).toContain(
+      "No connections. User 'watcher' has no permissions in any virtual host, so it sees nothing there. Grant them with set_permissions.\n",
+    )
+  })
+
+  it('shows whose channels and consumers there are, in place of process ids', async () => {
+    const connection = '10.0.0.5:50123 -> 10.0.0.1:5672'
+    const api = management()
+    api
+      .get('/api/connections')
+      .query(true)
+      .times(2)
+      .reply(200, [{name: connection, user_provided_name: 'billing'}])
+    api
+      .get('/api/channels')
+      .query(true)
+      .reply(200, [{name: `${connection} (1)`, node: 'a', user: 'guest', connection_details: {name: connection}}])
+    api
+      .get('/api/consumers/orders')
+      .query(true)
+      .reply(200, [{queue: {name: 'q'}, consumer_tag: 't', channel_details: {connection_name: connection}}])
+    queues({name: 'q', type: 'classic', ...known})
+    const channels = await runAs('rmqctl', plain, '-q', 'list_channels')
+    expect(channels).toMatchObject({stderr: '', stdout: expect.stringMatching(/10\.0\.0\.5:50123.* billing/)})
+    const consumers = await runAs('rmqctl', plain, '-q', 'list_consumers', '-p', 'orders')
+    expect(consumers).toMatchObject({stderr: '', stdout: expect.stringMatching(/10\.0\.0\.5:50123.* billing/)})
+  })
+
+  it('rounds fractions', async () => {
+    queues({name: 'a', type: 'classic', consumer_utilisation: 0.9999999999208977, ...known})
+    const {stdout} = await runAs('rmqctl', plain, '-q', 'list_queues', '-p', 'orders', 'consumer_utilisation')
+    expect(stdout).toBe('consumer_utilisation\n                   1\n')
+  })
+})
+
+describe('options that people know from other tools', () => {
+  const vhosts = () =>
+    management()
+      .get('/api/vhosts')
+      .query(true)
+      .reply(200, [{name: 'orders'}])
+
+  it('work under the name rmqctl, and are unknown under the name of an original', async () => {
+    const {stdout: help} = await runAs('rmqctl', {}, 'list_vhosts', '--help')
+    expect((await runAs('rmqctl', {}, 'list_vhosts', '-h')).stdout).toBe(help)
+    for (const format of [['-o', 'json'], ['-o=json'], ['--json']]) {
+      vhosts()
+      expect((await runAs('rmqctl', {}, 'list_vhosts', ...format)).stdout).toBe('[\n{"name":"orders"}\n]\n')
+    }
+    vhosts()
+    queues({name: 'q', messages: 1, ...known})
+    expect((await runAs('rmqctl', {}, '-q', 'list_queues', '-A', '--formatter', 'table')).stdout).toBe(
+      'vhost\tname\tmessages\norders\tq\t1\n',
+    )
+    expect((await runAs('rmqctl', {}, 'delete_queue', '-A', 'q')).stderr).toContain('unknown option or wrong value: -A')
+    for (const option of ['-h', '-A', '--json'])
+      expect((await runAs('rabbitmqctl', {}, 'list_vhosts', option)).exitCode).toBe(64)
+  })
+
+  it('keep the meaning that a command gives them', async () => {
+    const {stderr} = await runAs('rmqctl', {}, 'enable_feature_flag', '-o', 'all')
+    expect(stderr).not.toContain('formatter')
+  })
+
+  it('are explained if rmqctl gives them another meaning', async () => {
+    const {exitCode, stderr} = await runAs('rmqctl', {}, 'get_messages', '-n', '5', 'invoices')
+    expect({exitCode, stderr}).toEqual({
+      exitCode: 64,
+      stderr: expect.stringContaining('-n names a node: for a number, use --count 5'),
+    })
+  })
+
+  it('--watch needs no number', async () => {
+    const {exitCode} = await runAs('rmqctl', {}, '--dry-run', 'list_queues', '--watch', 'name', 'messages')
+    expect(exitCode).toBe(0)
+    expect((await runAs('rmqctl', {}, '--dry-run', 'list_queues', '--watch', '0')).exitCode).toBe(64)
+  })
+})

@@ -1,0 +1,67 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+
+import {accessRefused, FakeBroker, numbered} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/mocked.js'
+import {runAs} from '../../../helpers/run.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+beforeEach(() => {
+  broker = new FakeBroker()
+  broker.addQueue('orders', numbered(2))
+})
+
+const admin = (line: string) => runAs('rabbitmqadmin', {HOME: '/nonexistent'}, ...line.split(' '))
+
+describe('rabbitmqadmin', () => {
+  it.each([
+    [
+      'table',
+      '+--------+----------+\n|  name  | messages |\n+--------+----------+\n| orders | 2        |\n+--------+----------+\n',
+    ],
+    ['tsv', 'name\tmessages\norders\t2\n'],
+    ['kvp', 'name="orders" messages="2"\n'],
+    ['bash', 'orders\n'],
+  ])('lists queues as %s', async (format, stdout) => {
+    expect(await admin(`-f ${format} list queues name messages`)).toEqual({exitCode: 0, stdout, stderr: ''})
+  })
+
+  it('declares and deletes a queue', async () => {
+    const declared = await admin('declare queue name=mails queue_type=quorum arguments={"x-max-length":5}')
+    expect(declared).toEqual({exitCode: 0, stdout: 'queue declared\n', stderr: ''})
+    expect(broker.queues.get('mails')?.arguments).toEqual({'x-queue-type': 'quorum', 'x-max-length': 5})
+    expect(await admin('delete queue name=mails')).toEqual({exitCode: 0, stdout: 'queue deleted\n', stderr: ''})
+    expect([...broker.queues.keys()]).toEqual(['orders'])
+  })
+
+  it('publishes a message, and says if it is unroutable', async () => {
+    expect((await admin('publish routing_key=orders payload=m3')).stdout).toBe('Message published\n')
+    expect((await admin('publish routing_key=other payload=m4')).stdout).toBe('Message published but NOT routed\n')
+    expect(broker.payloadsOf('orders')).toEqual(['m1', 'm2', 'm3'])
+  })
+
+  it('gets a message, and removes it only if asked to', async () => {
+    expect((await admin('-f kvp get queue=orders')).stdout).toContain('payload="m1"')
+    expect(broker.payloadsOf('orders')).toEqual(['m1', 'm2'])
+    expect((await admin('-f kvp get queue=orders ackmode=ack_requeue_false')).stdout).toContain('payload="m1"')
+    expect(broker.payloadsOf('orders')).toEqual(['m2'])
+  })
+
+  it.each([
+    ['-f bogus get queue=orders ackmode=ack_requeue_false', 'Format bogus not recognised'],
+    ['declare queue', 'mandatory argument "name" is required'],
+    ['delete bogus name=x', 'Type bogus not recognised'],
+  ])('refuses %s before any change', async (line, reason) => {
+    expect(await admin(line)).toMatchObject({exitCode: 1, stderr: expect.stringContaining(reason)})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('exits with 1 if the broker refuses access', async () => {
+    broker.on(/^DELETE /, () => accessRefused)
+    expect(await admin('delete queue name=orders')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('Access refused'),
+    })
+  })
+})

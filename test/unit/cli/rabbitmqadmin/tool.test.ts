@@ -1,0 +1,220 @@
+import {spawn} from 'node:child_process'
+import {once} from 'node:events'
+import {existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs'
+import type {IncomingMessage, RequestListener, ServerResponse} from 'node:http'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {text} from 'node:stream/consumers'
+
+import {afterAll, afterEach, describe, expect, it} from 'vitest'
+import {dumps, str} from '../../../../src/cli/rabbitmqadmin/python.js'
+import {Float} from '../../../../src/lib/float.js'
+import type {Json} from '../../../../src/lib/json.js'
+import {program} from '../../../helpers/built.js'
+import {Authority, contents} from '../../../helpers/certificates.js'
+import {json} from '../../../helpers/connections.js'
+import {searchOutcome, withTrace} from '../../../helpers/scan.js'
+import {findUnusedPort, Servers} from '../../../helpers/servers.js'
+
+const folder = mkdtempSync(join(tmpdir(), 'rmqctl-admin-tool-'))
+const ca = new Authority()
+const servers = new Servers()
+afterEach(() => servers.close())
+afterAll(() => {
+  for (const each of [folder, ca.folder]) rmSync(each, {recursive: true})
+})
+
+/** Runs rmqctl as rabbitmqadmin, in a process of its own, with nothing in its environment but what is given. */
+async function admin(args: string[], env: Record<string, string> = {}, stdin: string | Buffer = '') {
+  const child = spawn(process.execPath, [program, '--script-name', 'rabbitmqadmin', ...args], {
+    cwd: folder,
+    env: {XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...withTrace, ...env},
+  })
+  child.stdin.on('error', () => {}).end(stdin)
+  const [stdout, stderr, [exitCode]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
+  return searchOutcome({stdout, stderr, exitCode: exitCode as number}, args, env)
+}
+
+/** A management API that notes its requests as `METHOD path user:password body`. */
+function api(answer: (request: IncomingMessage, response: ServerResponse) => void) {
+  const requests: string[] = []
+  const listener: RequestListener = async (request, response) => {
+    const login = Buffer.from(request.headers.authorization?.slice('Basic '.length) ?? '', 'base64')
+    requests.push([request.method, request.url, login, await text(request)].join(' ').trim())
+    answer(request, response)
+  }
+  return {requests, listener}
+}
+
+const empty = () => api((_, response) => response.writeHead(200, json).end('[]'))
+const done = () => api((_, response) => response.writeHead(204).end())
+
+describe('rabbitmqadmin connects', () => {
+  it('with the settings of rmqctl, if neither options nor its file say where', async () => {
+    const {requests, listener} = empty()
+    const url = `http://127.0.0.1:${await servers.http(listener)}/prefix`
+    const env = {RMQCTL_URL: url, RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret', RMQCTL_VHOST: 'o/1'}
+    expect(await admin(['list', 'exchanges', 'name'], env)).toEqual({stdout: 'No items\n', stderr: '', exitCode: 0})
+    await admin(['-u', 'bob', '-p', 's3cret 2', '-V', 'x', 'list', 'exchanges', 'name'], env)
+    expect(requests).toEqual([
+      'GET /prefix/api/exchanges/o%2F1?columns=name alice:s3cret',
+      'GET /prefix/api/exchanges/x?columns=name bob:s3cret 2',
+    ])
+  })
+
+  it('without them, if an option or its file says where', async () => {
+    const {requests, listener} = empty()
+    const port = String(await servers.http(listener))
+    const unused = `http://127.0.0.1:${await findUnusedPort()}`
+    const others = {RMQCTL_URL: unused, RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret', RMQCTL_VHOST: 'o'}
+    const env = {...others, HTTP_PROXY: unused, HOME: folder}
+    await admin(['-H', '127.0.0.1', '-P', port, 'list', 'exchanges', 'name'], env)
+    writeFileSync(join(folder, '.rabbitmqadmin.conf'), `[default]\nport = ${port}\nusername = bob\nvhost = x\n`)
+    await admin(['list', 'exchanges', 'name'], env)
+    rmSync(join(folder, '.rabbitmqadmin.conf'))
+    expect(requests).toEqual([
+      'GET /api/exchanges?columns=name guest:guest',
+      'GET /api/exchanges/x?columns=name bob:guest',
+    ])
+  })
+
+  it('to the next endpoint if one does not answer', async () => {
+    const {requests, listener} = done()
+    const urls = [await findUnusedPort(), await servers.http(listener)].map((port) => `http://127.0.0.1:${port}`)
+    const {stdout} = await admin(['declare', 'exchange', 'name=e', 'type=topic'], {RMQCTL_URL: urls.join()})
+    expect(stdout).toBe('exchange declared\n')
+    expect(requests).toHaveLength(1)
+  })
+
+  it('by TLS, with the options of its own', async () => {
+    const server = (name: string) =>
+      servers.https(contents(ca.sign(name, `DNS:${name}`)), (_, response) => response.writeHead(200, json).end('[]'))
+    const [right, wrong] = [await server('localhost'), await server('elsewhere')]
+    const list = (port: number, ...options: string[]) => admin(['-sP', String(port), ...options, 'list', 'users'])
+    const trust = ['--ssl-ca-cert-file', ca.cert]
+    expect(await list(right, ...trust)).toMatchObject({exitCode: 0, stdout: 'No items\n'})
+    expect(await list(wrong, ...trust, '--ssl-disable-hostname-verification')).toMatchObject({exitCode: 0})
+    expect(await list(wrong, '-k')).toMatchObject({exitCode: 0})
+    expect(await list(wrong, ...trust)).toMatchObject({exitCode: 1, stderr: expect.stringContaining('is not for')})
+    const {stderr, exitCode} = await list(right)
+    expect(exitCode).toBe(1)
+    expect(stderr).toContain('with --ssl-ca-cert-file, or accept any certificate with --ssl-insecure')
+  })
+
+  it('or says in one sentence why it cannot', async () => {
+    const {stderr, exitCode} = await admin(['-P', String(await findUnusedPort()), 'list', 'users'])
+    expect(exitCode).toBe(1)
+    expect(stderr).toMatch(/^\*\*\* Could not connect: .+ refused the connection: .+\n\n$/)
+  })
+})
+
+describe('rabbitmqadmin changes only what was named', () => {
+  it('refuses names that a path cannot carry', async () => {
+    const {requests, listener} = done()
+    const port = String(await servers.http(listener))
+    for (const args of [
+      ['delete', 'queue', 'name='],
+      ['delete', 'queue', 'name=..'],
+      ['purge', 'queue', 'name=a\nb'],
+      ['delete', 'permission', 'vhost=', 'user=guest'],
+      ['-V', '.', 'delete', 'queue', 'name=a'],
+    ]) {
+      const outcome = await admin(['-P', port, ...args])
+      expect(outcome, args.join(' ')).toMatchObject({exitCode: 1, stdout: ''})
+      expect(outcome.stderr).toMatch(/^\*\*\* .+ cannot be addressed .+\n\n$/)
+    }
+    expect(requests).toEqual([])
+  })
+
+  it('refuses to send a name through a gateway that would change it', async () => {
+    const {requests, listener} = empty()
+    const port = String(await servers.decoding(listener))
+    const {stderr, exitCode} = await admin(['-P', port, 'delete', 'queue', 'name=a/b'])
+    expect({stderr, exitCode}).toEqual({exitCode: 1, stderr: expect.stringContaining('*** the gateway at')})
+    expect(requests.filter((request) => !request.startsWith('GET'))).toEqual([])
+  })
+
+  it('never repeats a message whose answer is lost', async () => {
+    const {requests, listener} = api((request) => request.socket.destroy())
+    const port = String(await servers.http(listener))
+    const args = ['-P', port, '-V', 'v', 'publish', 'routing_key=a', 'payload=b']
+    const {stderr, exitCode} = await admin(args, {RMQCTL_RETRIES: '2'})
+    expect(exitCode).toBe(1)
+    expect(stderr).toContain('POST /api/exchanges/v/amq.default/publish was sent but not answered')
+    expect(requests).toHaveLength(1)
+  })
+
+  it('does not take a message that it could not write', async () => {
+    const {requests, listener} = empty()
+    const port = String(await servers.http(listener))
+    const get = (file: string) => admin(['-P', port, '-V', 'v', 'get', 'queue=q', `payload_file=${file}`])
+    expect(await get('/nonexistent/file')).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringMatching(/cannot be written/),
+    })
+    expect(requests).toEqual([])
+    expect(await get('none')).toMatchObject({exitCode: 1})
+    expect(existsSync(join(folder, 'none'))).toBe(false)
+  })
+})
+
+describe('rabbitmqadmin keeps bytes', () => {
+  const bytes = Buffer.from([0, 255, 10, 13, 195, 40])
+
+  it('from stdin', async () => {
+    const {requests, listener} = api((_, response) => response.writeHead(200, json).end('{"routed":true}'))
+    const port = String(await servers.http(listener))
+    await admin(['-P', port, '-V', 'v', 'publish', 'routing_key=a'], {}, bytes)
+    expect(requests.join()).toContain(`"payload":"${bytes.toString('base64')}"`)
+  })
+
+  it('in a file', async () => {
+    const message = {payload: bytes.toString('base64'), payload_encoding: 'base64', payload_bytes: 6, exchange: 'e'}
+    const {listener} = api((_, response) => response.writeHead(200, json).end(JSON.stringify([message])))
+    const port = String(await servers.http(listener))
+    const {stdout} = await admin(['-P', port, '-V', 'v', '-f', 'kvp', 'get', 'queue=q', 'payload_file=bytes'])
+    expect(readFileSync(join(folder, 'bytes'))).toEqual(bytes)
+    expect(stdout).toBe('routing_key="" exchange="e" message_count="" payload_bytes="6" redelivered=""\n')
+  })
+
+  it.skipIf(process.platform === 'win32')('of exported definitions, for their owner alone', async () => {
+    const definitions = '{"users":[],"a":1.0,"b":12345678901234567890}'
+    const {listener} = api((_, response) => response.writeHead(200, json).end(definitions))
+    await admin(['-P', String(await servers.http(listener)), 'export', 'definitions.json'])
+    expect(readFileSync(join(folder, 'definitions.json'), 'utf8')).toBe(definitions)
+    expect(statSync(join(folder, 'definitions.json')).mode & 0o777).toBe(0o600)
+  })
+})
+
+it('rabbitmqadmin prints no password of a command line that is wrong', async () => {
+  // The harness searches the output.
+  for (const args of [
+    ['declare', 'user', 'name=a', 'password=', 'hunter2'],
+    ['declare', 'user', 'name=a', 'password', 'hunter2'],
+    ['declare', 'parameter', 'component=shovel', 'name=a', 'value={"src-uri":"amqp://a:hunter2@mq"'],
+    ['-U', 'mq:hunter2@a', 'list', 'users'],
+    ['--pasword', 'hunter2', 'list', 'users'],
+  ])
+    expect((await admin(args)).exitCode, args.join(' ')).toBeGreaterThan(0)
+})
+
+describe('values of Python', () => {
+  const cases: Array<[Json, string]> = [
+    [true, 'True'],
+    [null, 'None'],
+    [10, '10'],
+    [12345678901234567890n, '12345678901234567890'],
+    [new Float(0), '0.0'],
+    [new Float(1e15), '1000000000000000.0'],
+    [new Float(1e16), '1e+16'],
+    [0.0001, '0.0001'],
+    [0.000015, '1.5e-05'],
+    [1234.5, '1234.5'],
+  ]
+  it.each(cases)('%s', (value, printed) => expect(str(value)).toBe(printed))
+
+  it('within JSON', () => {
+    const value = {a: [1, new Float(2), true, null, 'ä"\n🐰'], b: {}, c: []}
+    expect(dumps(value)).toBe('{"a": [1, 2.0, true, null, "\\u00e4\\"\\n\\ud83d\\udc30"], "b": {}, "c": []}')
+  })
+})

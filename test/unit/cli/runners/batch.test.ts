@@ -1,0 +1,136 @@
+import {setImmediate} from 'node:timers/promises'
+
+import {describe, expect, it} from 'vitest'
+
+import {claimsOf, collide} from '../../../../src/cli/runners/batch/conflicts.js'
+import {splitLines} from '../../../../src/cli/runners/batch/lines.js'
+import {runAll} from '../../../../src/cli/runners/batch/schedule.js'
+
+describe('the lines of a batch', () => {
+  it('are split as a shell would, and numbered', () => {
+    const text = `# a comment\n\nadd_user alice 's3cret #1'  # another\r\n\tset_permissions -p "a b" alice '' '.*' x\\ y a#b 'a'#b a"\\$b"\n`
+    expect(splitLines(text)).toEqual({
+      lines: [
+        {number: 3, words: ['add_user', 'alice', 's3cret #1']},
+        {number: 4, words: ['set_permissions', '-p', 'a b', 'alice', '', '.*', 'x y', 'a#b', 'a#b', 'a$b']},
+      ],
+      invalid: [],
+    })
+  })
+
+  for (const [line, words] of [
+    ["set_permissions 'a' '' '.*'\t'b c' -p d/e", ['set_permissions', 'a', '', '.*', 'b c', '-p', 'd/e']],
+    ["version 'a'b 'c''d'  e ", ['version', 'ab', 'cd', 'e']],
+    ["version 'a \"#$b\\' c", ['version', 'a "#$b\\', 'c']],
+    [`version "a 'b'" c`, ['version', "a 'b'", 'c']],
+    ['version "\\a\\"\\\\" \\#b # c', ['version', '\\a"\\', '#b']],
+  ] as const) {
+    it(`are split as a shell would: ${line}`, () => {
+      expect(splitLines(line)).toEqual({lines: [{number: 1, words}], invalid: []})
+    })
+  }
+
+  for (const words of [
+    ['set_permissions', '-p', 'v', 'u', '.*', '^q?[a-z]*$', '^(a|b)$|^c;d&e$'],
+    ['close_connection', '10.0.0.5:50123->10.0.0.1:5672', '<rabbit@one.1.2.3>', 'why?'],
+    ['import_definitions', '~/{a,b}!.json', '$', 'a$', '=a', '100%'],
+  ]) {
+    it(`are taken literally, since there is no shell: ${words.join(' ')}`, () => {
+      expect(splitLines(words.join(' '))).toEqual({lines: [{number: 1, words}], invalid: []})
+    })
+  }
+
+  for (const [line, message] of [
+    ['list_queues | wc', /operator \|/],
+    ['list_queues >file', /operator >/],
+    ['list_queues 2>&1', /operator 2>&/],
+    ['hash_password <file', /operator </],
+    ['a; b', /operator ;/],
+    ['a > b', /operator >/],
+    ['a && b', /operator &&/],
+    ['a &', /operator &/],
+    ['add_user x $SECRET', /a variable/],
+    ['add_user x "$SECRET"', /a variable/],
+    [`add_user x \${SECRET}`, /a variable/],
+    ['add_user x $(cat s3cret)', /a command within a word/],
+    ['add_user x "`cat s3cret`"', /a command within a word/],
+    ["add_user x 's3cret", /a quote is not closed/],
+    ['add_user x "s3cret', /a quote is not closed/],
+    ['add_user x \\', /backslash at the end/],
+  ] as const) {
+    it(`are refused if only a shell understands them: ${line}`, () => {
+      const {lines, invalid} = splitLines(`version\n${line}\n`)
+      expect(lines).toEqual([{number: 1, words: ['version']}])
+      expect(invalid).toEqual([{number: 2, message: expect.stringMatching(message)}])
+      expect(JSON.stringify(invalid)).not.toContain('s3cret')
+    })
+  }
+})
+
+describe('two commands of a batch', () => {
+  const claims = ([id = '', vhost = '/', ...words]: readonly string[]) => claimsOf(id, vhost, words)
+
+  for (const [one, other, ordered] of [
+    [['add_user', '/', 'a'], ['add_user', '/', 'b'], false],
+    [['add_user', '/', 'a'], ['set_permissions', '/', 'a'], true],
+    [['set_permissions', '/', 'a'], ['set_permissions', '/', 'b'], false],
+    [['set_permissions', '/', 'a'], ['set_permissions', 'v', 'a'], false],
+    [['set_permissions', '/', 'a'], ['clear_permissions', '/', 'a'], true],
+    [['set_permissions', '/', 'a'], ['set_topic_permissions', '/', 'a'], true],
+    [['add_vhost', '/', 'v'], ['set_permissions', 'v', 'a'], true],
+    [['add_vhost', '/', 'v'], ['set_permissions', '/', 'a'], false],
+    [['delete_vhost', '/', 'v'], ['set_vhost_limits', 'v'], true],
+    [['set_policy', '/', 'p'], ['set_policy', '/', 'p'], true],
+    [['set_policy', '/', 'p'], ['set_policy', 'v', 'p'], false],
+    [['set_policy', '/', 'p'], ['clear_policy', '/', 'q'], true],
+    [['set_operator_policy', '/', 'p'], ['clear_policy', '/', 'q'], true],
+    [['clear_policy', '/', 'q'], ['set_parameter', '/', 'operator_policy', 'p'], true],
+    [['set_parameter', '/', 'shovel', 'a'], ['set_parameter', '/', 'shovel', 'b'], false],
+    [['list_users', '/'], ['list_queues', '/'], false],
+    [['list_users', '/'], ['add_user', '/', 'a'], true],
+    [['import_definitions', '/', 'f'], ['list_users', '/'], true],
+    [['import_definitions', '/', 'f'], ['add_user', '/', 'a'], true],
+    [['constructor', '/'], ['add_user', '/', 'a'], true],
+  ] as const) {
+    it(`${one.join(' ')} and ${other.join(' ')} ${ordered ? 'keep their order' : 'may run at the same time'}`, () => {
+      expect(collide(claims(one), claims(other))).toBe(ordered)
+      expect(collide(claims(other), claims(one))).toBe(ordered)
+    })
+  }
+})
+
+describe('the schedule of a batch', () => {
+  const job = (name: string, ...changes: string[]) => ({
+    name,
+    claims: {reach: 'named', changes, needs: []} as const,
+  })
+
+  it('starts jobs in their order, up to the limit, each after those that touch the same object', async () => {
+    const log: string[] = []
+    const jobs = [job('a', 'x'), job('b', 'y'), job('c', 'x'), job('d', 'z'), job('e', 'w')]
+    let most = 0
+    let now = 0
+    await runAll(jobs, {parallel: 2, mayStart: () => true}, async ({name}) => {
+      log.push(`+${name}`)
+      most = Math.max(most, ++now)
+      for (let turn = 0; turn < (name === 'a' ? 9 : 3); turn++) await setImmediate()
+      now--
+      log.push(`-${name}`)
+    })
+    expect(most).toBe(2)
+    expect(log.filter((each) => each.startsWith('+')).join('')).toBe('+a+b+c+d+e')
+    expect(log.indexOf('-a')).toBeLessThan(log.indexOf('+c'))
+  })
+
+  it('starts no more jobs after a failure, waits for the others, and passes on an error', async () => {
+    const log: string[] = []
+    const jobs = ['a', 'b', 'c', 'd'].map((name) => job(name))
+    await runAll(jobs, {parallel: 2, mayStart: () => log.length < 2}, async ({name}) => {
+      log.push(name)
+      await setImmediate()
+    })
+    expect(log).toEqual(['a', 'b'])
+    const fault = new Error('a fault')
+    await expect(runAll(jobs, {parallel: 1, mayStart: () => true}, () => Promise.reject(fault))).rejects.toBe(fault)
+  })
+})

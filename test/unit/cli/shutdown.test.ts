@@ -1,0 +1,46 @@
+import {afterEach, describe, expect, it} from 'vitest'
+
+import {runProcess} from '../../helpers/process.js'
+import {startProxy} from '../../helpers/proxy.js'
+import {Servers} from '../../helpers/servers.js'
+import {temporaryFile} from '../../helpers/stub_broker.js'
+
+const servers = new Servers()
+afterEach(() => servers.close())
+
+/** Stops the one timer that drives all timeouts of undici. A program that waited for them would never end. */
+const withoutUndiciTimeouts = `
+  const real = setTimeout
+  globalThis.setTimeout = (call, ms, ...rest) => real(call, call.name === 'onTick' ? 2 ** 31 - 1 : ms, ...rest)`
+
+/** Runs rmqctl with a timeout of one second. */
+function run(args: string[]) {
+  const NODE_OPTIONS = `--require ${JSON.stringify(temporaryFile('preload.cjs', withoutUndiciTimeouts))}`
+  return runProcess(['list_users', '-t', '1', ...args], {env: {NODE_OPTIONS, RMQCTL_PASSWORD: 's3cret'}})
+}
+
+const timedOut = {exitCode: 75, stderr: expect.stringMatching(/timed out\. Timeout value used: 1\n$/)}
+
+describe('the timeout ends the program at once', () => {
+  const silent = () => servers.tcp(() => {})
+
+  for (const [name, route] of [
+    ['http', async () => ['--url', `http://127.0.0.1:${await silent()}`]],
+    ['a TLS handshake', async () => ['--url', `https://127.0.0.1:${await silent()}`]],
+    ['a proxy', async () => ['--url', 'http://mq.example', '--proxy', `http://127.0.0.1:${await silent()}`]],
+    [
+      'a proxy asked for a tunnel',
+      async () => ['--url', 'https://mq.example', '--proxy', `http://127.0.0.1:${await silent()}`],
+    ],
+    [
+      'the handshake of a proxy',
+      async () => ['--url', 'https://mq.example', '--proxy', `https://127.0.0.1:${await silent()}`],
+    ],
+    [
+      'a TLS handshake in a tunnel',
+      async () => ['--url', 'https://mq.example', '--proxy', await startProxy(servers, await silent())],
+    ],
+  ] as Array<[string, () => Promise<string[]>]>) {
+    it(`when ${name} is silent`, async () => expect(await run(await route())).toMatchObject(timedOut))
+  }
+})

@@ -1,0 +1,262 @@
+import {once} from 'node:events'
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {createServer} from 'node:http'
+import type {AddressInfo} from 'node:net'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {afterAll, describe, expect, it} from 'vitest'
+
+import {type Given, runVia, start, writeRecorder} from '../../../helpers/via.js'
+
+const folder = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
+afterAll(() => rmSync(folder, {recursive: true}))
+const tell = writeRecorder(folder)
+
+async function given(words: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<Given> {
+  const {stdout, stderr, exitCode} = await runVia(words, {RMQCTL_VIA: tell, ...env}, stdin)
+  expect({stderr, exitCode}).toEqual({stderr: '', exitCode: 0})
+  return JSON.parse(stdout)
+}
+
+describe.skipIf(process.platform === 'win32')('--via passes to the node', () => {
+  for (const [line, words] of [
+    ['stop_app', ['rabbitmqctl', 'stop_app']],
+    ['diagnostics log_tail -N 5', ['rabbitmq-diagnostics', 'log_tail', '--number', '5']],
+    ['-n rabbit@mq1 stop_app', ['rabbitmqctl', 'stop_app', '--node', 'rabbit@mq1']],
+    ['-n rabbit stop_app', ['rabbitmqctl', 'stop_app', '--node', 'rabbit']],
+    [
+      '-t5 -qs diagnostics maybe_stuck',
+      ['rabbitmq-diagnostics', 'maybe_stuck', '--timeout', '5', '--quiet', '--silent'],
+    ],
+    [
+      'reset -l --erlang-cookie=a --via-secrets-in-argv',
+      ['rabbitmqctl', 'reset', '--longnames', '--erlang-cookie', 'a'],
+    ],
+    ['queues peek -p x q -- 1', ['rabbitmq-queues', 'peek', '--vhost', 'x', 'q', '1']],
+    ['shutdown --no-wait --dry-run', ['rabbitmqctl', 'shutdown', '--no-wait', '--dry-run']],
+    ['eval -- -x', ['rabbitmqctl', 'eval', '--', '-x']],
+    ['--url http://a:s3cret@mq --username a --password s3cret --retries 3 stop_app', ['rabbitmqctl', 'stop_app']],
+    ['queues force_checkpoint --queue-pattern=-x', ['rabbitmq-queues', 'force_checkpoint', '--queue-pattern=-x']],
+    ['--script-name rabbitmq-upgrade drain', ['rabbitmq-upgrade', 'drain']],
+  ] as const) {
+    it(`${line}: runs the tool with its own options and the arguments`, async () => {
+      expect((await given(line.split(' '))).words).toEqual(words)
+    })
+  }
+
+  it('an argument stays one word, with any content', async () => {
+    const word = ` it's\n"$(all)" \\ *`
+    expect((await given(['eval', word])).words.at(-1)).toBe(word)
+  })
+
+  it('stdin, and the environment without our own variables', async () => {
+    const {stdin, env} = await given(['eval'], {RMQCTL_PASSWORD: 's3cret', RMQCTL_URL: 'http://mq', KEPT: '1'}, 'a.\nb')
+    expect({stdin, env}).toEqual({stdin: 'a.\nb', env: ['KEPT']})
+  })
+
+  it('the node, the virtual host and the timeout of a profile', async () => {
+    const file = join(folder, 'config.toml')
+    writeFileSync(file, `[x]\nvia = "${tell}"\nnode = "rabbit@mq2"\nvhost = "orders"\ntimeout = 7\n`)
+    const {words} = await given(['queues', 'peek', 'q', '1', '--config', file, '--profile', 'x'], {RMQCTL_VIA: ''})
+    expect(words).toEqual([
+      ...['rabbitmq-queues', 'peek', '--node', 'rabbit@mq2', '--vhost', 'orders', '--timeout', '7', 'q', '1'],
+    ])
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('--via-always', () => {
+  const always = {RMQCTL_VIA_ALWAYS: '1'}
+
+  it('runs on the node what the API could do', async () => {
+    expect((await given(['list_queues', '-p', 'x', 'name', '--formatter', 'json'], always)).words).toEqual([
+      ...['rabbitmqctl', 'list_queues', '--vhost', 'x', '--formatter', 'json', 'name'],
+    ])
+  })
+
+  for (const line of ['add_user alice', 'change_password alice', 'authenticate_user alice']) {
+    it(`${line}: passes the password by stdin`, async () => {
+      const {words, stdin} = await given([...line.split(' '), 's3cret'], always)
+      expect({words, stdin}).toEqual({words: ['rabbitmqctl', ...line.split(' ')], stdin: 's3cret\n'})
+    })
+  }
+
+  it('leaves stdin alone if no password was typed', async () => {
+    expect((await given(['add_user', 'alice'], always, 's3cret\n')).stdin).toBe('s3cret\n')
+  })
+
+  it('puts a password on the command line if that is allowed', async () => {
+    const {words} = await given(['add_user', 'alice', 's3cret', '--via-secrets-in-argv'], always)
+    expect(words).toEqual(['rabbitmqctl', 'add_user', 'alice', 's3cret'])
+  })
+
+  for (const words of [
+    ['set_parameter', 'shovel', 'x', '{"src-uri":"amqp://a:s3cret@mq"}'],
+    ['list_users', '--erlang-cookie', 's3cret'],
+    ['list_users', '--erlang-cookie=-s3cret'],
+  ]) {
+    it(`refuses to put the secret of ${words[0]} on a command line`, async () => {
+      const {stdout, stderr, exitCode} = await runVia(words, {RMQCTL_VIA: tell, ...always})
+      expect({stdout, exitCode}).toEqual({stdout: '', exitCode: 64})
+      expect(stderr).toMatch(/holds a secret.*--via-secrets-in-argv/)
+      expect(stderr).not.toContain('s3cret')
+    })
+  }
+
+  it('runs commands that need no broker on this machine', async () => {
+    const {stdout, exitCode} = await runVia(['hash_password', 'x'], {RMQCTL_VIA: tell, ...always})
+    expect({stdout, exitCode}).toEqual({stdout: expect.stringMatching(/^Will hash password/), exitCode: 0})
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('if the management API does not answer', () => {
+  const nowhere = {RMQCTL_URL: 'http://127.0.0.1:9', RMQCTL_RETRIES: '0'}
+  const env = {RMQCTL_VIA: tell, ...nowhere}
+  const note = "Note: http://127.0.0.1:9 refused the connection, so the node's own tool does it.\n"
+
+  it('runs the tool with what was typed, without values from the settings', async () => {
+    const {stdout, stderr, exitCode} = await runVia(['list_queues', '-p', 'x', 'name'], env)
+    expect({stderr, exitCode}).toEqual({stderr: note, exitCode: 0})
+    expect(JSON.parse(stdout).words).toEqual(['rabbitmqctl', 'list_queues', '--vhost', 'x', 'name'])
+  })
+
+  for (const [words, stdin] of [
+    [['add_user', 'alice', 's3cret'], ''],
+    [['add_user', 'alice'], 's3cret\n'],
+    [['import_definitions'], '{"users":[{"password":"s3cret"}]}'],
+  ] as [string[], string][]) {
+    it(`${words.slice(0, 2).join(' ')}: passes the whole of stdin, and no secret on the command line`, async () => {
+      const {stdout} = await runVia(words, env, stdin)
+      expect(JSON.parse(stdout)).toMatchObject({
+        words: ['rabbitmqctl', ...words.slice(0, 2)],
+        stdin: stdin || 's3cret\n',
+      })
+    })
+  }
+
+  for (const [what, words, more, code] of [
+    ['a secret that would be seen', ['set_parameter', 'shovel', 'x', '{"src-uri":"amqp://a:s3cret@mq"}'], {}, 69],
+    ['a node that is not named', ['list_users'], {RMQCTL_VIA: 'ssh {host} {command}'}, 69],
+    ['a file of this machine', ['-q', 'export_definitions', join(folder, 'x')], {}, 69],
+    ['a format that it lacks', ['list_users', '--formatter', 'yaml'], {}, 69],
+    ['a time that is over', ['list_users', '-t', '0'], {}, 75],
+  ] as [string, string[], NodeJS.ProcessEnv, number][]) {
+    it(`does not run the tool for ${what}`, async () => {
+      const {stdout, stderr, exitCode} = await runVia(words, {...env, ...more})
+      expect({stdout, exitCode}).toEqual({stdout: '', exitCode: code})
+      expect(stderr).not.toContain('s3cret')
+      if (code === 69) expect(stderr).toMatch(/^Error: http:\/\/127\.0\.0\.1:9 refused the connection/m)
+    })
+  }
+
+  it('does not repeat a change that was sent', async () => {
+    const server = createServer((request, response) => {
+      if (request.method === 'GET')
+        response.setHeader('content-type', 'application/json').end('{"rabbitmq_version":"4.3.6"}')
+      else request.socket.destroy()
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const {port} = server.address() as AddressInfo
+    const {stdout, stderr, exitCode} = await runVia(['set_permissions', '-p', 'v', 'x', 'a', 'b', 'c'], {
+      ...env,
+      RMQCTL_URL: `http://127.0.0.1:${port}`,
+    })
+    server.close()
+    expect({stdout, exitCode}).toEqual({stdout: 'Setting permissions for user "x" in vhost "v" ...\n', exitCode: 69})
+    expect(stderr).toMatch(/may have taken effect/)
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('the exit code of a command that --via cannot run', () => {
+  const cases: Array<[words: string[], env: NodeJS.ProcessEnv, exitCode: number, stderr: RegExp]> = [
+    [['--via', 'a "b', 'reset'], {}, 64, /--via is run without a shell/],
+    [['reset'], {RMQCTL_VIA: 'a | b'}, 78, /^Error: RMQCTL_VIA is run without a shell/],
+    [
+      ['--via', '/nonexistent/s3 x', 'reset'],
+      {},
+      69,
+      /^Error: \/nonexistent\/s3 of --via cannot be run: there is no such/,
+    ],
+    [['--via', folder, 'reset'], {}, 69, /cannot be run: EACCES\.\n$/],
+    [['--via', 'ssh {host}', '-n', 'rabbit@mq1', 'reset'], {}, 78, /^Error: --via runs ssh/],
+    [['--via', 'ssh {host} {command}', 'reset'], {}, 64, /^Error: --via needs the name of a node/],
+    [
+      ['--via', 'ssh {host} {command}', '-n', 'rabbit', '--url', 'http://mq', 'reset'],
+      {},
+      64,
+      /^Error: --via needs the host of the node, which --node does not name/,
+    ],
+    [
+      ['--via', 'ssh {host} {command}', '--url', 'http://mq', 'reset'],
+      {RABBITMQ_NODENAME: 'rabbit@here'},
+      64,
+      /^Error: --via needs the name of a node/,
+    ],
+    [
+      ['--via', 'ssh {host} {command}', '-n', 'rabbit@-oProxyCommand=x', 'reset'],
+      {},
+      64,
+      /a host that --via cannot use/,
+    ],
+    [['--via', 'sudo', '-n', 'rabbit@a b', 'reset'], {}, 64, /a host that --via cannot use/],
+    [['--via', 'sudo', 'reset'], {RABBITMQ_NODENAME: '-x@mq'}, 78, /a name that --via cannot use/],
+    [['--via', tell, 'reset', '--formatter', 'yaml'], {}, 64, /rabbitmqctl has no formatter 'yaml'/],
+    [['--via-always', 'list_queues'], {}, 78, /^Error: --via-always needs --via/],
+    [['reset', 'x'], {RMQCTL_VIA: tell}, 64, /too many arguments/],
+    [['change_cluster_node_type', 'x'], {RMQCTL_VIA: tell}, 65, /must be either disc or ram/],
+  ]
+  for (const [words, env, exitCode, stderr] of cases) {
+    it(`${JSON.stringify(env)} ${words.join(' ')}: ${exitCode}`, async () => {
+      const outcome = await runVia(words, env)
+      expect(outcome).toEqual({exitCode, stdout: '', stderr: expect.stringMatching(stderr)})
+    })
+  }
+})
+
+describe.skipIf(process.platform === 'win32')('--via', () => {
+  const via = (script: string) => ({RMQCTL_VIA: `sh -c '${script}' --`})
+
+  for (const code of [0, 1, 3, 64, 255]) {
+    it(`exits with the program's code ${code}`, async () => {
+      const outcome = await runVia(['reset'], via(`echo out; echo err >&2; exit ${code}`))
+      expect(outcome).toEqual({stdout: 'out\n', stderr: 'err\n', exitCode: code})
+    })
+  }
+
+  it('exits with 128 and the number of the signal that ended the program', async () => {
+    expect((await runVia(['reset'], via('kill -KILL $$'))).exitCode).toBe(137)
+  })
+
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const) {
+    it(`passes ${signal} to the program, which decides`, async () => {
+      const program = join(folder, `waits-for-${signal}.cjs`)
+      writeFileSync(
+        program,
+        `process.on('${signal}', () => { console.log('caught'); process.exit(7) })
+        console.log('ready')
+        setInterval(() => {}, 1000)`,
+      )
+      const child = start(['reset'], {RMQCTL_VIA: `${process.execPath} ${program}`})
+      const closed = once(child, 'close')
+      let stdout = ''
+      child.stdout.setEncoding('utf8').on('data', (text) => {
+        stdout += text
+        if (text.includes('ready')) child.kill(signal)
+      })
+      expect({code: await closed, stdout}).toEqual({code: [7, null], stdout: 'ready\ncaught\n'})
+    })
+  }
+
+  it('passes data through a pipe in both directions at once', async () => {
+    const child = start(
+      ['remote_shell'].flatMap((name) => ['diagnostics', name]),
+      {RMQCTL_VIA: 'sh -c cat'},
+    )
+    const answers = child.stdout.setEncoding('utf8')[Symbol.asyncIterator]()
+    child.stdin.write('one\n')
+    expect((await answers.next()).value).toBe('one\n')
+    child.stdin.end('two\n')
+    expect((await answers.next()).value).toBe('two\n')
+    expect(await once(child, 'close')).toEqual([0, null])
+  })
+})

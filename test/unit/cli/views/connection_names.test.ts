@@ -1,0 +1,44 @@
+import {describe, expect, it} from 'vitest'
+
+import {fromWord, toWord} from '../../../../src/cli/views/connection_names.js'
+
+describe('the name of a connection as one word', () => {
+  for (const [name, word] of [
+    ['10.0.0.5:50123 -> 10.0.0.1:5672', '10.0.0.5:50123->10.0.0.1:5672'],
+    ['[fe80::1%eth0]:50123 -> [::1]:5672', '[fe80::1%25eth0]:50123->[::1]:5672'],
+    ['<rabbit@one.1795347505.2785.0>', '<rabbit@one.1795347505.2785.0>'],
+    ['Federation link (a: "ä")', 'Federation%20link%20(a:%20%22ä%22)'],
+    ['a->b -> c', 'a-%3Eb->c'],
+  ] as const) {
+    it(`is ${word} for ${name}, and can be turned back`, () => {
+      expect(toWord(name)).toBe(word)
+      expect(fromWord(word)).toBe(name)
+      expect(fromWord(name)).toBe(name)
+    })
+  }
+
+  it('is different for every name, and always one word', () => {
+    const pieces = [
+      ' ',
+      '->',
+      ' -> ',
+      '-',
+      '>',
+      '%',
+      '%20',
+      '2',
+      '0',
+      "'",
+      '"',
+      '\\',
+      '\t',
+      '\u00a0',
+      '\u2028',
+      'ä',
+      '💥',
+    ]
+    const names = pieces.flatMap((a) => pieces.flatMap((b) => pieces.flatMap((c) => [a + b + c, `x${a}${b}y${c}`])))
+    const isOneWord = (text: string) => !/[\s'"\\]/.test(text)
+    expect(names.filter((name) => !isOneWord(toWord(name)) || fromWord(toWord(name)) !== name)).toEqual([])
+  })
+})

@@ -1,0 +1,96 @@
+import {beforeEach, describe, expect, it} from 'vitest'
+
+import {fakeClock} from '../../../helpers/clock.js'
+import {definitionsFile} from '../../../helpers/definitions_file.js'
+import {FakeBroker, type FakeQueue, numbered} from '../../../helpers/fake_broker.js'
+import {mockNetwork} from '../../../helpers/mocked.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+const all = ['m1', 'm2', 'm3']
+const outage = "queue 'remote' in vhost '/' is down on node rabbit@two"
+
+let broker: FakeBroker
+let remote: FakeQueue
+beforeEach(() => {
+  fakeClock()
+  broker = new FakeBroker('3.10.8')
+  broker.addExchange('events', 'fanout')
+  broker.addQueue('local', numbered(3), {'x-dead-letter-exchange': 'events'})
+  remote = broker.addQueue('remote')
+  remote.reported = {node: 'rabbit@two'}
+  broker.bind('events', 'remote')
+})
+
+/** Does what 3.10.8 does when the node of a classic queue stops. test/safety/degraded_cluster.test.ts shows it on a real cluster. */
+function stopNode(): void {
+  remote.reported.state = 'down'
+  broker.bindings = broker.bindings.filter(({destination}) => destination !== 'remote')
+}
+
+const replaceExchange = () =>
+  run(
+    'apply',
+    '-p',
+    '/',
+    '--replace',
+    '--allow-data-loss',
+    definitionsFile('{"exchanges":[{"name":"events","type":"topic"}]}'),
+  )
+
+describe('a classic queue on another node, before 3.13', () => {
+  it('gets the messages of a move', async () => {
+    expect(await run('move_messages', 'local', 'remote')).toMatchObject({exitCode: 0})
+    expect(broker.payloadsOf('remote')).toEqual(all)
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('leaves them in the source if it stops during the move', async () => {
+    broker.on(/^POST \/definitions/, stopNode)
+    expect(await run('move_messages', 'local', 'remote')).toMatchObject({exitCode: 3})
+    expect(broker.payloadsOf('local')).toEqual(all)
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('gets none through a fanout exchange without --allow-data-loss', async () => {
+    expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 2})
+    expect(broker.writes).toEqual([])
+  })
+
+  it('gets them through a direct exchange, which rmqctl can copy', async () => {
+    broker.addExchange('events', 'direct')
+    expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
+    expect(broker.payloadsOf('remote')).toEqual(all)
+  })
+
+  it('gets them through an exchange if it has a synchronised mirror', async () => {
+    remote.reported.synchronised_slave_nodes = ['rabbit@three']
+    expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
+    expect(broker.payloadsOf('remote')).toEqual(all)
+  })
+
+  it('may be the dead-letter queue while it is down', async () => {
+    stopNode()
+    const outcome = await run('get_messages', 'local', '--reject')
+    expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining(outage)})
+    expect(broker.payloadsOf('local')).toEqual(all)
+  })
+
+  it('prevents the replacement of an exchange while it is down', async () => {
+    stopNode()
+    expect(await replaceExchange()).toMatchObject({exitCode: 2, stderr: expect.stringContaining(outage)})
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    ['before the old exchange is deleted', /^PUT \/exchanges/],
+    ['while the temporary exchange has the only binding', /^POST \/definitions/],
+  ])('leaves the replacement for the next run if it stops %s', async (_, request) => {
+    broker.on(/^GET \/users\/guest\/permissions/, () => [200, [{vhost: '/', configure: '.*', write: '.*', read: '.*'}]])
+    broker.on(request, stopNode)
+    expect(await replaceExchange()).toMatchObject({exitCode: 3})
+    const deletions = broker.writes.filter((write) => write.startsWith('DELETE /exchanges'))
+    expect(deletions).toEqual(request.test('PUT /exchanges') ? [] : ['DELETE /exchanges/events'])
+  })
+})

@@ -1,0 +1,126 @@
+import type {RequestListener} from 'node:http'
+
+import {beforeEach, describe, expect, it, vi} from 'vitest'
+import type {Http} from '../../../../src/client/http/client.js'
+import {finishChange} from '../../../../src/client/http/unknown_outcomes.js'
+import {TimedOut, ToolError, UnknownOutcome} from '../../../../src/lib/errors.js'
+import {fakeClock} from '../../../helpers/clock.js'
+import {connections, failure, json} from '../../../helpers/connections.js'
+
+const {servers, open} = connections()
+
+/** The requests in order, and the ways in which their answers are lost. */
+let arrived: string[] = []
+let losses: RequestListener[] = []
+let sleeps: number[]
+beforeEach(() => {
+  sleeps = fakeClock()
+  arrived = []
+})
+
+const drop: RequestListener = (_request, response) => void response.socket?.resetAndDestroy()
+const gateway =
+  (status: number): RequestListener =>
+  (_request, response) =>
+    void response.writeHead(status, {'content-type': 'text/html'}).end('<html>')
+
+/** Opens a client of a server that first loses answers, and then answers every change with `status`. */
+async function openLosing(losses_: RequestListener[], status = 204, more = {}): Promise<Http> {
+  losses = [...losses_]
+  const urls = await Promise.all(
+    ['a', 'b'].map(async (name) => {
+      const port = await servers.http((request, response) => {
+        arrived.push(`${request.method} ${name}`)
+        if (request.method === 'GET') return response.writeHead(200, json).end('{}')
+        const lose = losses.shift()
+        return lose
+          ? lose(request, response)
+          : response.writeHead(status, json).end(status === 204 ? '' : '{"error":"x"}')
+      })
+      return `http://127.0.0.1:${port}`
+    }),
+  )
+  return open(urls, {retries: 2, ...more})
+}
+
+describe('a node that is about to stop', () => {
+  it('answers 404 to every path, so the next endpoint is asked, and is not taken for a gateway', async () => {
+    const unknown = {...json, vary: 'accept-encoding'}
+    const stopping = await servers.http((_request, response) => response.writeHead(404, unknown).end('{"error":"x"}'))
+    const port = await servers.http(({url}, response) =>
+      response.writeHead(url?.endsWith('whoami%2F') ? 400 : 200, json).end('{}'),
+    )
+    const http = open([`http://127.0.0.1:${stopping}`, `http://127.0.0.1:${port}`])
+    expect(await http.delete('/queues/%2F/a')).toBe(200)
+    expect(await open([`http://127.0.0.1:${stopping}`, `http://127.0.0.1:${port}`]).get('/queues/%2F/a')).toEqual({})
+  })
+})
+
+describe('a change whose answer is lost', () => {
+  for (const [name, lose] of [
+    ['the connection was reset', drop],
+    ['a gateway answered 502', gateway(502)],
+    ['a gateway answered 503', gateway(503)],
+  ] as const) {
+    it(`is sent to the next endpoint, because ${name}`, async () => {
+      expect(await (await openLosing([lose])).put('/x', {})).toBe(204)
+      expect(await (await openLosing([lose, lose])).delete('/x')).toBe(204)
+      expect(arrived).toEqual(['PUT a', 'PUT b', 'DELETE a', 'DELETE b', 'DELETE a'])
+    })
+  }
+
+  it('counts as done if it was a deletion and nothing is left', async () => {
+    expect(await (await openLosing([drop], 404)).delete('/x')).toBe(204)
+    expect(await failure((await openLosing([], 404)).delete('/x'))).toMatchObject({status: 404})
+  })
+
+  it('fails if the broker refuses it the second time', async () => {
+    expect(await failure((await openLosing([drop], 400)).put('/x', {}))).toMatchObject({status: 400})
+    expect(arrived).toEqual(['PUT a', 'PUT b'])
+  })
+
+  it('is checked first if repeating it could do harm', async () => {
+    const http = await openLosing([drop])
+    const looked = (fate: 'done' | 'undone' | 'unknown') => async () => {
+      await http.get('/x')
+      return fate
+    }
+    expect(await http.put('/x', {}, {ifLost: looked('done')})).toBe(201)
+    losses = [drop]
+    expect(await http.put('/x', {}, {ifLost: looked('undone')})).toBe(204)
+    losses = [drop]
+    expect(await failure(http.delete('/x', {ifLost: looked('unknown')}))).toBeInstanceOf(UnknownOutcome)
+    expect(arrived).toEqual(['PUT a', 'GET b', 'PUT b', 'GET a', 'PUT a', 'DELETE a', 'GET b'])
+  })
+
+  const doubtful: Array<[string, RequestListener[], (http: Http) => Promise<unknown>, more?: object]> = [
+    ['it is a POST', [drop], (http) => http.post('/x', {})],
+    ['a gateway gave up waiting, so that it may yet come', [gateway(504)], (http) => http.put('/x', {})],
+    ['nothing may be repeated', [drop], (http) => http.put('/x', {}), {retries: 0}],
+    ['the time is over', [() => void vi.advanceTimersByTime(1000)], (http) => http.put('/x', {}), {timeout: 1}],
+  ]
+  for (const [name, lost, change, more] of doubtful) {
+    it(`stays in doubt if ${name}`, async () => {
+      const error = await failure(change(await openLosing(lost, 204, more)))
+      expect(error).toBeInstanceOf(UnknownOutcome)
+      expect(error.message).toMatch(/ (PUT|POST) \/api\/x was sent but not answered, so it may have taken effect\.$/)
+      expect(arrived).toHaveLength(1)
+    })
+  }
+
+  it('stays in doubt if the time is over before it can be repeated', async () => {
+    const lost = new UnknownOutcome(new ToolError('x', 'unavailable'), 'PUT /x was sent.', true)
+    const late = async () => {
+      throw new TimedOut('deadline', 'x')
+    }
+    expect(await failure(finishChange(lost, {method: 'PUT', moveOn: late, again: late}))).toBe(lost)
+  })
+
+  it('is given up if no answer ever comes, within its time limit', async () => {
+    expect(await failure((await openLosing(Array(99).fill(drop), 204, {timeout: 1})).put('/x', {}))).toBeInstanceOf(
+      UnknownOutcome,
+    )
+    expect(sleeps).toEqual([100, 200, 400, 300])
+    expect(arrived).toEqual(['PUT a', 'PUT b', 'PUT a', 'PUT b'])
+  })
+})

@@ -1,0 +1,172 @@
+import {rmSync} from 'node:fs'
+import type {IncomingMessage} from 'node:http'
+import type {ServerOptions} from 'node:https'
+
+import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+
+import {loadTls} from '../../../../src/config/tls.js'
+import {Authority, contents} from '../../../helpers/certificates.js'
+import {connections, failure, json} from '../../../helpers/connections.js'
+import {startProxy} from '../../../helpers/proxy.js'
+import {findUnusedPort} from '../../../helpers/servers.js'
+
+const {servers, open} = connections()
+const ca = new Authority()
+const pair = ca.sign('server', 'DNS:mq.example')
+afterAll(() => rmSync(ca.folder, {recursive: true}))
+
+let seen: string[] = []
+beforeEach(() => {
+  seen = []
+})
+
+const authorization = `Basic ${Buffer.from('proxyuser:s3cret').toString('base64')}`
+
+/** Makes the settings for requests through a new proxy, which records the hosts that it is asked for. */
+async function proxied(port: number, manner: {status?: number; pair?: ServerOptions} = {}) {
+  const note = ({method, url, headers}: IncomingMessage) => {
+    seen.push(`${method} ${url}${headers['proxy-authorization'] === authorization ? ' as proxyuser' : ''}`)
+  }
+  return {url: new URL(await startProxy(servers, port, {...manner, note})), authorization, source: 'HTTP_PROXY'}
+}
+
+const broker = () =>
+  servers.http(({method, url, headers}, response) => {
+    seen.push(`${method} ${url} ${headers.host} ${headers['proxy-authorization'] ?? ''}`.trim())
+    response.writeHead(200, json).end('{"node":"x"}')
+  })
+
+describe('a request through a proxy', () => {
+  it('for http has the whole URL', async () => {
+    const http = open('http://mq.example:15672/prefix', {proxy: await proxied(await broker())})
+    expect(await http.get('/overview', {columns: 'node'})).toEqual({node: 'x'})
+    expect(await http.put('/x', {a: 1})).toBe(200)
+    expect(seen).toEqual([
+      'GET http://mq.example:15672/prefix/api/overview?columns=node as proxyuser',
+      'GET /prefix/api/overview?columns=node mq.example:15672',
+      'PUT http://mq.example:15672/prefix/api/x as proxyuser',
+      'PUT /prefix/api/x mq.example:15672',
+    ])
+  })
+
+  it('for https goes through a tunnel, in which the certificate is verified', async () => {
+    const port = await servers.https(contents(pair), ({method, url}, response) => {
+      seen.push(`${method} ${url}`)
+      response.writeHead(200, json).end('{}')
+    })
+    const proxy = await proxied(port)
+    const cacert = {value: ca.cert, source: ''}
+    const http = open('https://mq.example:15671', {proxy, tls: await loadTls({cacert, insecure: false})})
+    await http.get('/overview')
+    await http.get('/overview')
+    expect(seen).toEqual(['CONNECT mq.example:15671 as proxyuser', 'GET /api/overview', 'GET /api/overview'])
+    const error = await failure(open('https://mq.example:15671', {proxy}).get('/overview'))
+    expect(error).toMatchObject({exit: 'config', message: expect.stringMatching(/certificate of .*is not trusted/)})
+    const misnamed = open('https://other.example', {proxy, tls: await loadTls({cacert, insecure: false})})
+    expect(await failure(misnamed.get('/x'))).toMatchObject({exit: 'config', message: expect.stringMatching(/not for/)})
+  })
+
+  it('for http may go to a proxy that speaks TLS, whose certificate is verified', async () => {
+    const cacert = {value: ca.cert, source: ''}
+    const tls = await loadTls({cacert, insecure: true})
+    const ask = async (names: string) => {
+      const proxy = await proxied(await broker(), {pair: contents(ca.sign('proxy', names))})
+      return open('http://mq.example:15672', {proxy, tls}).get('/overview')
+    }
+    expect(await ask('IP:127.0.0.1')).toEqual({node: 'x'})
+    expect(seen).toEqual([
+      'GET http://mq.example:15672/api/overview as proxyuser',
+      'GET /api/overview mq.example:15672',
+    ])
+    expect(await failure(ask('DNS:mq.example'))).toMatchObject({
+      exit: 'config',
+      message: expect.stringMatching(/^The certificate of the proxy https:.* is for another host\.$/),
+    })
+  })
+
+  it('for https may go to a proxy that speaks TLS, whose certificate is verified', async () => {
+    const port = await servers.https(contents(pair), (_request, response) => response.writeHead(200, json).end('{}'))
+    const tls = await loadTls({cacert: {value: ca.cert, source: ''}, insecure: false})
+    const ask = async (names: string) => {
+      const proxy = await proxied(port, {pair: contents(ca.sign('proxy', names))})
+      return open('https://mq.example', {proxy, tls}).get('/overview')
+    }
+    expect(await ask('IP:127.0.0.1')).toEqual({})
+    expect(await failure(ask('DNS:mq.example'))).toMatchObject({
+      exit: 'config',
+      message: expect.stringMatching(/^The certificate of the proxy https:.* is for another host\.$/),
+    })
+  })
+
+  for (const scheme of ['http', 'https']) {
+    it(`for ${scheme} reports a proxy that wants a password, or refuses`, async () => {
+      const ask = async (status: number) =>
+        failure(open(`${scheme}://mq.example:1`, {proxy: await proxied(1, {status})}).get('/overview'))
+      expect(await ask(407)).toMatchObject({
+        exit: 'config',
+        message: expect.stringMatching(
+          /^The proxy http:\/\/127\.0\.0\.1:\d+ of HTTP_PROXY refused the user or password/,
+        ),
+      })
+      const proxy = await proxied(1, {status: 407})
+      expect((await failure(open(`${scheme}://mq.example:1`, {proxy}).put('/x', {}))).message).not.toContain('was sent')
+      const {message} = await ask(403)
+      expect(message).toMatch(/proxy http:\/\/127\.0\.0\.1:\d+/)
+      expect(message).toMatch(/403/)
+    })
+
+    it(`for ${scheme} reports a proxy that is down`, async () => {
+      for (const [url, code] of [
+        [`http://127.0.0.1:${await findUnusedPort()}`, 'ECONNREFUSED'],
+        ['http://nope.invalid:3128', 'ENOTFOUND'],
+      ] as const) {
+        const proxy = {url: new URL(url), authorization, source: '--proxy'}
+        const error = await failure(open(`${scheme}://mq.example:1`, {proxy}).get('/overview'))
+        expect(error.exit).toBe('unavailable')
+        // Without a name server, the code is EAI_AGAIN.
+        expect(error.message.replace('EAI_AGAIN', 'ENOTFOUND')).toBe(
+          `The proxy ${url} of --proxy cannot be used for mq.example:1 (${code}): check it.`,
+        )
+      }
+    })
+
+    it(`for ${scheme} moves on to the next endpoint if the proxy is down`, async () => {
+      const proxy = {url: new URL(`http://127.0.0.1:${await findUnusedPort()}`), source: '--proxy'}
+      const error = await failure(open([`${scheme}://a.example`, `${scheme}://b.example`], {proxy}).put('/x', {}))
+      expect(error.message).toMatch(
+        /^None of the endpoints answered the request: The proxy .* a\.example .* b\.example/,
+      )
+    })
+  }
+
+  it('times out if it was not sent in time', async () => {
+    const silent = {url: new URL(`http://127.0.0.1:${await servers.tcp(() => {})}`), source: '--proxy'}
+    const error = await failure(open('https://mq.example', {proxy: silent}, {connectMs: 300}).get('/overview'))
+    expect(error).toMatchObject({
+      exit: 'temporary',
+      limit: 'connect',
+      message: expect.stringMatching(/^The proxy .* made no connection to mq\.example within 0\.3 seconds\.$/),
+    })
+  })
+
+  it('is not repeated forever if the proxy closes the connection', async () => {
+    let asked = 0
+    const port = await servers.tcp((socket) => {
+      asked++
+      socket.once('data', () => socket.end())
+    })
+    const proxy = {url: new URL(`http://127.0.0.1:${port}`), source: '--proxy'}
+    const error = await failure(open('https://mq.example', {proxy}).get('/overview'))
+    expect(error).toMatchObject({
+      exit: 'unavailable',
+      message: expect.stringMatching(/^The proxy .* for mq\.example, since it closed the connection: /),
+    })
+    expect(asked).toBe(1)
+  })
+
+  it('has the same limits for the answer', async () => {
+    const port = await servers.http((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
+    const http = open('http://mq.example', {proxy: await proxied(port)}, {bytes: 1000})
+    expect((await failure(http.get('/queues'))).message).toMatch(/sent more than 0\.001 MB/)
+  })
+})

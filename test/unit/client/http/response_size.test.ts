@@ -1,0 +1,72 @@
+import {gzipSync} from 'node:zlib'
+
+import {describe, expect, it} from 'vitest'
+
+import {HttpError} from '../../../../src/lib/errors.js'
+import {connections, failure, json} from '../../../helpers/connections.js'
+
+const {servers, open} = connections()
+const megabytes = 30
+
+/** Repeats a text until it is long, and compresses it. Each part is a whole gzip file. */
+function long(part: string): Buffer {
+  const block = part.repeat(Math.ceil(1e6 / part.length))
+  return Buffer.concat(Array(megabytes).fill(gzipSync(block)))
+}
+
+const between = (start: string, middle: Buffer, end: string) => Buffer.concat([gzipSync(start), middle, gzipSync(end)])
+
+async function answering(body: Buffer, status = 200) {
+  const port = await servers.http((_request, response) => {
+    response.writeHead(status, {...json, 'content-encoding': 'gzip'}).end(body)
+  })
+  return open(`http://127.0.0.1:${port}`)
+}
+
+const newNames = Array.from({length: 60_000}, (_, number) => `{"member ${number}":0},`).join('')
+
+describe('an answer that would take a minute and gigabytes to read', () => {
+  for (const [name, body] of [
+    ['empty objects', () => between('[', long('{},'), '{}]')],
+    ['empty lists', () => between('[', long('[],'), '[]]')],
+    ['lists in lists', () => Buffer.concat([long('['), long(']')])],
+    ['numbers', () => between('[', long('0,'), '0]')],
+    ['objects further in', () => between('{"items":[', long('{},'), '{}]}')],
+    ['names that never come twice', () => between('[', long(newNames), '{}]')],
+  ] as Array<[string, () => Buffer]>) {
+    it(`is refused: ${name}`, async () => {
+      const start = process.cpuUsage()
+      const error = await failure((await answering(body())).list('/queues'))
+      const {user, system} = process.cpuUsage(start)
+      expect(error).toMatchObject({
+        exit: 'unavailable',
+        message: expect.stringMatching(
+          /with more data than this tool can read: ask for fewer columns or for one vhost\.$/,
+        ),
+      })
+      expect((user + system) / 1e6).toBeLessThan(5)
+    })
+  }
+
+  it('is not checked if it is an error', async () => {
+    const body = between('{"reason":[', long('{},'), '{}]}')
+    expect(await failure((await answering(body, 400)).get('/x'))).toMatchObject({status: 400, reason: ''})
+  })
+})
+
+describe('an answer', () => {
+  it('may contain 20,000 queues with all their data', async () => {
+    const rates = Object.fromEntries(Array.from({length: 20}, (_, n) => [`messages_${n}_details`, {rate: 0.5}]))
+    const numbers = Object.fromEntries(Array.from({length: 40}, (_, n) => [`message_bytes_${n}`, n]))
+    const queues = Array.from({length: 20_000}, (_, n) => ({name: `queue ${n}`, arguments: {}, ...rates, ...numbers}))
+    const http = await answering(gzipSync(JSON.stringify(queues), {level: 1}))
+    expect(await http.list('/queues')).toHaveLength(queues.length)
+  })
+
+  it('may have a reason that is nested too deeply, which is left out', async () => {
+    const reason = '['.repeat(100_000) + ']'.repeat(100_000)
+    const error = await failure((await answering(gzipSync(`{"error":"x","reason":${reason}}`), 400)).put('/x', {}))
+    expect(error).toBeInstanceOf(HttpError)
+    expect(error).toMatchObject({status: 400, reason: ''})
+  })
+})

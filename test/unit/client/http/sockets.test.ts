@@ -1,0 +1,184 @@
+import type {Socket} from 'node:net'
+
+import {describe, expect, it, vi} from 'vitest'
+
+import {TimedOut} from '../../../../src/lib/errors.js'
+import {fakeClock, nextDiagnostic} from '../../../helpers/clock.js'
+import {connections, failure} from '../../../helpers/connections.js'
+
+const {servers, open} = connections()
+const head = 'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n'
+
+describe('a connection', () => {
+  it('that is refused asks about the plugin and the port', async () => {
+    const port = await servers.tcp(() => {})
+    await servers.close()
+    for (const host of ['127.0.0.1', 'localhost']) {
+      const error = await failure(open(`http://${host}:${port}`).get('/overview'))
+      expect(error.exit).toBe('unavailable')
+      expect(error.message).toMatch(/refused the connection: .*rabbitmq_management.*15672/)
+    }
+    expect((await failure(open(`https://127.0.0.1:${port}`).get('/x'))).message).toMatch(/15671/)
+    expect((await failure(open(`http://127.0.0.1:${port}`).put('/vhosts/a', {}))).message).not.toContain('was sent')
+  })
+
+  it('to a server that has answered before asks about neither the port nor https', async () => {
+    const answers = `${head}content-length: 2\r\nconnection: close\r\n\r\n[]`
+    let count = 0
+    const port = await servers.tcp((socket) => socket.once('data', () => socket.end(count++ === 0 ? answers : '')))
+    const http = open(`http://127.0.0.1:${port}`)
+    expect(await http.get('/overview')).toEqual([])
+    const stopped = /(without an answer|refused the connection): it answered before, so the broker .* may have stopped/
+    expect((await failure(http.get('/overview'))).message).toMatch(stopped)
+    await servers.close()
+    expect((await failure(http.get('/overview'))).message).toMatch(stopped)
+  })
+
+  it('to an unknown host names the host', async () => {
+    const error = await failure(open('http://nope.invalid:15672').get('/overview'))
+    expect(error).toMatchObject({exit: 'unavailable'})
+    expect(error.message).toMatch(/The host nope\.invalid of http:\/\/nope\.invalid:15672 cannot be resolved/)
+  })
+
+  it('accepts an interim answer, and headers in any case', async () => {
+    const port = await servers.tcp((socket) =>
+      socket.once('data', () => {
+        socket.write('HTTP/1.1 103 Early Hints\r\nlink: </style.css>\r\n\r\n')
+        socket.end(
+          'HTTP/1.1 200 OK\r\nX-Date: no\r\nCONTENT-TYPE: text/plain\r\nContent-Length: 2\r\n\r\n\xe4b',
+          'latin1',
+        )
+      }),
+    )
+    expect(await open(`http://127.0.0.1:${port}`).text('/auth')).toBe('äb')
+  })
+
+  const broken: Array<[string, (socket: Socket) => void, RegExp]> = [
+    ['closed', (socket) => socket.once('data', () => socket.end()), /closed the connection without an answer: .*https/],
+    ['reset', (socket) => socket.once('data', () => socket.resetAndDestroy()), /without an answer \(ECONNRESET\)/],
+    [
+      'that greets as AMQP',
+      (socket) => socket.once('data', () => socket.end('AMQP\0\0\x09\x01')),
+      /is the AMQP port of the broker/,
+    ],
+    ['that answers garbage', (socket) => socket.once('data', () => socket.end('SSH-2.0-x\r\n')), /does not speak HTTP/],
+    [
+      'that answers a TLS alert',
+      (socket) => socket.once('data', () => socket.end('\x15\x03\x01\x00\x02\x02\x16')),
+      /speaks TLS: try https/,
+    ],
+    [
+      'broken off by its length',
+      (socket) => socket.once('data', () => socket.end(`${head}content-length: 9\r\n\r\n[1,2]`)),
+      /broke off its answer/,
+    ],
+    [
+      'broken off in chunks',
+      (socket) => socket.once('data', () => socket.end(`${head}transfer-encoding: chunked\r\n\r\n5\r\n[1,2]\r\n`)),
+      /broke off its answer/,
+    ],
+    [
+      'broken off without a length',
+      (socket) => socket.once('data', () => socket.end(`${head}\r\n[1,2`)),
+      /broken JSON/,
+    ],
+    [
+      'broken off in the head',
+      (socket) => socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncont')),
+      /without an answer/,
+    ],
+    [
+      'with broken chunks',
+      (socket) => socket.once('data', () => socket.write(`${head}transfer-encoding: chunked\r\n\r\nzz\r\n`)),
+      /broke off|does not speak HTTP/,
+    ],
+  ]
+  for (const [name, behave, message] of broken) {
+    it(`${name} is an error, and a change is not repeated`, async () => {
+      let requests = 0
+      const port = await servers.tcp((socket) => {
+        socket.once('data', () => requests++)
+        behave(socket)
+      })
+      const http = open(`http://127.0.0.1:${port}`)
+      const error = await failure(http.get('/overview'))
+      expect(error.exit).toBe('unavailable')
+      expect(error.message).toMatch(message)
+      expect(requests).toBe(1)
+      expect(error.message).not.toContain('was sent')
+      const isWhole = /JSON/.test(error.message)
+      if (isWhole) await http.put('/vhosts/a', {})
+      else {
+        expect((await failure(http.put('/vhosts/a', {}))).message).toMatch(
+          / PUT \/api\/vhosts\/a was sent but not answered, so it may have taken effect\.$/,
+        )
+      }
+      expect(requests).toBe(2)
+    })
+  }
+
+  it('with an answer beyond the limit is an error', async () => {
+    const port = await servers.http((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
+    const error = await failure(open(`http://127.0.0.1:${port}`, {}, {bytes: 1000}).get('/queues'))
+    expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.001 MB/)})
+  })
+})
+
+describe('the time', () => {
+  it('of --timeout limits all requests together', async () => {
+    fakeClock()
+    const port = await servers.http((_request, response) => {
+      vi.advanceTimersByTime(600)
+      response.end('{}')
+    })
+    const http = open(`http://127.0.0.1:${port}`, {timeout: 1})
+    await http.get('/overview')
+    const error = await failure(http.as({username: 'a', password: 'b'}).get('/overview'))
+    expect(error).toBeInstanceOf(TimedOut)
+    expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
+    expect(error.message).toMatch(/did not answer within 1 seconds?\.$/)
+    expect(await failure(http.get('/overview'))).toBeInstanceOf(TimedOut)
+  })
+
+  it('of --timeout also ends an answer that arrives slowly', async () => {
+    fakeClock()
+    const port = await servers.tcp((socket) => {
+      socket.once('data', () => socket.write(`${head}content-length: 1000\r\n\r\n[`))
+    })
+    const hasBegun = nextDiagnostic('undici:request:headers')
+    const failing = failure(open(`http://127.0.0.1:${port}`, {timeout: 1}).get('/overview'))
+    await hasBegun
+    vi.advanceTimersByTime(1000)
+    expect(await failing).toMatchObject({exit: 'temporary', limit: 'deadline'})
+  })
+
+  it('of 0 seconds ends before the first request', async () => {
+    let accepted = 0
+    const port = await servers.tcp(() => accepted++)
+    const error = await failure(open(`http://127.0.0.1:${port}`, {timeout: 0}).put('/x', {}))
+    expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
+    expect(accepted).toBe(0)
+  })
+
+  it('is unlimited if a timer cannot hold it', async () => {
+    const port = await servers.http((_request, response) => response.end('{}'))
+    expect(await open(`http://127.0.0.1:${port}`, {timeout: 1e10}).get('/overview')).toEqual({})
+  })
+
+  it('without data is limited, before and within an answer', async () => {
+    for (const text of ['', `${head}content-length: 9\r\n\r\n[`]) {
+      const port = await servers.tcp((socket) => socket.once('data', () => socket.write(text)))
+      const error = await failure(open(`http://127.0.0.1:${port}`, {}, {idleMs: 300}).get('/overview'))
+      expect(error).toMatchObject({exit: 'temporary', limit: 'idle'})
+      expect(error.message).toMatch(/sent nothing for 0\.3 seconds/)
+    }
+  })
+
+  it('to connect is limited', async () => {
+    // This server accepts connections, but never answers the TLS handshake.
+    const port = await servers.tcp(() => {})
+    const error = await failure(open(`https://127.0.0.1:${port}`, {}, {connectMs: 300}).get('/overview'))
+    expect(error).toMatchObject({exit: 'temporary', limit: 'connect'})
+    expect(error.message).toMatch(/within 0\.3 seconds/)
+  })
+})

@@ -1,0 +1,187 @@
+import {spawn} from 'node:child_process'
+import {once} from 'node:events'
+import {
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
+import {hostname, tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {fileURLToPath} from 'node:url'
+
+import {parse} from 'smol-toml'
+import {afterAll, describe, expect, it} from 'vitest'
+
+import {rewrite} from '../../../src/config/file/writing.js'
+
+const folder = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
+afterAll(() => rmSync(folder, {recursive: true}))
+const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
+
+const fresh = (name: string, text?: string) => {
+  const file = join(mkdtempSync(join(folder, 'case-')), name)
+  if (text !== undefined) writeFileSync(file, text, {mode: 0o644})
+  return file
+}
+
+describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => {
+  it('is created with its folders, for its owner alone', async () => {
+    const file = join(fresh('deep'), 'er', 'x')
+    await rewrite(file, (text) => `${text}!`)
+    expect(readFileSync(file, 'utf8')).toBe('!')
+    expect(statSync(file).mode & 0o777).toBe(0o600)
+    expect(statSync(join(file, '..')).mode & 0o777).toBe(0o700)
+  })
+
+  it('stays behind its links, also if the target does not exist yet', async () => {
+    for (const text of ['old', undefined]) {
+      const file = fresh('real', text)
+      const link = join(file, '..', 'link')
+      mkdirSync(join(file, '..', 'sub'))
+      symlinkSync('sub/other', link)
+      symlinkSync('../real', join(file, '..', 'sub', 'other'))
+      await rewrite(link, (old) => `${old}new`)
+      expect(lstatSync(link).isSymbolicLink()).toBe(true)
+      expect(readFileSync(file, 'utf8')).toBe(`${text ?? ''}new`)
+    }
+  })
+
+  it('stays unchanged, without leftovers, if the edit fails', async () => {
+    const file = fresh('x', 'old')
+    await expect(rewrite(file, () => Promise.reject(new TypeError('no')))).rejects.toThrow('no')
+    expect(readFileSync(file, 'utf8')).toBe('old')
+    expect(readdirSync(join(file, '..'))).toEqual(['x'])
+  })
+
+  it('that cannot be written is named in the error', async () => {
+    await expect(rewrite('/dev/null/x', (text) => text)).rejects.toThrow(
+      /^The file \/dev\/null\/x cannot be written \(E(NOTDIR|EXIST)\)\.$/,
+    )
+    const loop = fresh('loop')
+    symlinkSync('loop', loop)
+    await expect(rewrite(loop, (text) => text)).rejects.toThrow(/is a circular link/)
+  })
+
+  it('has the changes of six programs that write at once', async () => {
+    const file = fresh('config.toml', '# mine\n')
+    const names = ['one', 'two', 'three', 'four', 'five', 'six']
+    const codes = await Promise.all(
+      names.map(async (name) => {
+        const argv = [program, 'config', 'add', name, `vhost=${name}`, '--config', file]
+        const [code] = await once(spawn(process.execPath, argv, {stdio: 'ignore'}), 'close')
+        return code
+      }),
+    )
+    expect(codes).toEqual(names.map(() => 0))
+    const text = readFileSync(file, 'utf8')
+    expect(text.startsWith('# mine\n')).toBe(true)
+    expect(parse(text)).toEqual(Object.fromEntries(names.map((name) => [name, {vhost: name}])))
+    expect(readdirSync(join(file, '..'))).toEqual(['config.toml'])
+  }, 60_000)
+})
+
+describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 60_000}, () => {
+  /** Adds a line to a file in a process of its own, which holds the lock until its stdin ends. */
+  const script = join(folder, 'writer.mts')
+  const source = new URL('../../../src/config/file/writing.ts', import.meta.url)
+  writeFileSync(
+    script,
+    `const {rewrite} = await import('${source}')
+    await rewrite(process.argv[2], async (text) => {
+      process.stdout.write('held')
+      for await (const _ of process.stdin);
+      return text + 'slow\\n'
+    }, 40_000)`,
+  )
+
+  async function holder(file: string) {
+    const child = spawn(process.execPath, ['--import', 'tsx', script, file], {stdio: ['pipe', 'pipe', 'inherit']})
+    await once(child.stdout, 'data')
+    return {child, closed: once(child, 'close')}
+  }
+
+  const left = (file: string) => readdirSync(join(file, '..'))
+  const leave = (file: string, name: string, ageMs: number) => {
+    mkdirSync(`${file}.lock`)
+    writeFileSync(join(`${file}.lock`, name), 'half a te')
+    const time = (Date.now() - ageMs) / 1000
+    utimesSync(join(`${file}.lock`, name), time, time)
+  }
+
+  for (const signal of ['SIGKILL', 'SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    it(`does not block several others if ${signal} ended the writer`, async () => {
+      const file = fresh('x', 'old\n')
+      const {child, closed} = await holder(file)
+      child.kill(signal)
+      expect(await closed).toEqual([null, signal])
+      expect(left(file)).toEqual(signal === 'SIGKILL' ? ['x', 'x.lock'] : ['x'])
+      const lines = ['1', '2', '3', '4', '5', '6']
+      await Promise.all(lines.map((line) => rewrite(file, (text) => `${text}${line}\n`, 40_000)))
+      expect(readFileSync(file, 'utf8').split('\n').sort()).toEqual(['', ...lines, 'old'])
+      expect(left(file)).toEqual(['x'])
+    })
+  }
+
+  it('has another name for each writer, also if they have the same process ID', async () => {
+    const file = fresh('x', '')
+    const addName = (text: string) => `${text}${readdirSync(`${file}.lock`)}\n`
+    await rewrite(file, addName)
+    await rewrite(file, addName)
+    const [first, second] = readFileSync(file, 'utf8').split('\n')
+    expect(first).not.toBe(second)
+  })
+
+  it('is waited for while the writer is at work', async () => {
+    const file = fresh('x', 'old\n')
+    const {child, closed} = await holder(file)
+    await expect(rewrite(file, () => 'new', 50)).rejects.toMatchObject({
+      exit: 'temporary',
+      message: expect.stringContaining(`remove ${file}.lock`),
+    })
+    const waiting = rewrite(file, (text) => `${text}quick\n`)
+    child.stdin.end()
+    await Promise.all([closed, waiting])
+    expect(readFileSync(file, 'utf8')).toBe('old\nslow\nquick\n')
+  })
+
+  it('is lost by a writer that was stopped for long, which then starts again', async () => {
+    const file = fresh('x', 'old\n')
+    const {child, closed} = await holder(file)
+    child.kill('SIGSTOP')
+    await rewrite(file, (text) => `${text}quick\n`, 20_000)
+    child.kill('SIGCONT')
+    child.stdin.end()
+    expect(await closed).toEqual([0, null])
+    expect(readFileSync(file, 'utf8')).toBe('old\nquick\nslow\n')
+    expect(left(file)).toEqual(['x'])
+  })
+
+  for (const [whose, name] of [
+    ['whose number another process has by now', `${process.pid}@${hostname()}`],
+    ['of another machine', '1@elsewhere'],
+  ] as const) {
+    it(`${whose} is taken over when it is older than any write could take`, async () => {
+      const file = fresh('x', 'old')
+      leave(file, name, 60_000)
+      await rewrite(file, () => 'new', 40_000)
+      expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
+      leave(file, name, 0)
+      await expect(rewrite(file, () => 'newer', 100)).rejects.toMatchObject({exit: 'temporary'})
+      expect(readFileSync(file, 'utf8')).toBe('new')
+    })
+  }
+
+  it('does not block others if the writer got only as far as the folder', async () => {
+    const file = fresh('x', 'old')
+    mkdirSync(`${file}.lock`)
+    await rewrite(file, () => 'new', 40_000)
+    expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
+  })
+})

@@ -1,0 +1,27 @@
+import {describe, expect, it} from 'vitest'
+
+import {fromPcre} from '../../../../src/lib/erlang/pcre.js'
+
+describe('a pattern of Erlang', () => {
+  for (const [pattern, matching, other] of [
+    ['(?i)^ord', 'ORDERS', 'my orders'],
+    ['^[[:alpha:]]+\\d$', 'ab1', 'ab'],
+    ['^[]a]$', ']', 'b'],
+    ['\\Aa\\z', 'a', 'ab'],
+    ['\\Qa.b\\E$', 'a.b', 'a-b'],
+    ['(?P<x>a)(?<y>b)', 'ab', 'a'],
+    ['a(?#not a group)b', 'ab', 'a'],
+    ['a{', 'a{', 'a'],
+  ] as const) {
+    it(`is read as Erlang reads it: ${pattern}`, () => {
+      expect(fromPcre(pattern).test(matching)).toBe(true)
+      expect(fromPcre(pattern).test(other)).toBe(false)
+    })
+  }
+
+  for (const pattern of ['(a)\\1', 'a++', '(?>a)', '(?R)', '(*FAIL)', 'a(?i)b', 'a{,2}', '\\R', '[[:^alpha:]]', '(']) {
+    it(`is refused, because JavaScript would read it in another way: ${pattern}`, () => {
+      expect(() => fromPcre(pattern)).toThrow(SyntaxError)
+    })
+  }
+})

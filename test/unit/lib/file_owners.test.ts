@@ -1,0 +1,263 @@
+import {execFileSync, spawnSync} from 'node:child_process'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  lchownSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+import {arrange} from '../../../src/config/endpoint_order.js'
+import {profileLayer} from '../../../src/config/layers.js'
+import {doubtOf} from '../../../src/lib/file_owners.js'
+import {mockNetwork} from '../../helpers/mocked.js'
+import {runAs} from '../../helpers/run.js'
+
+mockNetwork()
+
+const top = mkdtempSync(join(realpathSync(tmpdir()), 'rmqctl-trust-'))
+afterAll(() => rmSync(top, {recursive: true}))
+let folder = ''
+beforeEach(() => {
+  folder = mkdtempSync(join(top, 'case-'))
+})
+
+const isRoot = process.getuid?.() === 0
+/** Most Linux systems give each user a group of the same name. macOS does not. */
+const hasPrivateGroup =
+  process.platform === 'linux' && `${spawnSync('id', ['-gn']).stdout}` === `${spawnSync('id', ['-un']).stdout}`
+const nobody = 65534
+
+/** Makes a file, or a folder if there is no text, with exactly this mode. */
+function make(path: string, mode: number, text?: string): string {
+  const full = join(folder, path)
+  if (text === undefined) mkdirSync(full)
+  else writeFileSync(full, text)
+  chmodSync(full, mode)
+  return full
+}
+
+const why = async (file: string) => (await doubtOf(file))?.why
+
+describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
+  it('that is our own, or does not exist yet', async () => {
+    expect(await why(make('x', 0o644, ''))).toBeUndefined()
+    expect(await why(join(folder, 'not', 'yet'))).toBeUndefined()
+  })
+
+  it('mounted as by Kubernetes: behind links, in a sticky folder that all may write', async () => {
+    make('secrets', 0o1777)
+    make('secrets/..2026_01_01', 0o755)
+    make('secrets/..2026_01_01/config.toml', 0o644, '')
+    symlinkSync('..2026_01_01', join(folder, 'secrets/..data'))
+    symlinkSync('..data/config.toml', join(folder, 'secrets/config.toml'))
+    expect(await why(join(folder, 'secrets/config.toml'))).toBeUndefined()
+  })
+
+  it.runIf(hasPrivateGroup)('in a folder of a group with no other members', async () => {
+    make('home', 0o775)
+    expect(await why(make('home/x', 0o600, ''))).toBeUndefined()
+  })
+
+  it('that a shell provides as a pipe', () => {
+    const script = `cd '${process.cwd()}' && exec '${process.execPath}' bin/run.cjs config check --config <(printf '[a]\\nvhost="v"\\n')`
+    expect(execFileSync('bash', ['-c', script], {encoding: 'utf8', env: {HOME: folder}})).toContain('vhost')
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => {
+  it('that others may write, or a folder above it', async () => {
+    const file = make('x', 0o622, '')
+    expect(await why(file)).toBe(`others can write to ${file}`)
+    const open = make('open', 0o777)
+    make('open/inner', 0o700)
+    expect(await why(make('open/inner/x', 0o600, ''))).toBe(`others can write to ${open}`)
+    expect(await why(join(open, 'inner', 'not-yet'))).toBe(`others can write to ${open}`)
+  })
+
+  it('behind a link to such a place', async () => {
+    const open = make('open', 0o777)
+    make('open/x', 0o600, '')
+    symlinkSync('open', join(folder, 'link'))
+    symlinkSync(join(folder, 'link', 'x'), join(folder, 'other'))
+    expect(await why(join(folder, 'other'))).toBe(`others can write to ${open}`)
+  })
+
+  it('behind links that form a circle', async () => {
+    symlinkSync('b', join(folder, 'a'))
+    symlinkSync('a', join(folder, 'b'))
+    expect(await doubtOf(join(folder, 'a'))).toBeUndefined()
+  })
+
+  describe.runIf(isRoot)('of another user', () => {
+    it('also not a file in a folder or behind a link of another user', async () => {
+      const file = make('x', 0o600, '')
+      chownSync(file, nobody, nobody)
+      expect(await why(file)).toBe(`${file} belongs to another user`)
+      const home = make('home', 0o755)
+      make('home/x', 0o600, '')
+      chownSync(home, nobody, nobody)
+      expect(await why(join(home, 'x'))).toBe(`${home} belongs to another user`)
+      make('tmp', 0o1777)
+      const link = join(folder, 'tmp/link')
+      symlinkSync(make('mine', 0o600, ''), link)
+      lchownSync(link, nobody, nobody)
+      expect(await why(link)).toBe(`${link} belongs to another user`)
+    })
+
+    it('in a folder of a group with other members', async () => {
+      const home = make('home', 0o775)
+      chownSync(home, 0, nobody)
+      expect(await why(join(home, 'x'))).toBe(`others can write to ${home}`)
+    })
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('the file that stores the turn of round-robin', () => {
+  const order = {value: 'round-robin', source: '', layer: profileLayer({}, 'x', '/x')}
+  const turn = () => join(folder, '.cache/rmqctl/turn')
+  const arranged = () => arrange(['a', 'b'], order, {HOME: folder})
+
+  it('is created with mode 0600, and counts', async () => {
+    const [first] = await arranged()
+    const [second] = await arranged()
+    expect([first, second].sort()).toEqual(['a', 'b'])
+    expect(readFileSync(turn(), 'utf8')).toMatch(/^\d+\n$/)
+  })
+
+  it.runIf(isRoot)('is neither written nor read in the home of another user, as with sudo -E', async () => {
+    const victim = make('victim', 0o600, 'precious')
+    mkdirSync(join(folder, '.cache/rmqctl'), {recursive: true})
+    symlinkSync(victim, turn())
+    for (const path of ['', '.cache', '.cache/rmqctl']) chownSync(join(folder, path), nobody, nobody)
+    lchownSync(turn(), nobody, nobody)
+    expect((await arranged()).sort()).toEqual(['a', 'b'])
+    expect(readFileSync(victim, 'utf8')).toBe('precious')
+    rmSync(turn())
+    // Reading a named pipe would block until somebody writes to it.
+    execFileSync('mkfifo', [turn()])
+    expect((await arranged()).sort()).toEqual(['a', 'b'])
+    rmSync(turn())
+    await arranged()
+    expect(readdirSync(join(folder, '.cache/rmqctl'))).toEqual([])
+  })
+
+  it('is not written through a folder that everybody may write', async () => {
+    make('.cache', 0o777)
+    await arranged()
+    expect(existsSync(turn())).toBe(false)
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a program that a file names', () => {
+  const trail = () => join(folder, 'trail')
+  /** The settings that name a program, with a command that would run it. */
+  const naming = [
+    ['password_command', 'username = "a"', ['list_users']],
+    ['token_command', '', ['list_users']],
+    ['via', '', ['stop_app']],
+  ] as const
+
+  function configure(key: string, more: string, path = 'config.toml') {
+    const program = make('program', 0o755, `#!/bin/sh\necho ran >> '${trail()}'\necho s3cret\n`)
+    return make(path, 0o600, `[default]\n${more}\n${key} = "${program}"\n`)
+  }
+  const run = (file: string, ...words: string[]) =>
+    runAs('rmqctl', {RMQCTL_CONFIG: file, RMQCTL_TRACE_HTTP: ''}, ...words)
+
+  const places: Array<[string, boolean, (key: string, more: string) => string]> = [
+    [
+      'a file that others may write',
+      true,
+      (key, more) => {
+        const file = configure(key, more)
+        chmodSync(file, 0o666)
+        return file
+      },
+    ],
+    [
+      'a folder that all may write',
+      true,
+      (key, more) => {
+        make('open', 0o777)
+        return configure(key, more, 'open/config.toml')
+      },
+    ],
+    [
+      'a file of nobody',
+      isRoot,
+      (key, more) => {
+        const file = configure(key, more)
+        chownSync(file, nobody, nobody)
+        return file
+      },
+    ],
+  ]
+  for (const [place, isPossible, put] of places) {
+    for (const [key, more, words] of naming) {
+      it.runIf(isPossible)(`is not run from ${place}: ${key}`, async () => {
+        const file = put(key, more)
+        const outcome = await run(file, ...words)
+        expect(outcome).toMatchObject({exitCode: 78, stdout: ''})
+        expect(outcome.stderr).toMatch(
+          new RegExp(
+            `^Error: ${key} of profile "default" in .* is not run, since .*(others can write to|belongs to another user).*: `,
+          ),
+        )
+        expect(existsSync(trail())).toBe(false)
+        const check = await run(file, 'config', 'check')
+        expect(check.exitCode).toBe(78)
+        expect(check.stdout).toMatch(/(Others can write to|belongs to another user).*, so its commands are not run: /)
+        expect(await run(file, 'config', 'edit', 'default', 'vhost=x')).toMatchObject({
+          exitCode: 78,
+          stderr: expect.stringMatching(/is not changed, since /),
+        })
+      })
+    }
+  }
+
+  it('is reported by doctor if others may write the file', async () => {
+    const file = configure('via', 'url = "http://nope.invalid"')
+    chmodSync(file, 0o666)
+    const {stdout} = await run(file, 'doctor', '--formatter', 'json')
+    expect(JSON.parse(stdout).checks[0]).toEqual({
+      endpoint: '',
+      check: 'config',
+      verdict: 'warning',
+      detail: `Others can write to ${file}, so its commands are not run`,
+      next: `run chmod go-w ${file}.`,
+    })
+  })
+
+  it('is run by an alias only if nobody else may write the alias file', async () => {
+    const program = make('program', 0o755, `#!/bin/sh\necho ran >> '${trail()}'\n`)
+    const file = make('aliases', 0o666, `halt = stop_app --via ${program}\nlv = list_vhosts\n`)
+    const runHalt = () => runAs('rmqctl', {}, '--aliases-file', file, 'halt')
+    expect(await runHalt()).toMatchObject({
+      exitCode: 78,
+      stderr: expect.stringMatching(/alias halt is not run, since others/),
+    })
+    expect(await runAs('rmqctl', {}, '--aliases-file', file, 'lv', '--dry-run')).toMatchObject({exitCode: 0})
+    expect(existsSync(trail())).toBe(false)
+    chmodSync(file, 0o644)
+    await runHalt()
+    expect(existsSync(trail())).toBe(true)
+  })
+
+  it('is started by only two modules, which check the file first', () => {
+    const starting = readdirSync('src', {recursive: true, encoding: 'utf8'})
+      .filter((name) => name.endsWith('.ts'))
+      .filter((name) => readFileSync(join('src', name), 'utf8').includes('child_process'))
+    expect(starting.sort()).toEqual(['cli/via/run.ts', 'config/secret_commands.ts'])
+  })
+})

@@ -1,0 +1,27 @@
+import {describe, expect, it} from 'vitest'
+
+import type {Received} from '../../../src/client/api/messages.js'
+import {textOf} from '../../../src/lib/erlang/parse.js'
+import {Keepsakes} from '../../../src/operations/messages/backup/recovery_buffer.js'
+import {block} from '../../../src/output/formatters/markdown.js'
+import {measureColumns} from '../../../src/output/width.js'
+
+const many = <T>(item: T) => Array<T>(1_000_000).fill(item)
+
+describe('more items than a function can take as arguments', () => {
+  it('are kept as removed messages', () => {
+    expect(() => new Keepsakes().add(many({payload: ''} as Received))).not.toThrow()
+  })
+
+  it('are measured as the lines of a cell', () => {
+    expect(measureColumns([[`${'\n'.repeat(1_000_000)}abc`]])).toEqual([3])
+  })
+
+  it('are fenced as a block of Markdown', () => {
+    expect(block('text', many('```')).slice(0, 8)).toBe('````text')
+  })
+
+  it('are read as a list of characters', () => {
+    expect(textOf(many(97))).toHaveLength(1_000_000)
+  })
+})

@@ -1,0 +1,29 @@
+import {setImmediate} from 'node:timers/promises'
+
+import {describe, expect, it} from 'vitest'
+
+import {awaitAll, inParallel, parallel} from '../../../src/lib/parallel.js'
+
+describe('concurrent writes', () => {
+  it('inParallel starts nothing after an error, and rejects when nothing is in flight', async () => {
+    const items = Array.from({length: 40}, (_, index) => index)
+    const done: number[] = []
+    const write = async (item: number) => {
+      if (item === 0) throw new Error('refused')
+      await setImmediate()
+      done.push(item)
+    }
+    await expect(inParallel(items, write)).rejects.toThrow('refused')
+    expect({done: done.length, left: items.length}).toEqual({done: parallel - 1, left: 40 - parallel})
+  })
+
+  it('awaitAll rejects with the earliest error, after the other writes', async () => {
+    let isDone = false
+    const slow = setImmediate().then(() => {
+      isDone = true
+      throw new Error('later')
+    })
+    await expect(awaitAll([slow, Promise.reject(new Error('earlier'))])).rejects.toThrow('earlier')
+    expect(isDone).toBe(true)
+  })
+})

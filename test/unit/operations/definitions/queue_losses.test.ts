@@ -1,0 +1,39 @@
+import {describe, expect, it} from 'vitest'
+
+import type {Queue} from '../../../../src/client/api/queue.js'
+import type {JsonObject} from '../../../../src/lib/json.js'
+import {lossOf} from '../../../../src/operations/definitions/plan/queue_losses.js'
+
+/** What a queue of this type loses if its policy changes. */
+function lossFrom(before: JsonObject, after: JsonObject, more: Partial<Queue> = {}, release = '4.0.5') {
+  const queue = {vhost: '/', name: 'q', type: 'stream', arguments: {}, ...more} as Queue
+  const ruled = (definition: JsonObject) => ({
+    queue,
+    policies: [{policy: undefined, operatorPolicy: undefined, definition}],
+  })
+  return lossOf(ruled(before), ruled(after), {release, isNamed: () => false})
+}
+
+describe('a queue', () => {
+  it('that is a stream loses old messages if they may be less old', () => {
+    expect(lossFrom({'max-age': '1M'}, {'max-age': '7D'})).toMatchObject({
+      fields: [{path: 'max-age', from: '1M', to: '7D'}],
+    })
+    expect(lossFrom({'max-age': '24h'}, {'max-age': '1D'})).toBeUndefined()
+    expect(lossFrom({}, {'max-age': '7D'}, {arguments: {'x-max-age': '2D'}})).toBeUndefined()
+  })
+
+  it('of type quorum has a delivery limit of 20 from 4.0 on, unless it is negative', () => {
+    const quorum = {type: 'quorum'}
+    expect(lossFrom({}, {'delivery-limit': 50}, quorum)).toBeUndefined()
+    expect(lossFrom({}, {'delivery-limit': 50}, quorum, '3.13.7')).toBeDefined()
+    expect(lossFrom({'delivery-limit': -1}, {}, quorum)).toBeDefined()
+  })
+
+  it('may overflow as its policy says, or, if it is classic, as its argument says', () => {
+    const more = {arguments: {'x-overflow': 'reject-publish'}, messages: 9}
+    const definition = {'max-length': 5, overflow: 'drop-head'}
+    expect(lossFrom({}, definition, {type: 'quorum', ...more})).toMatchObject({messages: 4})
+    expect(lossFrom({}, definition, {type: 'classic', ...more})).toBeUndefined()
+  })
+})

@@ -1,0 +1,182 @@
+import {describe, expect, it} from 'vitest'
+
+import type {Connection} from '../../../../src/client/api/connections.js'
+import type {Exchange} from '../../../../src/client/api/exchanges.js'
+import type {NamedPolicy} from '../../../../src/client/api/policies.js'
+import type {SeenChannel, SeenQueue} from '../../../../src/client/api/recent.js'
+import type {Snapshot} from '../../../../src/client/api/snapshot.js'
+import {Cluster} from '../../../../src/operations/diagnostics/cluster.js'
+import {findAll} from '../../../../src/operations/diagnostics/finding.js'
+import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
+import {findingsText, sentenceOf} from '../../../../src/operations/diagnostics/text.js'
+
+const empty: Snapshot = {
+  release: '4.3.6',
+  ...{alarms: [], nodes: [], queues: [], consumers: [], channels: [], connections: [], exchanges: [], bindings: []},
+  ...{policies: [], operatorPolicies: [], shovels: [], links: [], hidden: []},
+}
+
+const find = (facts: Partial<Snapshot>) => findAll(healthRules, new Cluster({...empty, ...facts}))
+
+/** What is found, in sentences. */
+const say = (facts: Partial<Snapshot>) => find(facts).map(sentenceOf)
+
+const queue = (name: string, more: Partial<SeenQueue> = {}): SeenQueue => ({
+  ...{name, vhost: '/', type: 'classic', state: 'running', durable: true, auto_delete: false, exclusive: false},
+  ...{arguments: {}, messages: 0, messages_ready: 0, consumers: 0},
+  ...more,
+})
+
+const policy = (name: string, pattern: string, priority: number, definition = {}): NamedPolicy => ({
+  ...{name, vhost: '/', pattern, priority, 'apply-to': 'all', definition: {'max-length': 9, ...definition}},
+})
+
+const exchange = (name: string, type: string, more: Partial<Exchange> = {}) => ({
+  ...{name, vhost: '/', type, durable: true, auto_delete: false, internal: false, arguments: {}},
+  ...more,
+})
+
+/** The counters of a channel in steps of ten seconds, the newest first. */
+const samples = (...counts: number[]) => ({
+  samples: counts.map((sample, i) => ({sample, timestamp: 1_800_000_000_000 - 10_000 * i})),
+})
+
+const connection: Connection = {name: 'c', node: 'a', user: 'billing', vhost: '/', user_provided_name: 'worker'}
+
+describe('the rules of doctor', () => {
+  it('find nodes that are down, cut off or short of file descriptors', () => {
+    const nodes = [
+      {name: 'a@one', running: true, partitions: ['a@two'], fd_used: 10, fd_total: 100},
+      {name: 'a@two', running: true, partitions: [], fd_used: 95, fd_total: 100},
+      {name: 'a@three', running: false},
+    ]
+    expect(say({nodes})).toEqual([
+      'node a@three does not run',
+      'node a@one has lost contact with a@two',
+      'node a@two uses 95 of 100 file descriptors, and soon accepts no more connections',
+    ])
+  })
+
+  it('find queues that do not run', () => {
+    const queues = [queue('a', {state: 'minority'}), queue('b', {state: 'down'}), queue('c')]
+    expect(say({queues})).toEqual([
+      'queue "a" has lost most of its members, and waits for them',
+      'queue "b" does not run (down)',
+    ])
+  })
+
+  const held = (messages: number, limit: number, ack: number[], got: number[]): SeenChannel => ({
+    ...{name: 'c (1)', number: 1, node: 'a', user: 'billing', vhost: '/', connection_details: {name: 'c'}},
+    ...{messages_unacknowledged: messages, prefetch_count: limit},
+    message_stats: {ack_details: samples(...ack), deliver_get_details: samples(...got)},
+  })
+  const minutes = (count: number, value: number) => Array.from({length: 6 * count + 1}, () => value)
+  it.each<[string, SeenChannel, string | undefined]>([
+    ['has never acknowledged', held(50, 50, minutes(1, 0), [50, 50, 50, 50, 20, 0, 0]), '50 messages for 30 seconds'],
+    ['has just begun', held(50, 50, minutes(1, 0), [50, 50, 50, 0, 0, 0, 0]), undefined],
+    ['is not counted yet', held(50, 50, minutes(9, 0), minutes(9, 0)), undefined],
+    ['has a long job', held(1, 1, minutes(4, 0), minutes(4, 1)), undefined],
+    ['has a job that does not end', held(1, 1, minutes(9, 7), minutes(9, 8)), '1 message for at least 9 minutes'],
+    ['works slowly', held(5, 5, [9, 9, 9, 9, 9, 8, 8], [14, 14, 14, 14, 14, 13, 13]), undefined],
+    ['collects messages', held(30, 100, minutes(9, 0), minutes(9, 30)), undefined],
+  ])('judge a consumer that %s', (_what, channel, found) => {
+    const expected =
+      found === undefined ? [] : [`vhost "/" has a consumer that has held ${found} and acknowledged none`]
+    expect(say({channels: [channel], connections: [connection]})).toEqual(expected)
+    expect(say({channels: [channel], connections: [{...connection, state: 'blocked'}]})).toEqual([])
+  })
+
+  it('tell queues that wait for a consumer from those that need none', () => {
+    const waiting = {messages: 5, messages_ready: 5}
+    const queues = [
+      queue('orders', waiting),
+      queue('clicks', {...waiting, type: 'stream'}),
+      queue('answers', {...waiting, exclusive: true}),
+      queue('mqtt-subscription-lamp', waiting),
+      queue('retry', {...waiting, arguments: {'x-message-ttl': 1000, 'x-dead-letter-exchange': ''}}),
+      queue('busy', {...waiting, consumers: 1}),
+    ]
+    expect(say({queues})).toEqual(['queue "orders" has 5 messages and no consumer'])
+  })
+
+  it('suggest a command that works for a queue whose name looks like an option', () => {
+    const [found] = find({queues: [queue('-q', {messages: 1})]})
+    expect(found?.command).toEqual(['describe_queue', '-p', '/', '--', '-q'])
+  })
+
+  it('find out from policies that a queue is full', () => {
+    const full = {messages: 9, messages_ready: 9}
+    expect(say({queues: [queue('a', full)], policies: [policy('short', '', 0)]})).toEqual([
+      'queue "a" has reached its limit of 9 messages without a consumer, and drops its oldest message for each new one',
+    ])
+    // The user may not see policies, but the queue shows what they set.
+    const effective_policy_definition = {'max-length': 9, overflow: 'reject-publish'}
+    expect(say({queues: [queue('a', {...full, consumers: 1, effective_policy_definition})]})).toEqual([
+      'queue "a" has reached its limit of 9 messages, and refuses new messages',
+    ])
+  })
+
+  it('find dead letters that no binding takes', () => {
+    const dead = (key?: string) => ({'x-dead-letter-exchange': 'dlx', ...(key && {'x-dead-letter-routing-key': key})})
+    const queues = [
+      queue('a', {arguments: dead('a.dead')}),
+      queue('b', {arguments: dead('b.dead')}),
+      queue('c', {arguments: dead()}),
+    ]
+    const binding = {source: 'dlx', vhost: '/', destination: 'a', destination_type: 'queue', routing_key: 'a.dead'}
+    const bindings = [binding] as Snapshot['bindings']
+    expect(say({queues, bindings, exchanges: [exchange('dlx', 'direct')]})).toEqual([
+      'exchange "dlx" sends routing key "b.dead" to no queue, so the dead letters of queue "b" are lost',
+    ])
+    expect(say({queues, bindings, exchanges: [exchange('dlx', 'fanout')]})).toEqual([])
+    expect(say({queues, exchanges: [exchange('dlx', 'direct', {policy: 'alternate'})]})).toEqual([])
+  })
+
+  it('tell a policy that another one hides from one for all other queues', () => {
+    const queues = [queue('a.1'), queue('a.2'), queue('b')]
+    const hidden = (message: string) => [`policy ${message} goes before it`]
+    expect(say({queues, policies: [policy('all', '', 5), policy('a', '^a', 1)]})).toEqual(
+      hidden('"a" has no effect on queue "a.1" or any other, since policy "all"'),
+    )
+    const [, , b] = queues
+    expect(say({queues: [queue('b')], policies: [policy('all', '', 1), policy('b', '^b', 5)]})).toEqual([])
+    expect(say({queues: b ? [b] : [], policies: [policy('all', '', 1), policy('b', '^b', 1)]})).toEqual(
+      hidden('"b" has no effect on queue "b" or any other, since policy "all"'),
+    )
+  })
+
+  it('name the exchange that loses messages, but not topics without subscribers', () => {
+    const losing = {publish_details: {avg_rate: 5}, drop_unroutable_details: {avg_rate: 5}}
+    const channels: SeenChannel[] = [{...held(0, 0, [], []), message_stats: losing}]
+    expect(say({channels, connections: [connection]})).toEqual([
+      'vhost "/" gets 5.0 messages a second that reach no queue',
+    ])
+    expect(say({channels, connections: [{...connection, protocol: 'MQTT 3.1.1'}]})).toEqual([])
+    const busy = (name: string, rate: number) => ({
+      ...exchange(name, 'topic'),
+      message_stats: {publish_in_details: {avg_rate: rate}},
+    })
+    expect(say({channels, exchanges: [busy('', 20), busy('events', 5)]})).toEqual([
+      'exchange "events" gets 5.0 messages a second that reach no queue',
+    ])
+    const partly = {...losing, publish_details: {avg_rate: 7}}
+    expect(say({channels: channels.map((each) => ({...each, message_stats: partly}))})).toEqual([])
+  })
+})
+
+describe('the text of findings', () => {
+  it('has the applications and the command below each finding, and a few of each kind', () => {
+    const queues = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => queue(name, {messages: 1, messages_ready: 1}))
+    const found = find({nodes: [{name: 'a@one', running: false}], queues})
+    const text = (showsAll: boolean) => findingsText(found, {width: 80, paint: (level) => `<${level}>`, showsAll})
+    expect(text(false).split('\n').slice(0, 4)).toEqual([
+      '<down>  node a@one does not run',
+      '        rmqctl cluster_status',
+      '<idle>  queue "a" has 1 message and no consumer',
+      '        rmqctl describe_queue -p / a',
+    ])
+    expect(text(false)).toMatch(/ … and 2 more like these: --verbose shows all\n$/)
+    expect(text(true)).toContain('queue "g"')
+    expect(findingsText([], {width: 80, paint: (level) => level, showsAll: true})).toBe('')
+  })
+})

@@ -1,0 +1,498 @@
+import {describe, expect, it} from 'vitest'
+
+import type {Connection} from '../../../../src/client/api/connections.js'
+import type {FeatureFlag} from '../../../../src/client/api/features.js'
+import type {MonitoredNode} from '../../../../src/client/api/monitor.js'
+import type {NamedPolicy} from '../../../../src/client/api/policies.js'
+import type {Queue} from '../../../../src/client/api/queue.js'
+import type {SeenChannel} from '../../../../src/client/api/recent.js'
+import type {SeenConsumer, SeenExchange, Snapshot} from '../../../../src/client/api/snapshot.js'
+import type {JsonObject} from '../../../../src/lib/json.js'
+import {Cluster} from '../../../../src/operations/diagnostics/cluster.js'
+import {sentenceOf} from '../../../../src/operations/diagnostics/text.js'
+import type {Upgrade} from '../../../../src/operations/diagnostics/upgrade/facts.js'
+import {examineUpgrade, upgradeRules} from '../../../../src/operations/diagnostics/upgrade/index.js'
+import {findPath} from '../../../../src/operations/diagnostics/upgrade/versions.js'
+
+const nothing: Snapshot = {
+  release: '',
+  ...{alarms: [], nodes: [], queues: [], consumers: [], channels: [], connections: [], exchanges: [], bindings: []},
+  ...{policies: [], operatorPolicies: [], shovels: [], links: [], hidden: []},
+}
+
+const queue = (name: string, more: Partial<Queue> = {}): Queue => ({
+  ...{name, vhost: '/', type: 'classic', state: 'running', durable: true, auto_delete: false, exclusive: false},
+  arguments: {},
+  ...more,
+})
+const policy = (definition: JsonObject): NamedPolicy => ({
+  ...{vhost: '/', name: 'p', pattern: '.*', 'apply-to': 'all', priority: 0},
+  definition,
+})
+const flag = (name: string, state: FeatureFlag['state'], stability: FeatureFlag['stability'] = 'stable') =>
+  ({name, state, stability}) as FeatureFlag
+const nodes = (...types: ('disc' | 'ram')[]): MonitoredNode[] => types.map((type, i) => ({name: `n${i + 1}`, type}))
+const client = (name: string, more: Partial<Connection> = {}) =>
+  ({
+    ...{name, user_provided_name: `app of ${name}`, vhost: '/', user: 'web', type: 'network', node: 'n1'},
+    ...{protocol: 'AMQP 0-9-1', frame_max: 131_072},
+    ...more,
+  }) as Connection
+const consumer = (name: string, connection: string) =>
+  ({
+    queue: {name, vhost: '/'},
+    channel_details: {name: `${connection} (1)`, connection_name: connection},
+  }) as SeenConsumer
+const globally = (connection: string) =>
+  ({
+    vhost: '/',
+    name: `${connection} (1)`,
+    global_prefetch_count: 4,
+    connection_details: {name: connection},
+  }) as SeenChannel
+
+/** Finds out what an upgrade does to a cluster that has only what is given. */
+function examine(from: string, to: string, now: Partial<Snapshot> = {}, more: Partial<Upgrade> = {}) {
+  const cluster = new Cluster({...nothing, ...now, release: from})
+  return examineUpgrade({cluster, from, to, path: findPath(from, to), gaps: [], ...more})
+}
+
+const twoNodes = nodes('disc', 'disc')
+const threeNodes = nodes('disc', 'disc', 'disc')
+const mirroring = [policy({'ha-mode': 'all'})]
+
+interface Case {
+  from: string
+  to: string
+  now?: Partial<Snapshot>
+  more?: Partial<Upgrade>
+  says: RegExp
+  clients?: string[]
+  command?: string
+}
+
+/** For each rule, what it finds. */
+const found: Record<string, Case[]> = {
+  'no-way': [
+    {from: '4.0.5', to: '3.13', says: /^RabbitMQ cannot go back from 4\.0\.5 to 3\.13$/},
+    {from: '3.8.9', to: '4.0', says: /upgrade to 3\.10 first/},
+  ],
+  'early-khepri': [
+    {
+      from: '3.13.7',
+      to: '4.2',
+      more: {flags: [flag('khepri_db', 'enabled', 'experimental')]},
+      says: /^feature flag "khepri_db" is enabled, and 4\.0 cannot read/,
+      command: 'help migrate',
+    },
+  ],
+  'feature-flags': [
+    {
+      from: '3.11.28',
+      to: '3.12',
+      more: {
+        flags: [
+          flag('a', 'disabled'),
+          flag('b', 'enabled'),
+          flag('c', 'disabled'),
+          flag('d', 'disabled', 'experimental'),
+        ],
+      },
+      says: /^feature flags "a", "c" are disabled/,
+      command: 'enable_feature_flag all',
+    },
+  ],
+  erlang: [
+    {
+      from: '3.12.14',
+      to: '3.13',
+      more: {erlang: '25.3.2'},
+      says: /runs on Erlang 25\.3\.2, and 3\.13 .* 26\.0/,
+      command: 'diagnostics erlang_version',
+    },
+  ],
+  'erlang-on-the-way': [
+    {from: '3.10.8', to: '4.3', more: {erlang: '25.2'}, says: /: 26\.0 for 3\.13, 26\.2 for 4\.2, 27\.0 for 4\.3$/},
+  ],
+  'transient-queues': [
+    {
+      from: '4.0.5',
+      to: '4.3',
+      now: {
+        queues: [
+          queue('t2', {durable: false}),
+          queue('t1', {durable: false}),
+          queue('own', {durable: false, exclusive: true}),
+          queue('q'),
+        ],
+        consumers: [consumer('t1', 'one'), consumer('q', 'two')],
+        connections: [client('one'), client('two')],
+      },
+      says: /^queues "t1", "t2" are neither durable nor exclusive/,
+      clients: ['app of one'],
+      command: 'delete_queue -p / t1 --if-empty --if-unused',
+    },
+    {
+      from: '4.0.5',
+      to: '4.3',
+      more: {deprecated: ['transient_nonexcl_queues']},
+      says: /^some queues that this user may not see are neither durable/,
+    },
+  ],
+  'celery-queues': [
+    {
+      from: '3.10.8',
+      to: '4.3',
+      now: {queues: [queue('a@b.celery.pidbox', {durable: false}), queue('celeryev.1', {durable: false})]},
+      says: /^queues "a@b\.celery\.pidbox", "celeryev\.1" .* control_queue_exclusive/,
+    },
+  ],
+  'mirrored-queues': [
+    {
+      from: '3.13.7',
+      to: '4.0',
+      now: {
+        queues: [queue('q'), queue('quorum', {type: 'quorum'}), queue('short', {auto_delete: true})],
+        ...{nodes: threeNodes, policies: mirroring},
+        ...{consumers: [consumer('q', 'one')], connections: [client('one')]},
+      },
+      says: /^queue "q" is mirrored, but 4\.0 has no mirrors/,
+      clients: ['app of one'],
+      command: 'convert_queues -p /',
+    },
+  ],
+  'global-prefetch-on-mirrored-queues': [
+    {
+      from: '3.13.7',
+      to: '4.0',
+      now: {
+        ...{queues: [queue('q'), queue('other')], nodes: threeNodes, policies: mirroring},
+        consumers: [consumer('q', 'one'), consumer('q', 'two'), consumer('other', 'two')],
+        ...{connections: [client('one'), client('two')], channels: [globally('one')]},
+      },
+      says: /^queue "q" has consumers with one prefetch limit/,
+      clients: ['app of one'],
+    },
+  ],
+  'unsynchronised-mirrors': [
+    {
+      from: '3.10.8',
+      to: '3.11',
+      more: {unsynchronised: [queue('a'), queue('b')]},
+      says: /^queues "a", "b" have mirrors that lack messages/,
+      command: 'sync_queue -p / a',
+    },
+  ],
+  'small-frames': [
+    {
+      from: '4.0.5',
+      to: '4.1',
+      now: {
+        connections: [
+          client('one', {frame_max: 4096}),
+          client('two'),
+          client('three', {frame_max: 0}),
+          client('four', {type: 'direct', frame_max: 4096}),
+        ],
+      },
+      says: /^applications ask for frames below 8192 bytes/,
+      clients: ['app of one'],
+    },
+  ],
+  'delayed-messages': [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {
+        exchanges: [
+          {vhost: '/', name: 'later', type: 'x-delayed-message'} as SeenExchange,
+          {vhost: '/', name: 'x', type: 'topic'} as SeenExchange,
+        ],
+      },
+      says: /^exchange "later" delays messages with a plugin/,
+      command: 'list_bindings -p /',
+    },
+  ],
+  'refused-arguments': [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {queues: [queue('q', {auto_delete: true, arguments: {'x-queue-master-locator': 'random'}})]},
+      says: /^queue "q" has x-queue-master-locator, and 4\.3 creates no classic queue with that/,
+    },
+  ],
+  'outdated-arguments': [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {
+        queues: [
+          queue('q', {arguments: {'x-queue-version': 1, 'x-consumer-timeout': 5}}),
+          queue('new', {arguments: {'x-queue-version': 2}}),
+          queue('quorum', {type: 'quorum', arguments: {'x-consumer-timeout': 5}}),
+        ],
+      },
+      says: /^queue "q" has x-queue-version and x-consumer-timeout, .* it stays/,
+    },
+  ],
+  'mirroring-policies': [
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {nodes: threeNodes, policies: mirroring},
+      says: /^policy "p" has ha-mode, so a node of 4\.0 or later does not start in this cluster: remove the ha-\* keys$/,
+      command: 'remove_classic_queue_mirroring_from_policies',
+    },
+    {
+      from: '3.13.7',
+      to: '4.0',
+      now: {nodes: threeNodes, queues: [queue('q')], policies: mirroring},
+      says: /^policy "p" has ha-mode, .*: convert the mirrored queues first, then remove/,
+      command: 'remove_classic_queue_mirroring_from_policies',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {nodes: threeNodes, operatorPolicies: [...mirroring, {...policy({'ha-mode': 'all'}), name: 'r'}]},
+      says: /^operator policies "p", "r" have ha-mode/,
+      command: 'remove_classic_queue_mirroring_from_policies',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      more: {deprecated: ['classic_queue_mirroring']},
+      says: /^a policy that this user may not see has ha-mode/,
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {queues: [queue('q')], policies: [...mirroring, {...policy({'max-length': 5}), name: 'r', priority: -1}]},
+      says: /queue "q" would get a new max-length and may lose messages, so adjust the policies before you run remove_/,
+      command: 'list_policies -p /',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {queues: [queue('q', {type: 'quorum'})], policies: [policy({'ha-mode': 'all', 'message-ttl': 5})]},
+      says: /queue "q" would get a new message-ttl/,
+      command: 'list_policies -p /',
+    },
+    {
+      from: '3.13.7',
+      to: '4.2',
+      now: {
+        queues: [queue('converted', {type: 'quorum'})],
+        policies: [
+          policy({'ha-mode': 'all', 'message-ttl': 5}),
+          {...policy({'message-ttl': 5}), name: 'p-quorum', 'apply-to': 'quorum_queues'},
+        ],
+      },
+      says: /: remove the ha-\* keys$/,
+      command: 'remove_classic_queue_mirroring_from_policies',
+    },
+  ],
+  'ignored-mirroring-policies': [
+    {
+      from: '3.13.7',
+      to: '4.0',
+      now: {nodes: nodes('disc'), queues: [queue('q')], policies: mirroring},
+      says: /^policy "p" has ha-mode, so 4\.0 ignores it/,
+      command: 'remove_classic_queue_mirroring_from_policies',
+    },
+  ],
+  'ending-policies': [
+    {
+      from: '3.13.7',
+      to: '4.0',
+      now: {
+        ...{nodes: threeNodes, queues: [queue('q'), queue('r')]},
+        policies: [policy({'ha-mode': 'all', 'ha-sync-batch-size': 1, 'message-ttl': 5, 'max-length': 1})],
+      },
+      says: /^policy "p" has no effect on quorum queues, because it has ha-mode and ha-sync-batch-size: convert_queues adds a policy with its message-ttl and max-length$/,
+      command: 'convert_queues -p / --dry-run',
+    },
+    {
+      from: '3.10.8',
+      to: '3.13',
+      now: {queues: [queue('q')], policies: [policy({'max-in-memory-length': 5, 'message-ttl': 5})]},
+      says: /^policy "p" will have no effect on classic queues, because it has max-in-memory-length: set message-ttl in/,
+      command: 'list_policies -p /',
+    },
+  ],
+  'delivery-limit': [
+    {
+      from: '3.13.7',
+      to: '4.0',
+      now: {
+        queues: [
+          queue('q', {type: 'quorum'}),
+          queue('limited', {type: 'quorum', arguments: {'x-delivery-limit': 3}}),
+          queue('classic'),
+        ],
+      },
+      says: /^queue "q" has no delivery limit, and from 4\.0 on it is 20/,
+      command: 'list_policies -p /',
+    },
+  ],
+  'global-prefetch': [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {connections: [client('one', {client_properties: {product: 'py-amqp'}}), client('two')]},
+      says: /^applications set one prefetch limit for a whole channel/,
+      clients: ['app of one'],
+    },
+    {
+      from: '3.10.8',
+      to: '4.3',
+      now: {connections: [client('one'), client('two')], channels: [globally('two')]},
+      says: /^applications set one prefetch limit for a whole channel/,
+      clients: ['app of two'],
+    },
+  ],
+  'locator-policies': [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {policies: [policy({'queue-master-locator': 'random'})]},
+      says: /^policy "p" has queue-master-locator/,
+      command: 'list_policies -p /',
+    },
+  ],
+  'ram-nodes': [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {nodes: nodes('disc', 'ram', 'disc')},
+      says: /^node n2 keeps metadata in memory only/,
+      command: 'change_cluster_node_type disc',
+    },
+  ],
+  majority: [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {nodes: twoNodes},
+      says: /^from 4\.3 on, nobody can create a queue in a cluster of two nodes/,
+      command: 'cluster_status',
+    },
+  ],
+  khepri: [
+    {
+      from: '4.0.5',
+      to: '4.3',
+      more: {flags: [flag('khepri_db', 'disabled', 'experimental')]},
+      says: /^4\.3 moves all metadata/,
+    },
+    {
+      from: '4.2.1',
+      to: '4.3',
+      more: {flags: [flag('khepri_db', 'disabled')]},
+      says: /^4\.3 moves all metadata/,
+      command: 'enable_feature_flag khepri_db',
+    },
+  ],
+  'message-size': [
+    {from: '3.10.8', to: '4.3', says: /^whether messages are larger than 16 MiB/},
+    {from: '3.13.7', to: '4.0', more: {largestMessage: 134_217_728}, says: /^whether messages are larger than 16 MiB/},
+  ],
+  'x-death': [
+    {
+      from: '3.13.7',
+      to: '4.0',
+      now: {queues: [queue('q', {arguments: {'x-dead-letter-exchange': 'dead'}})]},
+      says: /^whether applications count retries/,
+    },
+  ],
+  'amqp-1.0-addresses': [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {connections: [client('one', {protocol: 'AMQP 1-0'}), client('two')]},
+      says: /^whether applications with AMQP 1\.0/,
+      clients: ['app of one'],
+    },
+  ],
+  settings: [
+    {from: '4.0.5', to: '4.1', says: /starts?: cluster_formation\.etcd[^ ]+dh\* and cluster_formation\.etcd[^ ]+cert$/},
+  ],
+  'other-plugins': [
+    {
+      from: '4.2.1',
+      to: '4.3',
+      now: {nodes: [{name: 'n1', enabled_plugins: ['rabbitmq_management', 'rabbitmq_message_deduplication']}]},
+      says: /^plugin "rabbitmq_message_deduplication" does not come with RabbitMQ: look for a version for 4\.3$/,
+      command: 'plugins list --enabled',
+    },
+  ],
+  'not-looked-at': [{from: '4.2.1', to: '4.3', more: {gaps: ['something is hidden']}, says: /^something is hidden$/}],
+}
+
+const cases = Object.entries(found).flatMap(([name, all]) => all.map((each) => [name, each] as const))
+
+describe('what an upgrade does', () => {
+  it('has a case for each rule', () => {
+    expect(Object.keys(found).sort()).toEqual(upgradeRules.map(({name}) => name).sort())
+  })
+
+  it.each(cases)('finds %s', (name, {from, to, now = {}, more, says, clients = [], command}) => {
+    const [finding, ...others] = examine(from, to, now, more).filter(({rule}) => rule === name)
+    expect(others).toEqual([])
+    expect(finding && sentenceOf(finding)).toMatch(says)
+    expect(finding?.clients.map(({name}) => name)).toEqual(clients)
+    expect(finding?.command?.join(' ')).toBe(command)
+  })
+
+  it('finds nothing that concerns releases before or after the way', () => {
+    const now = {
+      ...{nodes: threeNodes, policies: mirroring, exchanges: [], connections: [client('one', {frame_max: 4096})]},
+      queues: [queue('t', {durable: false}), queue('q'), queue('quorum', {type: 'quorum'})],
+    }
+    expect(examine('3.10.8', '3.11', now)).toEqual([])
+    expect(examine('3.11.28', '3.12', now).map(({rule}) => rule)).toEqual(['settings'])
+    expect(examine('4.1.1', '4.2', now).map(({rule}) => rule)).toEqual(['settings'])
+    expect(examine('4.3.1', '4.3.6', now)).toEqual([])
+    expect(examine('4.3.6', '4.3', now, {flags: [flag('new', 'disabled')]})).toEqual([])
+  })
+
+  it('knows that feature flags stop no node from 4.0 on', () => {
+    const rules = (from: string, to: string) =>
+      examine(from, to, {}, {flags: [flag('new', 'disabled')]}).map(({rule}) => rule)
+    expect(rules('3.13.7', '4.2')).toContain('feature-flags')
+    expect(rules('4.0.5', '4.2')).not.toContain('feature-flags')
+  })
+
+  it('is content with another policy that takes the place of one that ends', () => {
+    const first = policy({'ha-mode': 'all', 'message-ttl': 5})
+    const next = {...policy({'message-ttl': 5}), name: 'p-quorum', priority: -1}
+    const now = {nodes: threeNodes, queues: [queue('q')]}
+    const rules = (policies: NamedPolicy[]) => examine('3.13.7', '4.0', {...now, policies}).map(({rule}) => rule)
+    expect(rules([first])).toContain('ending-policies')
+    expect(rules([first, next])).not.toContain('ending-policies')
+  })
+
+  it('believes the settings of the node', () => {
+    const now = {queues: [queue('t', {durable: false, arguments: {'x-queue-master-locator': 'random'}})]}
+    const permitted = new Set(['transient_nonexcl_queues', 'queue_master_locator'])
+    const more = {permitted, deprecated: ['transient_nonexcl_queues'], flags: [flag('khepri_db', 'enabled')]}
+    expect(examine('4.2.1', '4.3', now, more)).toEqual([])
+    expect(examine('3.13.7', '4.0', {}, {largestMessage: 16_777_216}).map(({rule}) => rule)).toEqual(['settings'])
+  })
+
+  it('ignores the queues of MQTT clients up to 3.11, which are exclusive later', () => {
+    const queues = [queue('mqtt-subscription-aqos0', {durable: false, auto_delete: true})]
+    const rules = (from: string) => examine(from, '4.3', {queues}).map(({rule}) => rule)
+    expect(rules('3.11.28')).not.toContain('transient-queues')
+    expect(rules('3.12.14')).toContain('transient-queues')
+  })
+
+  it('makes one finding of a thousand queues', () => {
+    const queues = Array.from({length: 1000}, (_, i) => queue(`t${i}`, {durable: false}))
+    const other = queue('x', {durable: false, vhost: 'web'})
+    const findings = examine('4.2.1', '4.3', {queues: [...queues, other]}).filter(({level}) => level === 'stops')
+    expect(findings.map(({objects}) => objects.length)).toEqual([1000, 1])
+    expect(sentenceOf(findings[0] as (typeof findings)[0])).toMatch(
+      /^queues "t0", "t1", "t10", "t100", "t101" and 995 more are/,
+    )
+  })
+})

@@ -1,0 +1,53 @@
+import {describe, expect, it} from 'vitest'
+
+import {
+  findNext,
+  findPath,
+  isKnown,
+  knownSeries,
+  oldestErlang,
+} from '../../../../src/operations/diagnostics/upgrade/versions.js'
+import {pages} from '../../../helpers/pages.js'
+
+describe('the way from one release to another', () => {
+  const ways: Array<[string, string, string[] | undefined]> = [
+    ['3.10.8', '4.3', ['3.11', '3.12', '3.13', '4.2', '4.3']],
+    ['3.10.8', '3.11', ['3.11']],
+    ['3.11.18', '3.12', ['3.12']],
+    ['3.11.5', '3.12', ['3.11.18', '3.12']],
+    ['3.13.7', '4.0', ['4.0']],
+    ['3.13.7', '4.1.2', ['4.1.2']],
+    ['3.13.7', '4.2', ['4.2']],
+    ['4.0.5', '4.3', ['4.2', '4.3']],
+    ['4.2.1', '4.3', ['4.3']],
+    ['4.3.1', '4.3.6', ['4.3.6']],
+    ['4.3.6', '4.3', []],
+    ['4.0.5', '3.13', undefined],
+    ['4.3.6', '4.3.1', []],
+    ['3.8.9', '4.0', undefined],
+  ]
+  it.each(ways)('leads from %s to %s', (from, to, way) => expect(findPath(from, to)).toEqual(way))
+
+  it('continues with the first release on the way to the newest one', () => {
+    const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '3.8.9'].map(findNext)
+    expect(next).toEqual(['3.11', '3.11.18', '4.2', '4.2', '4.3', undefined, undefined])
+  })
+
+  it('knows series and their patch releases', () => {
+    expect(['4.3', '4.3.6', '3.11', '4', '4.9', '3.10', 'v4.3', '4.3.6.1', 'constructor'].filter(isKnown)).toEqual([
+      '4.3',
+      '4.3.6',
+      '3.11',
+    ])
+    expect(knownSeries[0]).toBe('3.11')
+  })
+
+  it('is that of the documentation', () => {
+    const rows = [...String(pages['docs/upgrade.md']).matchAll(/^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+) \|$/gm)]
+    expect(rows.map(([, release]) => release)).toEqual(knownSeries)
+    for (const [, release = '', from = '', erlang] of rows) {
+      const ways = from.split(', ').map((before) => findPath(before, release))
+      expect([ways, oldestErlang(release)]).toEqual([ways.map(() => [release]), erlang])
+    }
+  })
+})

@@ -1,0 +1,114 @@
+import fs from 'node:fs'
+import {syncBuiltinESMExports} from 'node:module'
+
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
+
+import type {Message} from '../../../../src/client/api/messages.js'
+import {Http} from '../../../../src/client/http/client.js'
+import {withdraw} from '../../../../src/operations/messages/backup/backup.js'
+import {Restoration} from '../../../../src/operations/messages/backup/restore.js'
+import {fakeClock} from '../../../helpers/clock.js'
+import {FakeBroker, numbered} from '../../../helpers/fake_broker.js'
+import {origin} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/mocked.js'
+import {settings} from '../../../helpers/settings.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+let http: Http
+beforeEach(() => {
+  fakeClock()
+  broker = new FakeBroker()
+  http = Http.connect(settings(origin))
+  return () => http.close()
+})
+
+describe('a backup to a file', () => {
+  it('removes a message only after it was printed, flushed and synced to disk', async () => {
+    const events: string[] = []
+    broker.addQueue('orders', numbered(1))
+    broker.on(/^POST /, ({ackmode}) => void events.push(ackmode === 'ack_requeue_true' ? 'read' : 'remove'))
+    vi.spyOn(process.stdout, 'write').mockImplementation((_text, onWritten) => {
+      setImmediate(() => {
+        events.push('flush')
+        ;(onWritten as unknown as () => void)()
+      })
+      return true
+    })
+    vi.spyOn(fs, 'fstatSync').mockReturnValue(fs.statSync(import.meta.filename))
+    vi.spyOn(fs, 'fsyncSync').mockImplementation(() => void events.push('fsync'))
+    syncBuiltinESMExports()
+    onTestFinished(() => {
+      vi.restoreAllMocks()
+      syncBuiltinESMExports()
+    })
+
+    const print = async () => void events.push('print')
+    await withdraw(http, {
+      vhost: '/',
+      name: 'orders',
+      count: 1,
+      fate: 'remove',
+      isInParts: true,
+      isBackup: true,
+      isOrderUnsafe: false,
+      print,
+    })
+
+    expect(events).toEqual(['read', 'print', 'flush', 'fsync', 'remove'])
+  })
+})
+
+describe('a restore', () => {
+  const message = (payload: string, exchange = ''): Message => ({
+    exchange,
+    routing_key: 'orders',
+    properties: {},
+    payload,
+    payload_encoding: 'string',
+  })
+
+  async function restore(...messages: Message[]): Promise<void> {
+    const restoration = new Restoration(http, '/', false)
+    try {
+      for (const each of messages) await restoration.publish('orders', each)
+    } finally {
+      await restoration.close()
+    }
+  }
+
+  it('uses the original exchange if that routes only to the queue', async () => {
+    broker.addQueue('orders')
+    broker.addExchange('events', 'direct')
+    broker.bind('events', 'orders', 'orders')
+    await restore(message('m1', 'events'))
+    expect(broker.writes).toEqual(['POST /exchanges/events/publish'])
+  })
+
+  it('gives no copy to another queue on the original exchange', async () => {
+    broker.addExchange('events', 'fanout')
+    for (const name of ['orders', 'audit']) broker.bind('events', broker.addQueue(name).name)
+    await restore(message('m1', 'events'))
+    expect(['orders', 'audit'].map(broker.payloadsOf)).toEqual([['m1'], []])
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('delivers a message that the original exchange no longer routes', async () => {
+    broker.addQueue('orders')
+    broker.addExchange('events', 'direct')
+    broker.bind('events', 'orders', 'another key')
+    await restore(message('m1', 'events'))
+    expect(broker.payloadsOf('orders')).toEqual(['m1'])
+  })
+
+  it('stops before the queue would drop its oldest message', async () => {
+    broker.addQueue('orders', [{payload: 'old'}], {'x-max-length': 2})
+    await expect(restore(message('m1'), message('m2'))).rejects.toMatchObject({exit: 'differs'})
+    expect(broker.payloadsOf('orders')).toEqual(['old', 'm1'])
+  })
+
+  it('fails if the queue does not exist', async () => {
+    await expect(restore(message('m1'))).rejects.toThrow("there is no queue 'orders'")
+  })
+})

@@ -1,0 +1,35 @@
+import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {afterEach, describe, expect, it, vi} from 'vitest'
+import type {Received} from '../../../../src/client/api/messages.js'
+import {Keepsakes} from '../../../../src/operations/messages/backup/recovery_buffer.js'
+
+const message = {payload: 'ä "1"', queue: 'q'} as Received
+const missing = '/no/such/folder'
+
+function keep() {
+  const keepsakes = new Keepsakes()
+  keepsakes.add([message])
+  return keepsakes
+}
+
+describe('messages that a reader may have missed', () => {
+  afterEach(() => vi.unstubAllEnvs())
+
+  it('go to the home folder if none can be written to the temporary one', async () => {
+    const home = mkdtempSync(join(tmpdir(), 'home-'))
+    vi.stubEnv('TMPDIR', missing)
+    vi.stubEnv('HOME', home)
+    const {count, file = ''} = (await keep().write()) ?? {}
+    expect([count, file.startsWith(home), JSON.parse(readFileSync(file, 'utf8'))]).toEqual([1, true, message])
+    rmSync(home, {recursive: true})
+  })
+
+  it('are returned if no folder takes them', async () => {
+    vi.stubEnv('TMPDIR', missing)
+    vi.stubEnv('HOME', missing)
+    expect(await keep().write()).toEqual({count: 1, lines: JSON.stringify(message)})
+  })
+})

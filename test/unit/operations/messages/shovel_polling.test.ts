@@ -1,0 +1,113 @@
+import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {Http} from '../../../../src/client/http/client.js'
+import {count} from '../../../../src/operations/messages/move/counts.js'
+import {StillMoving} from '../../../../src/operations/messages/move/route.js'
+import {follow} from '../../../../src/operations/messages/move/shovel.js'
+import {fakeClock} from '../../../helpers/clock.js'
+import {FakeBroker, type FakeQueue, numbered} from '../../../helpers/fake_broker.js'
+import {origin} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/mocked.js'
+import {settings} from '../../../helpers/settings.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+let http: Http
+beforeEach(() => {
+  fakeClock()
+  broker = new FakeBroker()
+  http = Http.connect(settings(origin))
+  queue = broker.addQueue('source', numbered(3))
+  broker.shovels.set('shovel', {})
+  start = Date.now()
+  return () => http.close()
+})
+
+let queue: FakeQueue
+let start: number
+
+/** The seconds on the fake clock since the test began. */
+const seconds = () => (Date.now() - start) / 1000
+
+/** Calls a function before each request of the loop. */
+const onPoll = (hook: Parameters<FakeBroker['on']>[1]) => broker.on(/^GET /, hook)
+
+async function followShovel({isOver = (): boolean => false, watch = (_ready: number) => {}} = {}) {
+  const source = {vhost: '/', name: 'source'}
+  const before = await count(http, source)
+  return follow(http, {vhost: '/', name: 'shovel'}, {source, before, watch, isOver})
+}
+
+describe('the loop that polls a shovel', () => {
+  it('waits for as long as messages move, reports their number, and deletes nothing', async () => {
+    onPoll(() => {
+      queue.messages = numbered(Math.max(0, 3 - Math.floor(seconds() / 9)))
+      if (seconds() > 27.5) broker.shovels.clear()
+    })
+    const reported = new Set<number>()
+    expect(await followShovel({watch: (ready) => void reported.add(ready)})).toEqual({isStarved: false, wasLost: false})
+    expect([...reported].slice(0, 3)).toEqual([3, 2, 1])
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    ['classic', 1],
+    ['quorum', 10],
+  ])('deletes the shovel when a %s queue has been empty for %d s', async (type, timeout) => {
+    Object.assign(queue, {type, messages: []})
+    expect(await followShovel()).toEqual({isStarved: true, wasLost: false})
+    expect(Math.floor(seconds())).toBe(timeout)
+    expect(broker.shovels.size).toBe(0)
+  })
+
+  it('fails with the reason of the broker if the shovel takes no message', async () => {
+    broker.on(/^GET \/shovels/, () => [
+      200,
+      [{name: 'shovel', vhost: '/', node: 'rabbit@one', reason: 'access refused'}],
+    ])
+    await expect(followShovel()).rejects.toThrow("the broker moves no messages out of 'source': access refused.")
+    expect(broker.shovels.size).toBe(0)
+  })
+
+  it('gives a shovel with unacknowledged messages 15 s, and then reports possible duplicates', async () => {
+    onPoll(() => {
+      if (seconds() > 0) queue.reported = {messages_ready: 0}
+    })
+    expect(await followShovel()).toEqual({isStarved: false, wasLost: true})
+    expect(seconds()).toBeGreaterThan(15)
+    expect(broker.shovels.size).toBe(0)
+  })
+
+  it('outlasts a restart of the broker, and reports possible duplicates', async () => {
+    onPoll(() => {
+      if (seconds() > 18) broker.shovels.clear()
+      return seconds() > 0 && seconds() < 17 ? [503] : undefined
+    })
+    expect(await followShovel()).toEqual({isStarved: false, wasLost: true})
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    ['after two minutes', 120, Number.POSITIVE_INFINITY],
+    ['when it is interrupted', 5, 5],
+  ])('leaves the shovel to an unavailable broker %s', async (_, end, interruption) => {
+    onPoll(() => {
+      // This saves 200 requests.
+      if (Math.floor(seconds()) === 10) vi.advanceTimersByTime(105_000)
+      return seconds() > 0 ? [503] : undefined
+    })
+    const error = await followShovel({isOver: () => seconds() > interruption}).catch((thrown) => thrown)
+    expect(error).toBeInstanceOf(StillMoving)
+    expect(error.message).toContain("delete_shovel --vhost '/' shovel")
+    expect(Math.floor(seconds())).toBe(end)
+    expect(broker.writes).toEqual([])
+  })
+
+  it('deletes the shovel if the source is deleted, since the shovel would declare it again', async () => {
+    onPoll(() => {
+      if (seconds() > 0) broker.queues.clear()
+    })
+    await expect(followShovel()).rejects.toThrow("there is no queue 'source'")
+    expect(broker.shovels.size).toBe(0)
+  })
+})

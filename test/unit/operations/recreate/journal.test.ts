@@ -1,0 +1,25 @@
+import {it} from 'vitest'
+
+import {Job} from '../../../../src/operations/recreate/journal.js'
+import {connections, failure, json} from '../../../helpers/connections.js'
+
+const {servers, open} = connections()
+
+it('notes of a run are written again after a failure', async () => {
+  let mayWrite = true
+  let name = ''
+  const port = await servers.http(({method, url = ''}, response) => {
+    const [, parameter] = /global-parameters\/(.+)$/.exec(url) ?? []
+    if (method === 'GET') return response.writeHead(200, json).end(JSON.stringify(name ? [{name, value: {}}] : []))
+    if (method === 'PUT' && parameter) name = parameter
+    return response.writeHead(mayWrite || !parameter ? 204 : 400, json).end(mayWrite ? '' : '{"error":"x"}')
+  })
+  const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
+  const job = await Job.start(open(`http://127.0.0.1:${port}`), notes, async () => {})
+  await job.whileOpen(async () => {
+    mayWrite = false
+    await failure(job.write())
+    mayWrite = true
+    await job.write()
+  })
+})

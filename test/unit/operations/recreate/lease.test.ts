@@ -1,0 +1,105 @@
+import {beforeEach, describe, expect, it, vi} from 'vitest'
+import {Http} from '../../../../src/client/http/client.js'
+import {Lease, waitForEnd} from '../../../../src/operations/recreate/lease.js'
+import {Overtaken} from '../../../../src/operations/recreate/rollback.js'
+import {fakeClock} from '../../../helpers/clock.js'
+import {FakeBroker} from '../../../helpers/fake_broker.js'
+import {origin} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/mocked.js'
+import {settings} from '../../../helpers/settings.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+let http: Http
+beforeEach(() => {
+  fakeClock()
+  broker = new FakeBroker()
+  http = Http.connect(settings(origin))
+  return () => http.close()
+})
+
+const place = {vhost: '/', name: 'lease'}
+const [renewal, deletion] = ['PUT /queues/lease', 'DELETE /queues/lease']
+
+/** Lets time pass without timers, as on a machine that is suspended. */
+const suspend = (ms: number) => vi.setSystemTime(Date.now() + ms)
+
+/** @param otherOwner the run that has written the journal last, if it is not this one */
+async function takeLease(otherOwner?: number): Promise<Lease> {
+  const lease: Lease = await Lease.take(http, place, async () => otherOwner ?? lease.owner)
+  return lease
+}
+
+describe('a lease', () => {
+  it('is a queue that expires, which only its owner can declare again', async () => {
+    const lease = await takeLease()
+    expect(broker.queues.get('lease')?.arguments).toMatchObject({'x-expires': 5000, 'x-max-length': lease.owner})
+  })
+
+  it('is renewed before it expires, and deleted once at its end', async () => {
+    const lease = await takeLease()
+    vi.advanceTimersByTime(1250)
+    await lease.end()
+    vi.advanceTimersByTime(60_000)
+    await lease.end()
+    expect(broker.writes).toEqual([renewal, renewal, deletion])
+  })
+
+  it('is trusted without a request until it may have expired', async () => {
+    const lease = await takeLease(0)
+    suspend(5000)
+    await lease.expectHeld()
+    expect(broker.writes).toEqual([renewal])
+  })
+
+  it('is renewed after a suspension if nobody has taken over', async () => {
+    const lease = await takeLease()
+    suspend(5001)
+    await lease.expectHeld()
+    expect(broker.writes).toEqual([renewal, renewal])
+  })
+
+  it('is lost if another run has written the journal during a suspension, so that no change is sent', async () => {
+    const lease = await takeLease(0)
+    suspend(5001)
+    await expect(http.guardedBy(lease.expectHeld).delete('/queues/%2F/orders')).rejects.toThrow(Overtaken)
+    expect(broker.writes).toEqual([renewal, renewal])
+  })
+
+  it('is lost if another run has the queue, which then is not deleted', async () => {
+    const lease = await takeLease()
+    broker.on(/^PUT /, () => [
+      400,
+      {error: 'bad_request', reason: "inequivalent arg 'x-max-length' for queue 'lease' in vhost '/'"},
+    ])
+    suspend(5001)
+    await expect(lease.expectHeld()).rejects.toThrow(Overtaken)
+    await lease.end()
+    expect(broker.writes).not.toContain(deletion)
+  })
+
+  it('is not trusted if its renewal fails', async () => {
+    const lease = await takeLease()
+    broker.on(/^PUT /, () => [503])
+    suspend(5001)
+    await expect(lease.expectHeld()).rejects.toMatchObject({exit: 'unavailable'})
+  })
+})
+
+describe('the lease of another run', () => {
+  it('is awaited until it expires', async () => {
+    const expiry = Date.now() + 5000
+    broker.addQueue('lease')
+    broker.on(/^GET /, () => {
+      if (Date.now() >= expiry) broker.queues.clear()
+    })
+    await waitForEnd(http, place)
+    expect(Date.now()).toBe(expiry)
+  })
+
+  it('causes exit code 75 if that run keeps renewing it', async () => {
+    broker.addQueue('lease')
+    await expect(waitForEnd(http, place)).rejects.toMatchObject({exit: 'temporary'})
+  })
+})

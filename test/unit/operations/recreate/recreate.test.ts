@@ -1,0 +1,165 @@
+import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
+import {Http} from '../../../../src/client/http/client.js'
+import type {ToolError} from '../../../../src/lib/errors.js'
+import {finishLeft, replaceAll} from '../../../../src/operations/recreate/index.js'
+import {holderOf, type Item} from '../../../../src/operations/recreate/item.js'
+import {Overtaken, Surplus, Unfinished} from '../../../../src/operations/recreate/rollback.js'
+import {fakeClock} from '../../../helpers/clock.js'
+import {FakeBroker, numbered} from '../../../helpers/fake_broker.js'
+import {origin} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/mocked.js'
+import {settings} from '../../../helpers/settings.js'
+
+mockNetwork()
+
+let broker: FakeBroker
+let http: Http
+beforeEach(() => {
+  fakeClock()
+  broker = new FakeBroker()
+  http = Http.connect(settings(origin))
+  broker.addExchange('events', 'direct')
+  broker.addQueue('orders', numbered(3), classic)
+  broker.bind('events', 'orders', 'paid')
+  return () => http.close()
+})
+
+type Arguments = Item['to']['arguments']
+
+const classic = {'x-queue-type': 'classic'}
+const quorum = {'x-queue-type': 'quorum'}
+const holder = holderOf({kind: 'queue', name: 'orders'})
+const all = ['m1', 'm2', 'm3']
+
+const queueItem = (from: Arguments, to: Arguments): Item => ({
+  kind: 'queue',
+  vhost: '/',
+  name: 'orders',
+  from: {durable: true, auto_delete: false, arguments: from},
+  to: {durable: true, auto_delete: false, arguments: to},
+})
+
+/** @returns the error of the item, if it was not replaced */
+async function replace(item: Item): Promise<ToolError | undefined> {
+  let failure: ToolError | undefined
+  await replaceAll(http, [item], {
+    done: (_, error) => {
+      failure = error
+    },
+  })
+  return failure
+}
+
+function expectQueue(args: Arguments, payloads = all): void {
+  expect(broker.queues.get('orders')?.arguments).toEqual(args)
+  expect(broker.payloadsOf('orders')).toEqual(payloads)
+  expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders', routing_key: 'paid'}])
+  expect(broker.leftovers).toEqual([])
+}
+
+/** Publishes one message straight to a queue when its bindings are first listed, which is after the first move out of it. */
+function publishLate(queue: string): void {
+  let isPublished = false
+  broker.on(new RegExp(`^GET /queues/${queue}/bindings`), () => {
+    if (!isPublished) broker.queues.get(queue)?.messages.push({payload: 'late'})
+    isPublished = true
+  })
+}
+
+describe('replacing a queue', () => {
+  it('keeps its messages in order, and its bindings', async () => {
+    expect(await replace(queueItem(classic, quorum))).toBeUndefined()
+    expectQueue(quorum)
+  })
+
+  it('keeps a message that reaches the temporary queue after it was drained', async () => {
+    publishLate(holder)
+    expect(await replace(queueItem(classic, quorum))).toBeUndefined()
+    expectQueue(quorum, [...all, 'late'])
+  })
+
+  it('keeps a message that the stale statistics of a quorum queue do not show', async () => {
+    const queue = broker.addQueue('orders', numbered(3), quorum)
+    queue.reported = {messages: 0, messages_ready: 0}
+    let isPublished = false
+    broker.on(/^GET \/consumers/, () => {
+      if (!isPublished) queue.messages.push({payload: 'late'})
+      isPublished = true
+    })
+    expect(await replace(queueItem(quorum, classic))).toBeUndefined()
+    expectQueue(classic, [...all, 'late'])
+  })
+
+  it('is undone if a consumer stays', async () => {
+    broker.addQueue('orders', numbered(3), quorum)
+    broker.consumed.add('orders')
+    expect((await replace(queueItem(quorum, classic)))?.message).toContain('clients still use it: worker (1)')
+    expect(broker.writes).not.toContain('DELETE /queues/orders')
+    expectQueue(quorum)
+  })
+
+  it('is undone if the new queue would drop messages', async () => {
+    expect(await replace(queueItem(classic, {...classic, 'x-max-length': 2}))).toMatchObject({exit: 'differs'})
+    expectQueue(classic)
+  })
+
+  it('is undone if the broker refuses the new queue', async () => {
+    broker.on(/^PUT \/queues\/orders/, ({arguments: args}) =>
+      'x-bad' in (args as object) ? [400, {error: 'bad_request', reason: "invalid arg 'x-bad'"}] : undefined,
+    )
+    expect((await replace(queueItem(classic, {...quorum, 'x-bad': 1})))?.message).toContain("invalid arg 'x-bad'")
+    expectQueue(classic)
+  })
+
+  it('keeps what the new queue rejects in the temporary queue', async () => {
+    const limited = {...classic, 'x-max-length': 2, 'x-overflow': 'reject-publish'}
+    expect(await replace(queueItem(classic, limited))).toBeInstanceOf(Surplus)
+    expect(['orders', holder].map(broker.payloadsOf)).toEqual([['m1', 'm2'], ['m3']])
+  })
+
+  it('is finished by the next run if the broker fails while the queue is deleted', async () => {
+    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+    onTestFinished(() => stderr.mockRestore())
+    let isFailing = true
+    broker.on(/^PUT \/queues\/orders/, () => (isFailing ? [500, {error: 'internal'}] : undefined))
+    await expect(replace(queueItem(classic, quorum))).rejects.toThrow(Unfinished)
+    expect(['orders', holder].map(broker.payloadsOf)).toEqual([undefined, all])
+
+    isFailing = false
+    expect(await finishLeft(http)).toBe(true)
+    expectQueue(quorum)
+  })
+
+  it('sends no more changes once another run has taken over during a suspension', async () => {
+    let writesBefore: string[] | undefined
+    broker.on(/^GET \/queues\/orders\/bindings/, () => {
+      for (const journal of broker.globalParameters.values()) Object.assign(journal as object, {owner: 0})
+      vi.setSystemTime(Date.now() + 60_000)
+      writesBefore ??= broker.writes
+    })
+    await expect(replace(queueItem(classic, quorum))).rejects.toThrow(Overtaken)
+    const later = broker.writes.slice(writesBefore?.length)
+    expect(later.filter((request) => !request.startsWith('PUT /queues/rmqctl-replacing-'))).toEqual([])
+  })
+
+  it('stops a shovel on the queue meanwhile, and starts it again', async () => {
+    const definition = {'src-uri': 'amqp://', 'src-queue': 'orders', 'dest-uri': 'amqp://remote'}
+    broker.shovels.set('export', definition)
+    const runningAtDeletion: string[] = []
+    broker.on(/^DELETE \/queues\/orders/, () => void runningAtDeletion.push(...broker.shovels.keys()))
+    expect(await replace(queueItem(classic, quorum))).toBeUndefined()
+    expect(runningAtDeletion).toEqual([])
+    expect([...broker.shovels]).toEqual([['export', definition]])
+  })
+})
+
+describe('replacing an exchange', () => {
+  it('keeps its bindings', async () => {
+    const from = {type: 'direct', durable: true, auto_delete: false, internal: false, arguments: {}}
+    expect(
+      await replace({kind: 'exchange', vhost: '/', name: 'events', from, to: {...from, type: 'topic'}}),
+    ).toBeUndefined()
+    expect(broker.exchanges.get('events')).toMatchObject({type: 'topic'})
+    expectQueue(classic)
+  })
+})

@@ -1,0 +1,116 @@
+import {mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
+
+import {management, notFound, overview} from '../../helpers/management.js'
+import {mockNetwork} from '../../helpers/mocked.js'
+import {run, runAs} from '../../helpers/run.js'
+
+mockNetwork()
+
+/**
+ * These names set a window title, clear the screen, change the colour, use a C1 control character, and change the direction
+ * of text.
+ */
+const names = ['x\u001b]0;pwned\u0007\u001b[2J', 'x\u001b[31m', 'x\u009b2J', 'x\u202etxt.exe']
+const shown = ['x\\u{1b}]0;pwned\\u{7}\\u{1b}[2J', 'x\\u{1b}[31m', 'x\\u{9b}2J', 'x\\u{202e}txt.exe']
+
+const folder = mkdtempSync(join(tmpdir(), 'rmqctl-escapes-'))
+afterAll(() => rmSync(folder, {recursive: true}))
+const file = join(folder, 'batch')
+
+const usual = {out: process.stdout.isTTY, err: process.stderr.isTTY}
+const onTerminal = (is: boolean) => {
+  process.stdout.isTTY = is
+  process.stderr.isTTY = is
+}
+beforeEach(() => onTerminal(true))
+afterEach(() => {
+  process.stdout.isTTY = usual.out
+  process.stderr.isTTY = usual.err
+})
+
+const queues = () =>
+  management()
+    .get('/api/queues/%2F')
+    .query(true)
+    .reply(
+      200,
+      names.map((name) => ({name, messages: 0})),
+    )
+
+/** Matches characters that a terminal would interpret. */
+const obeyed = /[^\P{Cc}\n\t]|\p{Bidi_Control}/u
+
+describe('a batch', () => {
+  it('escapes control characters in the output of its commands on a terminal', async () => {
+    writeFileSync(file, 'list_queues name\n')
+    for (const env of [{}, {FORCE_COLOR: '1'}]) {
+      queues()
+      const {stdout} = await runAs('rmqctl', env, '-q', 'batch', file)
+      expect(stdout).not.toMatch(obeyed)
+      for (const name of shown) expect(stdout).toContain(`${name}\n`)
+    }
+  })
+
+  it('escapes control characters in errors on a terminal', async () => {
+    writeFileSync(file, names.map((name) => `delete_user '${name}'\n`).join(''))
+    for (const name of names)
+      management()
+        .delete(`/api/users/${encodeURIComponent(name)}`)
+        .reply(404, notFound)
+    overview('3.10.8', names.length)
+    const {stderr} = await run('-q', 'batch', '--keep-going', '--parallel', '1', file)
+    expect(stderr).not.toMatch(obeyed)
+    for (const name of shown) expect(stderr).toContain(`User "${name}" does not exist`)
+  })
+
+  it('prints control characters unchanged in a pipe', async () => {
+    onTerminal(false)
+    writeFileSync(file, 'list_queues name\n')
+    queues()
+    expect((await run('-q', 'batch', file)).stdout).toBe(`name\n${[...names].sort().join('\n')}\n`)
+  })
+})
+
+describe('--print-curl', () => {
+  it('escapes control characters on a terminal, in lines with the same meaning', async () => {
+    for (const name of names) {
+      const env = {RMQCTL_USERNAME: name, RMQCTL_PASSWORD: 's3cret'}
+      const {stdout} = await runAs('rmqctl', env, '--print-curl', 'set_permissions', 'alice', name, '', '')
+      expect(stdout).not.toMatch(obeyed)
+      const [, body = ''] = /--data-binary '(\{.*?\})'/.exec(stdout) ?? []
+      expect(JSON.parse(body)).toMatchObject({configure: name})
+    }
+  })
+})
+
+it('traces, warnings and stack traces are escaped too', async () => {
+  const {stderr, stdout} = await run(
+    'list_users',
+    '--print-stacktrace',
+    '--cacert',
+    `${folder}/${names[2]}`,
+    '--url',
+    'https://mq',
+  )
+  expect(stdout + stderr).not.toMatch(obeyed)
+  expect(stderr).toContain(shown[2])
+})
+
+it('few modules write to the streams of the process: that for all text, and those that move the cursor', () => {
+  const writing = readdirSync('src', {recursive: true, encoding: 'utf8'})
+    .map((file) => file.replaceAll('\\', '/'))
+    .filter((name) => name.endsWith('.ts'))
+    .filter((name) =>
+      /\b(?:stdout|stderr|stream)(?:\(\))?\.write\b|\bconsole\./.test(readFileSync(join('src', name), 'utf8')),
+    )
+  expect(writing.sort()).toEqual([
+    'cli/completion/complete.ts',
+    'output/progress.ts',
+    'output/screen/watch.ts',
+    'output/streams.ts',
+  ])
+})

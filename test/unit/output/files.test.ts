@@ -1,0 +1,115 @@
+import {execFileSync} from 'node:child_process'
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  lstatSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import {readFile} from 'node:fs/promises'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+
+import {replaceFile} from '../../../src/output/files.js'
+
+const base = mkdtempSync(join(tmpdir(), 'rmqctl-files-'))
+afterAll(() => rmSync(base, {recursive: true}))
+
+let folder = ''
+beforeEach(() => {
+  folder = mkdtempSync(join(base, 'case-'))
+})
+const modeOf = (file: string) => (statSync(file).mode & 0o777).toString(8)
+const isRoot = process.getuid?.() === 0
+
+function old(mode: number, name = 'x') {
+  const file = join(folder, name)
+  writeFileSync(file, 'old')
+  chmodSync(file, mode)
+  return file
+}
+
+describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
+  it('gets mode 0600 if it is new', async () => {
+    const file = join(folder, 'x')
+    await replaceFile(file, 'new')
+    expect([readFileSync(file, 'utf8'), modeOf(file), readdirSync(folder)]).toEqual(['new', '600', ['x']])
+  })
+
+  for (const mode of [0o600, 0o640, 0o644, 0o400]) {
+    it(`keeps the mode ${mode.toString(8)}`, async () => {
+      const file = old(mode)
+      await replaceFile(file, 'new')
+      expect([readFileSync(file, 'utf8'), modeOf(file), readdirSync(folder)]).toEqual(['new', mode.toString(8), ['x']])
+    })
+  }
+
+  it.runIf(isRoot)('keeps its owner if root replaces it', async () => {
+    const file = old(0o640)
+    chownSync(file, 1234, 2345)
+    await replaceFile(file, 'new')
+    expect(statSync(file)).toMatchObject({uid: 1234, gid: 2345})
+    expect(modeOf(file)).toBe('640')
+  })
+
+  it.runIf(isRoot)('does not stay with another owner in a folder that everybody may write', async () => {
+    const file = old(0o666)
+    chownSync(file, 1234, 2345)
+    chmodSync(folder, 0o1777)
+    await replaceFile(file, 'new')
+    expect([statSync(file).uid, modeOf(file)]).toEqual([0, '600'])
+  })
+
+  it('replaces a link, also a broken one', async () => {
+    const target = old(0o644, 'target')
+    for (const to of [target, join(folder, 'nowhere')]) {
+      const link = join(folder, 'link')
+      rmSync(link, {force: true})
+      symlinkSync(to, link)
+      await replaceFile(link, 'new')
+      expect([lstatSync(link).isFile(), readFileSync(link, 'utf8'), modeOf(link)]).toEqual([true, 'new', '600'])
+    }
+    expect([readFileSync(target, 'utf8'), existsSync(join(folder, 'nowhere'))]).toEqual(['old', false])
+  })
+
+  it('stays unchanged if the new one cannot replace it', async () => {
+    const file = join(folder, 'x'.repeat(256))
+    await expect(replaceFile(file, 'new')).rejects.toMatchObject({code: 'ENAMETOOLONG'})
+    expect(readdirSync(folder)).toEqual([])
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('writes to', () => {
+  it('a pipe', async () => {
+    const pipe = join(folder, 'pipe')
+    execFileSync('mkfifo', [pipe])
+    const [text] = await Promise.all([readFile(pipe, 'utf8'), replaceFile(pipe, 'new')])
+    expect([text, lstatSync(pipe).isFIFO()]).toEqual(['new', true])
+  })
+
+  it('a device, or anything that is open, also a plain file', async () => {
+    const before = readlinkSync('/dev/stdout')
+    await replaceFile('/dev/null', 'new')
+    const file = old(0o644)
+    const open = openSync(file, 'a')
+    await replaceFile(`/dev/fd/${open}`, 'new')
+    closeSync(open)
+    expect(readFileSync(file, 'utf8')).toBe('oldnew')
+    expect([readlinkSync('/dev/stdout'), lstatSync('/dev/null').isCharacterDevice()]).toEqual([before, true])
+  })
+
+  it('but not to a folder', async () => {
+    await expect(replaceFile(folder, 'new')).rejects.toMatchObject({code: 'EISDIR'})
+  })
+})

@@ -1,0 +1,171 @@
+import {readdirSync, readFileSync} from 'node:fs'
+import {join} from 'node:path'
+
+import {describe, expect, it} from 'vitest'
+
+import {decodeText, NotText} from '../../../src/output/input.js'
+import {readTextLines} from '../../../src/output/input_streams.js'
+import {root} from '../../helpers/built.js'
+import {runProcess, sharedProcess} from '../../helpers/process.js'
+import {stubBroker, temporaryFile} from '../../helpers/stub_broker.js'
+
+const runShared = sharedProcess()
+
+type Encode = (text: string) => Buffer
+
+const utf16: Encode = (text) => Buffer.from(`\ufeff${text}`, 'utf16le')
+const withBom: Encode = (text) => Buffer.from(`\ufeff${text}`)
+const latin1: Encode = (text) => Buffer.from(text, 'latin1')
+
+async function linesOf(chunks: Buffer[]): Promise<string[]> {
+  const lines: string[] = []
+  for await (const line of readTextLines(chunks, 'input')) lines.push(line)
+  return lines
+}
+
+describe('text input', () => {
+  // In UTF-16, one byte of U+010A is a newline.
+  const text = 'ä\u010a😀\r\n\n\ufeffb\ufffd'
+
+  it.each<[string, Encode]>([
+    ['UTF-8', (text) => Buffer.from(text)],
+    ['UTF-8 with a BOM', withBom],
+    ['UTF-16LE', utf16],
+    ['UTF-16BE', (text) => utf16(text).swap16()],
+  ])('is decoded from %s, also if it arrives byte by byte', async (_, encode) => {
+    expect(decodeText(encode(text), 'input')).toBe(text)
+    expect(await linesOf([encode(text)])).toEqual(text.split(/\r?\n/))
+    expect(await linesOf([...encode(text)].map((byte) => Buffer.of(byte)))).toEqual(text.split(/\r?\n/))
+  })
+
+  it.each([
+    ['Latin-1', latin1('pä')],
+    ['UTF-16 without a BOM', Buffer.from('pw\n', 'utf16le')],
+    ['UTF-16 that is cut off', utf16('pw').subarray(0, -1)],
+    ['half a surrogate pair', utf16('\ud83dx')],
+    ['UTF-32', Buffer.of(0xff, 0xfe, 0, 0, 0x70, 0, 0, 0)],
+    ['half a BOM', Buffer.of(0xff)],
+  ])('is refused as %s', async (_, bytes) => {
+    expect(() => decodeText(bytes, 'input')).toThrow(NotText)
+    await expect(linesOf([bytes])).rejects.toThrow(NotText)
+  })
+
+  it('is read by no other module', () => {
+    const reads =
+      /import [^;]*?\b(readFile|readFileSync|readSync|createReadStream)\b[^']*'node:fs|\.(readFile|readLines|createReadStream|setEncoding)\(|'node:(stream\/consumers|readline)|TextDecoder|of (process\.stdin|stdin\(\))|stdin(\(\))?\.(on|once|read|pipe)\(/
+    const files = readdirSync(join(root, 'src'), {recursive: true, encoding: 'utf8'})
+      .map((file) => file.replaceAll('\\', '/'))
+      .filter((file) => file.endsWith('.ts'))
+    expect(files.filter((file) => reads.test(readFileSync(join(root, 'src', file), 'utf8'))).sort()).toEqual([
+      'cli/parser/built.ts', // files of the build
+      'cli/runners/fleet/run.ts', // copies the bytes of stdin for each profile
+      'lib/file_owners.ts', // /etc/passwd and /etc/group
+      'output/input.ts',
+      'output/input_streams.ts',
+      'output/prompt.ts', // a prompt at a terminal
+      'output/screen/session.ts', // keys at a terminal
+    ])
+  })
+})
+
+const secret = 's3cret-ä'
+const definitions = JSON.stringify({users: [{name: 'app', password: secret, tags: []}]})
+const admin = ['--script-name', 'rabbitmqadmin']
+
+interface Source {
+  text: (url: string) => string
+  /** @param file holds the encoded text, as stdin does */
+  args: (file: string, url: string) => string[]
+  /** The exit code for what is not text. */
+  refused: number
+}
+
+const printFile = 'process.stdout.write(fs.readFileSync(process.argv[1]))'
+const withCommand = (file: string, url: string) =>
+  temporaryFile(
+    'config.toml',
+    `[default]\nurl = "${url}"\nusername = "app"\npassword_command = ${JSON.stringify([process.execPath, '-e', printFile, file])}\n`,
+  )
+
+/** Each of these sends the secret to the broker. */
+const sources: Record<string, Source> = {
+  'a password on stdin': {text: () => `${secret}\r\n`, args: () => ['add_user', 'app'], refused: 65},
+  '--password-file': {
+    text: () => `${secret}\r\n`,
+    args: (file) => ['list_vhosts', '--username', 'app', '--password-file', file],
+    refused: 78,
+  },
+  password_command: {
+    text: () => `${secret}\r\n`,
+    args: (file, url) => ['list_vhosts', '--config', withCommand(file, url)],
+    refused: 78,
+  },
+  'the config file': {
+    text: (url) => `[default]\r\nurl = "${url}"\r\nusername = "app"\r\npassword = "${secret}"\r\n`,
+    args: (file) => ['list_vhosts', '--config', file],
+    refused: 78,
+  },
+  'a reference to a file': {
+    text: () => `${secret}\r\n`,
+    args: (file) => [
+      'apply',
+      temporaryFile('users.yaml', `users: [{name: app, password: '\${file:${file}}', tags: []}]`),
+    ],
+    refused: 65,
+  },
+  apply: {text: () => definitions, args: (file) => ['apply', file], refused: 65},
+  import_definitions: {text: () => definitions, args: (file) => ['import_definitions', file], refused: 65},
+  'import_definitions from stdin': {text: () => definitions, args: () => ['import_definitions'], refused: 65},
+  batch: {text: () => `add_user app ${secret}\r\n`, args: (file) => ['batch', file], refused: 65},
+  'a batch on stdin': {text: () => `add_user app ${secret}\r\n`, args: () => ['batch', '-'], refused: 65},
+  aliases: {
+    text: () => `add = add_user app ${secret}\r\n`,
+    args: (file) => ['--aliases-file', file, 'add'],
+    refused: 64,
+  },
+  'publish_message --from': {
+    text: () => `${JSON.stringify({routing_key: 'q', payload: secret})}\r\n`,
+    args: (file) => ['publish_message', '--from', file],
+    refused: 65,
+  },
+  'rabbitmqadmin import': {text: () => definitions, args: (file) => [...admin, 'import', file], refused: 1},
+  'the config file of rabbitmqadmin': {
+    text: (url) => `[default]\r\nhostname = 127.0.0.1\r\nport = ${new URL(url).port}\r\npassword = ${secret}\r\n`,
+    args: (file) => [...admin, '--config', file, 'list', 'vhosts'],
+    refused: 1,
+  },
+}
+
+const responses = {'GET /users': [], 'GET /user-limits': [], 'POST /exchanges/%2F/amq.default/publish': {routed: true}}
+
+describe.each(Object.entries(sources))('%s', (_, {text, args, refused}) => {
+  async function run(encode: Encode) {
+    const {url, env, requests} = await stubBroker(responses)
+    const stdin = encode(text(url))
+    const outcome = await runShared(args(temporaryFile('input', stdin), url), {env, stdin})
+    const sent = requests.flatMap(({body, authorization = ''}) => [
+      body,
+      `${Buffer.from(authorization.replace('Basic ', ''), 'base64')}"`.replace(':', '"'),
+    ])
+    return {...outcome, sent: sent.join('\n')}
+  }
+
+  it('may have a BOM, in UTF-8 or UTF-16', async () => {
+    for (const encode of [withBom, utf16]) expect((await run(encode)).sent).toContain(`"${secret}"`)
+  })
+
+  it('is refused if it is not text', async () => {
+    const {exitCode, stderr, sent} = await run(latin1)
+    expect({exitCode, stderr}).toEqual({exitCode: refused, stderr: expect.stringMatching(/not text in UTF-8/i)})
+    expect(sent + stderr).not.toContain('s3cret')
+  })
+})
+
+describe('a message payload', () => {
+  it.each([[['-']], [['-', '--each-line']]])('stays bytes: publish_message %j', async (args) => {
+    const {env, writes} = await stubBroker(responses)
+    const stdin = utf16('ä')
+    await runProcess(['publish_message', '--routing-key', 'q', ...args], {env, stdin})
+    expect(writes().map(({body}) => JSON.parse(body).payload)).toEqual([stdin.toString('base64')])
+  })
+})

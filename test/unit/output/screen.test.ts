@@ -1,0 +1,189 @@
+import {describe, expect, it} from 'vitest'
+import {secondsBetween} from '../../../src/cli/top/monitor.js'
+import {type Choice, firstChoice, isDescending, press, type Snapshot} from '../../../src/cli/top/state.js'
+import {draw} from '../../../src/cli/top/view.js'
+import {count, rate, size} from '../../../src/lib/numbers.js'
+import {Frame} from '../../../src/output/screen/frame.js'
+import {fit, lineText} from '../../../src/output/screen/lines.js'
+import {chart, sparkline} from '../../../src/output/screen/sparkline.js'
+import {cut} from '../../../src/output/width.js'
+
+const esc = '\u001b'
+
+describe('a line', () => {
+  it('is cut at the edge of the screen, where wide characters count twice', () => {
+    expect(lineText(['ab', {text: 'cd', style: 'red'}], 3, false)).toBe('abc')
+    expect(lineText(['漢字'], 3, false)).toBe('漢')
+    expect(cut('orders', 4, '~')).toBe('ord~')
+    expect(fit('7', 3, 'right')).toBe('  7')
+  })
+
+  it('shows control characters of the broker as text', () => {
+    expect(lineText([`a${esc}[2Jb`], 80, true)).toBe('a\\u{1b}[2Jb')
+  })
+
+  it('has colours only if it may', () => {
+    expect(lineText([{text: 'x', style: 'red'}], 80, true)).toBe(`${esc}[31mx${esc}[0m`)
+    expect(lineText([{text: 'x', style: 'red'}], 80, false)).toBe('x')
+  })
+})
+
+describe('a frame', () => {
+  it('writes only the rows that differ, and none below the last', () => {
+    const frame = new Frame(false)
+    const size = {columns: 80, rows: 2}
+    expect(frame.draw([['a'], ['b'], ['c']], size)).toBe(`${esc}[1;1Ha${esc}[K${esc}[2;1Hb${esc}[K`)
+    expect(frame.draw([['a'], ['B']], size)).toBe(`${esc}[2;1HB${esc}[K`)
+    expect(frame.draw([['a'], ['B']], size)).toBe('')
+    frame.clear()
+    expect(frame.draw([['a'], ['B']], size)).toContain('a')
+  })
+})
+
+describe('bars', () => {
+  it('show numbers by their greatest, on the right', () => {
+    expect(sparkline([0, 4, 8], 5, false)).toBe('  ▁▅█')
+    expect(sparkline([0, 4, 8], 2, true)).toBe('+@')
+    expect(sparkline([0, 0], 2, false)).toBe('▁▁')
+  })
+
+  it('fill a chart from below', () => {
+    expect(chart([0, 1, 2], 3, 2, true)).toEqual(['  @', ' @@'])
+  })
+})
+
+it('numbers are short', () => {
+  expect([count(12408), count(undefined), rate(12.44), rate(1204.4), size(62e9), size(1500)]).toEqual([
+    ...['12,408', '', '12.4', '1,204', '62 GB', '1.5 kB'],
+  ])
+})
+
+const queue = (name: string, messages_ready: number) => ({vhost: '/', name, type: 'classic', messages_ready})
+const snapshot: Snapshot = {
+  totals: {cluster_name: 'prod', rabbitmq_version: '4.3.6'},
+  nodes: [{name: 'rabbit@mq1', running: true, mem_alarm: true, mem_used: 91, mem_limit: 100, disk_free: 12e9}],
+  queues: [queue('long', 12), queue('short', 3)],
+  count: 2,
+  connections: [],
+  vhosts: ['/', 'orders'],
+  tookMs: 120,
+  at: new Date(0),
+}
+
+const pressAll = (...keys: string[]) =>
+  keys.reduce<Choice>((choice, key) => press(choice, key, snapshot) as Choice, firstChoice())
+
+describe('the keys of top', () => {
+  it('choose a queue and show its details; Escape goes back, then clears the filter', () => {
+    expect(pressAll('down', 'down', 'return')).toMatchObject({view: 'details', chosen: {name: 'short'}})
+    expect(pressAll('/', 'a', 'q', 'return', 'return', 'escape')).toMatchObject({view: 'queues', filter: 'aq'})
+    expect(pressAll('/', 'a', 'q', 'return', 'escape')).toMatchObject({filter: ''})
+  })
+
+  it('end the program from everywhere', () => {
+    for (const keys of [[], ['return'], ['n'], ['c'], ['?']])
+      expect(press(pressAll(...keys), 'q', snapshot)).toBe(undefined)
+  })
+
+  it('choose a virtual host', () => {
+    expect(pressAll('v', 'down', 'down', 'return')).toMatchObject({view: 'queues', vhost: 'orders'})
+    expect(pressAll('v', 'return').vhost).toBe(undefined)
+    // All characters belong to the name, also those that are keys elsewhere.
+    expect(pressAll('v', 'r', 'D', 'return')).toMatchObject({view: 'queues', vhost: 'orders', vhostFilter: ''})
+    expect(pressAll('v', 'q', 'return')).toMatchObject({view: 'vhosts', vhostFilter: 'q'})
+    expect(pressAll('v', 'q', 'escape')).toMatchObject({view: 'queues', vhost: undefined})
+  })
+
+  it('sort: numbers from the greatest on, names from the first on', () => {
+    expect(isDescending(pressAll())).toBe(true)
+    expect(isDescending(pressAll('r'))).toBe(false)
+    expect(pressAll('s', 's').sort).toBe('name')
+    expect(isDescending(pressAll('s', 's'))).toBe(false)
+  })
+
+  it('change the interval, which is never shorter than the broker can bear', () => {
+    expect(secondsBetween({tookMs: 100}, pressAll())).toBe(5)
+    expect(secondsBetween({tookMs: 100}, pressAll('+'))).toBe(10)
+    expect(secondsBetween({tookMs: 1200}, pressAll('-'))).toBe(12)
+    expect(secondsBetween({tookMs: 9000}, pressAll())).toBe(30)
+  })
+})
+
+describe('the screen of top', () => {
+  const text = (choice: Choice, columns = 120, isAscii = false, pace = {}) =>
+    draw(snapshot, choice, {seconds: 5, ...pace}, {columns, rows: 20, isAscii}).map((line) =>
+      lineText(line, columns, false),
+    )
+
+  it('shows alarms, and marks the column that the queues are sorted by', () => {
+    const lines = text(pressAll()).join('\n')
+    expect(lines).toContain('mq1 MEMORY ALARM memory 91% disk 12 GB')
+    expect(lines).toContain('READY▼')
+    expect(lines).toMatch(/^>\/ +long +classic +12 /m)
+    expect(lines).toContain('no rates: the broker has no statistics')
+  })
+
+  it('says how much space a disk alarm wants, and which queue nobody reads', () => {
+    const nodes = [{name: 'mq1', running: true, disk_free_alarm: true, disk_free: 12e9, disk_free_limit: 50e9}]
+    const queues = [
+      {...queue('forgotten', 7), consumers: 0},
+      {...queue('empty', 0), consumers: 0},
+    ]
+    const lines = draw(
+      {...snapshot, nodes, queues},
+      firstChoice(),
+      {seconds: 5},
+      {columns: 120, rows: 20, isAscii: true},
+    )
+    const text = lines.map((line) => lineText(line, 120, false)).join('\n')
+    expect(text).toContain('mq1 DISK ALARM BELOW 50 GB ')
+    expect(text).toMatch(/forgotten .* none /)
+    expect(text).toMatch(/empty .* 0 /)
+  })
+
+  it('names clients and shows that they are blocked', () => {
+    const connections = [
+      {name: '10.0.0.5:50123 -> 10.0.0.1:5672', user_provided_name: 'billing', user: 'bill', state: 'blocked'},
+      {name: '10.0.0.6:50124 -> 10.0.0.1:5672', user: 'bill', state: 'running'},
+    ]
+    const look = {columns: 120, rows: 20, isAscii: true}
+    const lines = draw({...snapshot, connections}, pressAll('c'), {seconds: 5}, look)
+    const text = lines.map((line) => lineText(line, 120, false)).join('\n')
+    expect(text).toMatch(/^ billing +10\.0\.0\.5:50123 +bill .* blocked /m)
+    expect(text).toMatch(/^ 10\.0\.0\.6:50124 +10\.0\.0\.6:50124 +bill .* running /m)
+  })
+
+  it('says why there are no queues', () => {
+    const hint = "User 'watcher' has no permissions in any virtual host."
+    const lines = draw(
+      {...snapshot, queues: [], hint},
+      firstChoice(),
+      {seconds: 5},
+      {columns: 120, rows: 20, isAscii: true},
+    )
+    expect(lines.map((line) => lineText(line, 120, false))).toContain(` No queues. ${hint}`)
+  })
+
+  it('shows rates, and what was published in the last minute', () => {
+    const samples = [70, 50, 30, 20, 0].map((sample, i) => ({sample, timestamp: -5000 * i}))
+    const totals = {...snapshot.totals, message_stats: {publish_details: {rate: 4, samples}}}
+    const lines = draw({...snapshot, totals}, firstChoice(), {seconds: 5}, {columns: 120, rows: 20, isAscii: false})
+    expect(lineText(lines[2] ?? [], 120, false)).toMatch(/^ a second +4\.0 in +0 out .* ▁▅██ {2}1 min $/)
+  })
+
+  it('has only ASCII if the terminal shows nothing else, in every view', () => {
+    for (const keys of [[], ['return'], ['n'], ['c'], ['v'], ['?'], ['/']])
+      expect(text(pressAll(...keys), 60, true).join('')).toMatch(/^[ -~]*$/)
+  })
+
+  it('fits into the terminal', () => {
+    for (const columns of [60, 80, 200])
+      for (const line of text(pressAll(), columns)) expect([...line].length).toBeLessThanOrEqual(columns)
+    expect(text(pressAll())).toHaveLength(20)
+  })
+
+  it('says since when the broker has not answered', () => {
+    const outage = {reason: 'http://mq refused the connection', since: new Date(2026, 0, 1, 18, 4, 5)}
+    expect(text(pressAll(), 120, false, {outage}).join('\n')).toContain('no answer since 18:04:05: http://mq refused')
+  })
+})

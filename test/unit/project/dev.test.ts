@@ -1,0 +1,29 @@
+import {execFile} from 'node:child_process'
+import {cpSync, mkdtempSync, rmSync, symlinkSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {promisify} from 'node:util'
+
+import {expect, it, onTestFinished} from 'vitest'
+
+import {root} from '../../helpers/built.js'
+import {stubBroker} from '../../helpers/stub_broker.js'
+
+it('bin/dev.js runs a command in a clone that was never built', {timeout: 180_000}, async () => {
+  const clone = mkdtempSync(join(tmpdir(), 'rmqctl-dev-'))
+  onTestFinished(() => rmSync(clone, {recursive: true}))
+  for (const name of ['bin', 'scripts', 'src', 'package.json', 'tsconfig.json'])
+    cpSync(join(root, name), join(clone, name), {recursive: true})
+  symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
+  const {env} = await stubBroker({'GET /vhosts': [{name: 'orders'}]})
+  const args = [join(clone, 'bin/dev.js'), 'list_vhosts', '--silent']
+
+  // The variables give tsx a cache that is deleted with the clone.
+  const temporary = {TMPDIR: clone, TEMP: clone}
+  const outcome = await promisify(execFile)(process.execPath, args, {
+    cwd: tmpdir(),
+    env: {...env, ...temporary, HOME: clone},
+  })
+
+  expect(outcome).toEqual({stdout: 'orders\n', stderr: ''})
+})

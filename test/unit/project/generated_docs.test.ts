@@ -1,0 +1,22 @@
+import {readFileSync} from 'node:fs'
+import {join} from 'node:path'
+
+import {describe, expect, it} from 'vitest'
+
+import {commandsPage} from '../../../scripts/commands_page.js'
+import {schema} from '../../../src/operations/definitions/load/schema.js'
+import {root} from '../../helpers/built.js'
+import {manifest} from '../../helpers/sources.js'
+
+/** Git for Windows checks out text with CRLF. */
+const readDoc = (name: string) => readFileSync(join(root, 'docs', name), 'utf8').replaceAll('\r\n', '\n')
+
+describe('npm run docs', () => {
+  it('has been run since the commands changed', () => {
+    expect(readDoc('commands.md')).toBe(commandsPage(manifest.commands))
+  })
+
+  it('has been run since the schema of definitions changed', () => {
+    expect(readDoc('definitions.schema.json')).toBe(`${JSON.stringify(schema, null, 2)}\n`)
+  })
+})

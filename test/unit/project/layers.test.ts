@@ -1,0 +1,88 @@
+import {readdirSync, readFileSync} from 'node:fs'
+import {posix} from 'node:path'
+import {fileURLToPath} from 'node:url'
+
+import {describe, expect, it} from 'vitest'
+
+/** The directories of `src`, and what each may import. */
+const mayImport: Record<string, string[]> = {
+  commands: ['cli', 'operations', 'config', 'output', 'client', 'lib'],
+  cli: ['operations', 'config', 'output', 'client', 'lib'],
+  operations: ['config', 'output', 'client', 'lib'],
+  config: ['output', 'client', 'lib'],
+  output: ['lib'],
+  client: ['lib'],
+  lib: [],
+}
+
+const root = fileURLToPath(new URL('../../../src', import.meta.url))
+const sources = new Map(
+  readdirSync(root, {recursive: true, encoding: 'utf8'})
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => [file.replaceAll('\\', '/'), readFileSync(`${root}/${file}`, 'utf8')]),
+)
+
+/** Every import between two files of `src`, including dynamic imports and imports of types. */
+const imports = [...sources].flatMap(([from, source]) =>
+  [...source.matchAll(/(?:from|import|import\()\s*'(\.[^']+)\.js'/g)].map(([, path = '']) => ({
+    from,
+    to: `${posix.join(posix.dirname(from), path)}.ts`,
+  })),
+)
+
+type Import = (typeof imports)[number]
+
+const directoryOf = (file: string) => file.split('/')[0] ?? ''
+
+const findImports = (matches: (edge: Import) => boolean) =>
+  imports.filter(matches).map(({from, to}) => `${from} imports ${to}`)
+
+const findSources = (pattern: RegExp) => [...sources].filter(([, source]) => pattern.test(source)).map(([file]) => file)
+
+/** Returns the nodes along the first cycle of a graph, or an empty array. */
+function findCycle(edges: Import[]): string[] {
+  const done = new Set<string>()
+  const visit = (node: string, path: string[]): string[] => {
+    if (path.includes(node)) return [...path.slice(path.indexOf(node)), node]
+    if (done.has(node)) return []
+    for (const {to} of edges.filter(({from}) => from === node)) {
+      const cycle = visit(to, [...path, node])
+      if (cycle.length > 0) return cycle
+    }
+    done.add(node)
+    return []
+  }
+  return edges.map(({from}) => visit(from, [])).find((cycle) => cycle.length > 0) ?? []
+}
+
+/** Returns the imports between the subdirectories of a directory. */
+function importsWithin(directory: string): Import[] {
+  const subdirectoryOf = (file: string) => directoryOf(file.slice(directory.length + 1))
+  return imports
+    .filter(({from, to}) => from.startsWith(`${directory}/`) && to.startsWith(`${directory}/`))
+    .map(({from, to}) => ({from: subdirectoryOf(from), to: subdirectoryOf(to)}))
+    .filter(({from, to}) => from !== to)
+}
+
+describe('src', () => {
+  it('has main.ts and seven directories', () => {
+    expect(readdirSync(root).sort()).toEqual([...Object.keys(mayImport), 'main.ts'].sort())
+  })
+
+  it('has no command that imports another', () => {
+    expect(findImports(({to}) => directoryOf(to) === 'commands')).toEqual([])
+  })
+
+  it('has no import cycle between files', () => {
+    expect(findCycle(imports)).toEqual([])
+  })
+
+  it.each(['cli', 'operations', 'client'])('has no import cycle between the subdirectories of %s', (directory) => {
+    expect(findCycle(importsWithin(directory))).toEqual([])
+  })
+
+  it('sends requests only from client/api/, and from the rabbitmqadmin emulation', () => {
+    const senders = findSources(/\b(http|client)\.(get|list|put|post|delete)[<(]/)
+    expect(senders.filter((file) => !/^(client\/api|cli\/rabbitmqadmin)\//.test(file))).toEqual([])
+  })
+})

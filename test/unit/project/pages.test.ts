@@ -1,0 +1,85 @@
+import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {dirname, join} from 'node:path'
+
+import {expect, it} from 'vitest'
+import {Authority} from '../../helpers/certificates.js'
+import {blockNetwork} from '../../helpers/mocked.js'
+import {blocksOf, pages} from '../../helpers/pages.js'
+import {run} from '../../helpers/run.js'
+import {manifest} from '../../helpers/sources.js'
+
+blockNetwork()
+
+const root = new URL('../../../', import.meta.url)
+
+const commands = Object.values(manifest.commands)
+  .flatMap(({id, aliases}) => [id, ...aliases])
+  .map((id) => id.replace(':', ' '))
+
+/** The names by which GitHub links to the headings of a page. */
+const anchorsOf = (page: string) =>
+  [...page.replaceAll(/^```.*?^```$/gms, '').matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N}_ -]/gu, '')
+      .replaceAll(' ', '-'),
+  )
+
+const linksOf = (page: string) => [...page.matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)/g)]
+
+it.each(Object.entries(pages))('%s has links that lead somewhere', (page, text) => {
+  const broken = linksOf(text).filter(([, file, anchor]) => {
+    const target = file ? new URL(file, new URL(page, root)) : new URL(page, root)
+    if (!existsSync(target)) return true
+    return anchor !== undefined && !anchorsOf(readFileSync(target, 'utf8')).includes(anchor)
+  })
+  expect(broken.map(([link]) => link)).toEqual([])
+})
+
+it('docs/README.md leads to every page of the folder', () => {
+  const linked = linksOf(pages['docs/README.md'] ?? '').map(([, file]) => `docs/${file}`)
+  expect(linked.sort()).toEqual(
+    Object.keys(pages)
+      .filter((page) => /^docs\/(?!README)/.test(page))
+      .sort(),
+  )
+})
+
+it('README.md has at most 100 lines', () => expect(pages['README.md']?.split('\n').length).toBeLessThanOrEqual(101))
+
+it.each(Object.entries(pages))('%s names commands that exist', (_, text) => {
+  const named = [...text.matchAll(/`rmqctl ([a-z]\w*)\b(?! …)( \w+)?/g)]
+  const unknown = named.filter(
+    ([, first = '', second = '']) => ![first, first + second].some((id) => commands.includes(id)),
+  )
+  expect(unknown.map(([line]) => line)).toEqual([])
+})
+
+it('docs/rabbitmqadmin.md has command lines of rmqctl that are complete', async () => {
+  const rows = (pages['docs/rabbitmqadmin.md'] ?? '').matchAll(/^\| .* \| (.*) \|$/gm)
+  const codes = [...rows].flatMap(([, cell = '']) => [...cell.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code))
+  const all = codes.filter((code) => commands.some((id) => code.startsWith(`${id} `)) && !/…| [<>] | F$/.test(code))
+  // A batch refuses these.
+  const removals = all.filter((code) => /^get_messages .*--(remove|reject)/.test(code))
+  for (const line of removals) expect(await run('--dry-run', ...line.split(' '))).toMatchObject({exitCode: 0})
+  const lines = all.filter((code) => !removals.includes(code))
+  expect(all.length).toBeGreaterThan(50)
+  const file = join(mkdtempSync(join(tmpdir(), 'lines-')), 'lines.txt')
+  writeFileSync(file, lines.join('\n'))
+  expect(await run('--dry-run', 'batch', file)).toMatchObject({
+    exitCode: 0,
+    stderr: 'Nothing was done, because of --dry-run.\n',
+  })
+  rmSync(dirname(file), {recursive: true})
+})
+
+it('docs/configuration.md shows a config file without mistakes', async () => {
+  const {folder, cert} = new Authority()
+  const example = blocksOf(pages['docs/configuration.md'] ?? '').find(({language}) => language === 'toml')
+  writeFileSync(join(folder, 'config.toml'), example?.text ?? '', {mode: 0o600})
+  writeFileSync(join(folder, 'alice.password'), 'hunter2', {mode: 0o600})
+  expect(cert).toBe(join(folder, 'ca.pem'))
+  expect(await run('--config', join(folder, 'config.toml'), 'config', 'check')).toMatchObject({exitCode: 0})
+  rmSync(folder, {recursive: true})
+})

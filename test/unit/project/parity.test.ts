@@ -1,0 +1,52 @@
+import {describe, expect, it} from 'vitest'
+
+const {parityPage} = await import(new URL('../../../scripts/parity.js', import.meta.url).href)
+
+const catalogue = [
+  {name: 'grow', tools: ['rabbitmq-queues'], class: 'partial', releases: ['3.10.8', '4.3.6']},
+  {name: 'grow', tools: ['rabbitmq-streams'], class: 'none', releases: ['4.3.6']},
+  {name: 'list_users', tools: ['rabbitmqctl', 'rabbitmq-diagnostics'], class: 'full', releases: ['3.10.8', '4.3.6']},
+]
+const compared = (...words: string[]) => ({compared: [words]})
+const tests = [
+  {status: 'passed', meta: compared('rabbitmqctl', '-n', 'x', 'list_users', 'grow')},
+  {status: 'failed', meta: compared('rabbitmq-diagnostics', 'list_users', '-q')},
+  {status: 'skipped', meta: compared('rabbitmqctl', 'list_users')},
+  {status: 'passed', meta: {...compared('rabbitmqctl', 'list_users', '-x'), reason: 'no pids'}},
+  {status: 'passed', meta: {}},
+  {status: 'passed', meta: compared('rabbitmqadmin', '-q', 'declare', 'queue', 'name=list')},
+  {status: 'passed', meta: {...compared('rabbitmqadmin', 'declare', 'queue'), reason: 'a stack trace'}},
+  {status: 'passed', meta: compared('rabbitmqadmin', '--version')},
+]
+const row = (page: string, name: string) => page.split('\n').filter((line) => line.startsWith(`| ${name} |`))
+
+describe('the page on parity', () => {
+  const page = parityPage(
+    catalogue,
+    ['3.10.8', '4.3'],
+    [tests, [{status: 'passed', meta: compared('rabbitmq-streams', 'grow', 'a')}]],
+  )
+
+  it('counts the comparisons that agree, and gives the reasons for the others', () => {
+    expect(row(page, '`list_users`')).toEqual([
+      '| `list_users` | rabbitmqctl, diagnostics | yes | 1 of 3 |  | no pids |',
+    ])
+  })
+
+  it('lists commands of the same name by tool, and marks those that a release lacks', () => {
+    expect(row(page, '`grow`')).toEqual([
+      '| `grow` | queues | in part |  |  |  |',
+      '| `grow` | streams | no | not there | 1 of 1 |  |',
+    ])
+  })
+
+  it('has a sum for each release', () => {
+    expect(row(page, 'all')[0]).toBe('| all | | | 1 of 3 (33.3 %) | 1 of 1 (100.0 %) | |')
+  })
+
+  it('has a table for rabbitmqadmin', () => {
+    expect(row(page, '`declare`')).toEqual(['| `declare` | 1 of 2 |  | a stack trace |'])
+    expect(row(page, 'options alone')).toEqual(['| options alone | 1 of 1 |  |  |'])
+    expect(row(page, 'all')[1]).toBe('| all | 2 of 3 |  | a stack trace |')
+  })
+})
