@@ -46,7 +46,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
   }
 
   protected override async perform() {
-    await users.create(this.http, this.args.username, await this.password())
+    await users.create(this.client, this.args.username, await this.password())
     const remark = remarkOf(isForPeople(stdout()) ? 'rmqctl' : 'rabbitmqctl')
     if (this.wantsObject) return termMap({message: remark, node: await this.nodeForResult(), status: 'ok'})
     return this.isQuiet ? undefined : remark

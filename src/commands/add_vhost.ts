@@ -39,7 +39,7 @@ export default class AddVhost extends ActionCommand<typeof AddVhost> {
 
   protected override async perform() {
     const {description, tags, 'default-queue-type': type} = this.flags
-    await vhosts.create(this.http, this.args.vhost, {
+    await vhosts.create(this.client, this.args.vhost, {
       description,
       tags: parseTags(tags),
       ...(type && {default_queue_type: type}),

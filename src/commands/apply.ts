@@ -47,7 +47,7 @@ export default class Apply extends PlanCommand<typeof Apply> {
   protected override compare() {
     const {vhost, override: overrides} = this.flags
     const options = {vhost: this.askedVhost, defaultVhost: vhost, overrides}
-    return Comparison.make(this.http, this.args.file as unknown as string[], options, reachOf(this.flags))
+    return Comparison.make(this.client, this.args.file as unknown as string[], options, reachOf(this.flags))
   }
 
   protected override banner() {

@@ -31,7 +31,7 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
   }
 
   protected override async findObstacle() {
-    const running = (await nodes.list(this.http, ['name', 'running'])).filter((node) => node.running).length
+    const running = (await nodes.list(this.client, ['name', 'running'])).filter((node) => node.running).length
     return running < this.count ? `${running} of ${this.count} nodes are running` : undefined
   }
 

@@ -41,10 +41,10 @@ export default class Batch extends BrokerCommand<typeof Batch> {
 
   protected override async prepare() {
     await super.prepare()
-    const {invocation, http, flags, rehearsal} = this
+    const {invocation, client, flags, rehearsal} = this
     if (!this.settings) return
     const {settings} = this
-    this.jobs = await prepareJobs(await readBatch(this.args.file), {invocation, http, settings, rehearsal, ...flags})
+    this.jobs = await prepareJobs(await readBatch(this.args.file), {invocation, client, settings, rehearsal, ...flags})
   }
 
   protected override banner() {

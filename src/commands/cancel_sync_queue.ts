@@ -19,7 +19,7 @@ export default class CancelSyncQueue extends ActionCommand<typeof CancelSyncQueu
   }
 
   protected override async perform() {
-    if (await mirrors.cancel(this.http, this.flags.vhost, this.args.queue)) return undefined
+    if (await mirrors.cancel(this.client, this.flags.vhost, this.args.queue)) return undefined
     return this.withNode(atom('not_syncing'))
   }
 }

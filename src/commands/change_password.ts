@@ -29,6 +29,6 @@ export default class ChangePassword extends ActionCommand<typeof ChangePassword>
     const password = this.args.password ?? (await readPassword('Password: ', this.isQuiet))
     if (password === undefined) throw missingPassword('software')
     await this.prefetchNode()
-    await users.setPassword(this.http, this.args.username, {password})
+    await users.setPassword(this.client, this.args.username, {password})
   }
 }

@@ -20,7 +20,7 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
   }
 
   protected override async probe() {
-    const used = await features.listDeprecated(this.http, 'used')
+    const used = await features.listDeprecated(this.client, 'used')
     if (used.length === 0) return {passed: true, message: 'Cluster reported no deprecated features in use'}
     const names = used.map(({name}) => name).sort(byBytes)
     const message = 'Cluster reported deprecated features in use'

@@ -62,7 +62,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const {vhost} = this.flags
     const name = this.args.queue
     const members = [...new Set(['name', ...this.expected.needs])]
-    const queue = await ifThere(queues.find(this.http, vhost, name, members))
+    const queue = await ifThere(queues.find(this.client, vhost, name, members))
     if (!queue) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
     const faults = this.expected.faultsOf(queue)
     return faults.length > 0

@@ -68,8 +68,8 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
 
   protected override async work() {
     const {file} = this.flags
-    const cluster = file ?? (await overview.clusterName(this.http))
-    const facts = file === undefined ? await readFacts(this.http) : await readFile(file)
+    const cluster = file ?? (await overview.clusterName(this.client))
+    const facts = file === undefined ? await readFacts(this.client) : await readFile(file)
     const to = this.args.release ?? findNext(facts.from) ?? facts.from
     const upgrade = {...facts, to, path: findPath(facts.from, to)}
     const findings = withOptions(examineUpgrade(upgrade), connectionWords(this.invocation.options))

@@ -16,6 +16,6 @@ export default class ClearGlobalParameter extends ActionCommand<typeof ClearGlob
   }
 
   protected override async perform() {
-    await parameters.clearGlobal(this.http, this.args.name)
+    await parameters.clearGlobal(this.client, this.args.name)
   }
 }

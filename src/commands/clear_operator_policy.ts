@@ -18,6 +18,6 @@ export default class ClearOperatorPolicy extends ActionCommand<typeof ClearOpera
   }
 
   protected override async perform() {
-    await policies.clear(this.http, 'operator-policies', this.flags.vhost, this.args.name)
+    await policies.clear(this.client, 'operator-policies', this.flags.vhost, this.args.name)
   }
 }

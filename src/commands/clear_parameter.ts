@@ -23,6 +23,6 @@ export default class ClearParameter extends ActionCommand<typeof ClearParameter>
 
   protected override async perform() {
     const {component_name: component, name} = this.args
-    await parameters.clear(this.http, {vhost: this.flags.vhost, component, name})
+    await parameters.clear(this.client, {vhost: this.flags.vhost, component, name})
   }
 }

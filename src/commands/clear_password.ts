@@ -19,6 +19,6 @@ export default class ClearPassword extends ActionCommand<typeof ClearPassword> {
 
   protected override async perform() {
     await this.prefetchNode()
-    await users.setPassword(this.http, this.args.username, {password_hash: ''})
+    await users.setPassword(this.client, this.args.username, {password_hash: ''})
   }
 }

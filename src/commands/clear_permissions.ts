@@ -20,6 +20,6 @@ export default class ClearPermissions extends ActionCommand<typeof ClearPermissi
   }
 
   protected override async perform() {
-    await permissions.clear(this.http, this.flags.vhost, this.args.username)
+    await permissions.clear(this.client, this.flags.vhost, this.args.username)
   }
 }

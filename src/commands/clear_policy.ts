@@ -18,8 +18,8 @@ export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, List
   static override words = {one: 'policy', many: 'policies', verb: 'delete', done: 'deleted'}
 
   protected readonly targets = {
-    list: async () => stringifyDefinitions(await policies.listInVhost(this.http, 'policies', this.flags.vhost)),
-    remove: ({name}: ListedPolicy) => policies.clear(this.http, 'policies', this.flags.vhost, name),
+    list: async () => stringifyDefinitions(await policies.listInVhost(this.client, 'policies', this.flags.vhost)),
+    remove: ({name}: ListedPolicy) => policies.clear(this.client, 'policies', this.flags.vhost, name),
   }
 
   protected override banner() {
@@ -27,6 +27,6 @@ export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, List
   }
 
   protected override async perform() {
-    await policies.clear(this.http, 'policies', this.flags.vhost, this.args.name)
+    await policies.clear(this.client, 'policies', this.flags.vhost, this.args.name)
   }
 }

@@ -25,6 +25,6 @@ export default class ClearTopicPermissions extends ActionCommand<typeof ClearTop
   }
 
   protected override async perform() {
-    await permissions.clearTopics(this.http, this.flags.vhost, this.args.username, this.args.exchange)
+    await permissions.clearTopics(this.client, this.flags.vhost, this.args.username, this.args.exchange)
   }
 }

@@ -52,16 +52,16 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
   protected override async perform() {
     const {global, node = '', vhost, limit} = this.flags
     await this.preferNodeTool('may not list connections opened in the last few seconds')
-    const names = await connections.listOpen(this.http, global ? {node} : {vhost})
+    const names = await connections.listOpen(this.client, global ? {node} : {vhost})
     const chosen = global || limit === 0 ? names : names.slice(0, limit)
     await connections.closeAll(
-      this.http,
+      this.client,
       chosen,
-      await adaptReason(this.http, this.args.explanation),
+      await adaptReason(this.client, this.args.explanation),
       this.flags['per-connection-delay'],
     )
     // The note is no reason to fail after the connections were closed.
-    const user = await session.whoami(this.http).catch(() => undefined)
+    const user = await session.whoami(this.client).catch(() => undefined)
     if (user && !session.seesAll(user))
       remark(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
     return this.withNode(`Closed ${chosen.length} connections`)

@@ -21,6 +21,10 @@ export default class CloseAllUserConnections extends ActionCommand<typeof CloseA
   }
 
   protected override async perform() {
-    await connections.closeForUser(this.http, this.args.username, await adaptReason(this.http, this.args.explanation))
+    await connections.closeForUser(
+      this.client,
+      this.args.username,
+      await adaptReason(this.client, this.args.explanation),
+    )
   }
 }

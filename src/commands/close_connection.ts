@@ -56,11 +56,11 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   private reason: Promise<connections.Reason> | undefined
 
   protected readonly targets = {
-    list: (members: string[]) => connections.list(this.http, ['node', ...members]),
+    list: (members: string[]) => connections.list(this.client, ['node', ...members]),
     remove: async ({name, isShared}: connections.Connection) => {
       if (isShared) throw new ToolError('a connection to another node has the same name', 'dataError')
-      this.reason ??= adaptReason(this.http, this.args.explanation)
-      await connections.close(this.http, name, await this.reason)
+      this.reason ??= adaptReason(this.client, this.args.explanation)
+      await connections.close(this.client, name, await this.reason)
     },
   }
 
@@ -70,22 +70,22 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
 
   protected override async perform() {
     const {name, explanation} = this.args
-    const reason = await adaptReason(this.http, explanation)
+    const reason = await adaptReason(this.client, explanation)
     try {
-      await connections.close(this.http, fromWord(name), reason)
+      await connections.close(this.client, fromWord(name), reason)
     } catch (error) {
       if (!(error instanceof ConnectionNotFound)) throw error
       if (pid.test(name)) await this.preferNodeTool('does not accept process ids')
       const found = isWhole.test(name) ? undefined : await this.findByClient()
       if (found === undefined) throw error
-      await connections.close(this.http, found, reason)
+      await connections.close(this.client, found, reason)
     }
   }
 
   /** @throws ToolError (65) if the client has several connections */
   private async findByClient(): Promise<string | undefined> {
     const client = this.args.name.replace(cutOff, '')
-    const [first, ...others] = await connections.findByClient(this.http, client)
+    const [first, ...others] = await connections.findByClient(this.client, client)
     if (others.length > 0)
       throw new ToolError(
         `'${client}' has ${others.length + 1} connections: close them one by one, such as '${first}'.`,

@@ -24,7 +24,7 @@ export default class ClusterStatus extends NodeCommand<typeof ClusterStatus> {
   }
 
   protected override async work() {
-    const report = new ClusterReport(await cluster.getStatus(this.http))
+    const report = new ClusterReport(await cluster.getStatus(this.client))
     if (report.gaps.length > 0) await this.preferNodeTool(describeGaps(report))
     await printReport(report, this.formatterName, (term) => this.printValue(term))
   }

@@ -57,16 +57,16 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
   }
 
   protected override async compare() {
-    const {http, flags, names} = this
-    const chosen = flags['all-vhosts'] ? (await vhosts.list(http, ['name'])).map(({name}) => name) : [flags.vhost]
-    const {definitions, notes} = await toQuorumQueues(http, {
+    const {client, flags, names} = this
+    const chosen = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
+    const {definitions, notes} = await toQuorumQueues(client, {
       vhosts: chosen,
       names,
       isMatch: readMatch(flags.match),
       ignoresClients: flags['ignore-clients'],
     })
     const wanted = await toWanted('the plan', definitions, {defaultVhost: flags.vhost})
-    return Comparison.of(http, {...wanted, notes})
+    return Comparison.of(client, {...wanted, notes})
   }
 
   protected override banner() {

@@ -22,9 +22,9 @@ export default class DeclareBinding extends ActionCommand<typeof DeclareBinding>
 
   protected override async perform() {
     const binding = await bindingOf(this.args, this.flags)
-    await bindings.expectEnds(this.http, binding)
-    const isNew = !(await bindings.between(this.http, binding)).some((each) => bindings.isSame(each, binding))
-    if (isNew) await bindings.create(this.http, binding)
+    await bindings.expectEnds(this.client, binding)
+    const isNew = !(await bindings.between(this.client, binding)).some((each) => bindings.isSame(each, binding))
+    if (isNew) await bindings.create(this.client, binding)
     return isNew ? 'The binding was created' : 'The binding was already there'
   }
 }

@@ -45,6 +45,8 @@ export default class DeclareExchange extends ActionCommand<typeof DeclareExchang
       internal,
       arguments: await parsePairs('argument', argument),
     })
-    return (await declare(this.http, exchange, wanted)) ? 'The exchange was created' : 'The exchange was already there'
+    return (await declare(this.client, exchange, wanted))
+      ? 'The exchange was created'
+      : 'The exchange was already there'
   }
 }

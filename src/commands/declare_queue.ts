@@ -45,6 +45,6 @@ export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
       auto_delete: autoDelete,
       arguments: await parsePairs('argument', argument),
     })
-    return (await declare(this.http, queue, wanted)) ? 'The queue was created' : 'The queue was already there'
+    return (await declare(this.client, queue, wanted)) ? 'The queue was created' : 'The queue was already there'
   }
 }

@@ -26,8 +26,8 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   protected override async perform() {
     const wanted = await bindingOf(this.args, this.flags)
     const {'routing-key': key, argument} = this.flags
-    await bindings.expectEnds(this.http, wanted)
-    const all = await bindings.between(this.http, wanted)
+    await bindings.expectEnds(this.client, wanted)
+    const all = await bindings.between(this.client, wanted)
     const found = all.filter(
       (each) =>
         (key === undefined || each.routing_key === key) &&
@@ -45,10 +45,10 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
         'usage',
       )
     }
-    await bindings.remove(this.http, {...wanted, ...first})
+    await bindings.remove(this.client, {...wanted, ...first})
     // 3.10.8 does nothing, and answers 204, if the exchange was imported without `auto_delete`.
     // A failed check is no reason to report the deletion as failed.
-    const left = this.rehearsal ? [] : await bindings.between(this.http, wanted).catch(() => [])
+    const left = this.rehearsal ? [] : await bindings.between(this.client, wanted).catch(() => [])
     if (left.some((each) => bindings.isSame(each, first)))
       throw new ToolError(
         `the broker says that the binding is deleted, but still has it: delete the exchange '${wanted.source}' and declare it again.`,

@@ -32,17 +32,17 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
   }
 
   protected get targets() {
-    const {http, flags} = this
+    const {client, flags} = this
     return {
-      list: (members: string[]) => exchanges.list(http, flags.vhost, members),
-      remove: ({name}: exchanges.Exchange) => exchanges.remove(http, flags.vhost, name, flags['if-unused']),
+      list: (members: string[]) => exchanges.list(client, flags.vhost, members),
+      remove: ({name}: exchanges.Exchange) => exchanges.remove(client, flags.vhost, name, flags['if-unused']),
     }
   }
 
   protected override async perform() {
     const {vhost, 'if-unused': ifUnused, 'if-exists': ifExists} = this.flags
     try {
-      await exchanges.remove(this.http, vhost, this.args.exchange, ifUnused)
+      await exchanges.remove(this.client, vhost, this.args.exchange, ifUnused)
     } catch (error) {
       if (!(error instanceof ExchangeNotFound)) throw error
       if (!ifExists) throw new ToolError(`there is no exchange '${error.subject}' in vhost '${vhost}'.`, 'dataError')

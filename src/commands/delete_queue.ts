@@ -59,19 +59,19 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const {vhost, force} = this.flags
     if (force) await this.preferNodeTool('cannot force a deletion')
     try {
-      const ready = await queues.countReady(this.http, vhost, this.args.queue_name)
+      const ready = await queues.countReady(this.client, vhost, this.args.queue_name)
       await this.removeNamed()
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
         complain('Note: the management API cannot force a deletion: set --via to do so.')
-      throw await toDeletionError(this.http, error)
+      throw await toDeletionError(this.client, error)
     }
   }
 
   private async removeNamed() {
     const remove = (conditions: queues.Condition[]) =>
-      queues.remove(this.http, this.flags.vhost, this.args.queue_name, conditions)
+      queues.remove(this.client, this.flags.vhost, this.args.queue_name, conditions)
     await remove(this.conditions).catch((error) => {
       // Only our own refusals are overridden. That of the broker, for a quorum queue, stands.
       const isUnchecked =
@@ -86,7 +86,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected get targets() {
-    const {http, flags, selection} = this
+    const {client, flags, selection} = this
     const isWanted = (columns: RegExp) =>
       selection?.conditions.some((condition) => columns.test(condition.column) && wantsNone(condition))
     const checks: queues.Condition[] = [
@@ -94,13 +94,13 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
       ...(isWanted(/^consumers$/) ? ['if-unused' as const] : []),
     ]
     return {
-      ...countedQueues(http, flags, selection),
+      ...countedQueues(client, flags, selection),
       async remove(queue: queues.Queue) {
         try {
-          await queues.remove(http, flags.vhost, queue.name, queues.hasOldCounts(queue) ? [] : checks)
+          await queues.remove(client, flags.vhost, queue.name, queues.hasOldCounts(queue) ? [] : checks)
         } catch (error) {
           // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
-          if (error instanceof QueueNotFound) throw await queues.explainNotFound(http, flags.vhost, queue.name)
+          if (error instanceof QueueNotFound) throw await queues.explainNotFound(client, flags.vhost, queue.name)
           if (!(error instanceof AmqpError) || error.code !== 'precondition_failed') throw error
           throw new LeftAlone(error.subject.endsWith('in use') ? 'it has a consumer by now' : 'it has messages by now')
         }

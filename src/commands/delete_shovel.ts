@@ -32,12 +32,12 @@ export default class DeleteShovel extends BrokerCommand<typeof DeleteShovel> {
     const {vhost, force} = this.flags
     if (force) await this.preferNodeTool('cannot force a deletion')
     try {
-      await shovels.remove(this.http, vhost, this.args.name)
+      await shovels.remove(this.client, vhost, this.args.name)
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
         complain('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
-      const isNew = (await overview.majorRelease(this.http)) >= 4
+      const isNew = (await overview.majorRelease(this.client)) >= 4
       throw new ToolError(shovelNotFound(await this.node(), vhost, isNew), 'unavailable', {layout: 'block'})
     }
   }

@@ -25,11 +25,11 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
 
   protected readonly targets = {
     list: async (members: string[]) => {
-      this.caller = (await session.whoami(this.http)).name
-      return users.list(this.http, members)
+      this.caller = (await session.whoami(this.client)).name
+      return users.list(this.client, members)
     },
     isSpared: ({name}: users.User) => name === this.caller,
-    remove: ({name}: users.User) => users.remove(this.http, name),
+    remove: ({name}: users.User) => users.remove(this.client, name),
   }
 
   protected override banner() {
@@ -40,9 +40,9 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
   protected override async perform() {
     await this.prefetchNode()
     try {
-      await users.remove(this.http, this.args.username)
+      await users.remove(this.client, this.args.username)
     } catch (error) {
-      const isFine = error instanceof UserNotFound && (await overview.majorRelease(this.http)) >= 4
+      const isFine = error instanceof UserNotFound && (await overview.majorRelease(this.client)) >= 4
       if (!isFine) throw error
     }
   }

@@ -20,16 +20,16 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
   static override words = {one: 'virtual host', many: 'virtual hosts', verb: 'delete', done: 'deleted'}
 
   protected readonly targets = {
-    list: (members: string[]) => vhosts.list(this.http, members),
+    list: (members: string[]) => vhosts.list(this.client, members),
     isSpared: ({name}: vhosts.Vhost) => name === '/',
     describeLoss: async (items: readonly vhosts.Vhost[]) => {
       const names = new Set(items.map(({name}) => name))
-      const lost = (await queues.listEverywhere(this.http)).filter(({vhost}) => names.has(vhost))
+      const lost = (await queues.listEverywhere(this.client)).filter(({vhost}) => names.has(vhost))
       const total = sumOf(lost.map((queue) => countOf(queue)))
       const messages = total === 'unknown' ? 'an unknown number of' : count(total)
       return lost.length > 0 ? `Queues in them: ${count(lost.length)}, with ${messages} messages.` : undefined
     },
-    remove: ({name}: vhosts.Vhost) => vhosts.remove(this.http, name),
+    remove: ({name}: vhosts.Vhost) => vhosts.remove(this.client, name),
   }
 
   protected override banner() {
@@ -37,6 +37,6 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
   }
 
   protected override async perform() {
-    await vhosts.remove(this.http, this.args.vhost)
+    await vhosts.remove(this.client, this.args.vhost)
   }
 }

@@ -28,8 +28,8 @@ export default class DescribeQueue extends BrokerCommand<typeof DescribeQueue> {
 
   protected override async work() {
     const {vhost} = this.flags
-    const details = await getDetails(this.http, vhost, this.args.queue)
-    const snapshot = await takeSnapshot(this.http, vhost)
+    const details = await getDetails(this.client, vhost, this.args.queue)
+    const snapshot = await takeSnapshot(this.client, vhost)
     const description = describeQueue(snapshot, details)
     const options = connectionWords(this.invocation.options)
     const found = {...description, findings: withOptions(description.findings, options)}

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {BrokerCommand} from '../cli/base/broker.js'
 import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
-import {Http} from '../client/http/client.js'
+import {HttpClient} from '../client/http/client.js'
 import {resolveCluster} from '../config/clusters.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {asExport} from '../operations/definitions/apply/undo.js'
@@ -66,14 +66,16 @@ export default class Diff extends BrokerCommand<typeof Diff> {
 
   /** Of two brokers, it also shows what only the second one has. */
   private async compare(): Promise<Comparison> {
-    const {flags, http, askedVhost} = this
+    const {flags, client, askedVhost} = this
     const options = {vhost: askedVhost, defaultVhost: flags.vhost, overrides: flags.override}
-    if (flags.from === undefined) return Comparison.make(http, this.files, options, reachOf(flags))
-    const other = Http.connect(await resolveCluster(flags.from, {...flags, vhost: undefined}, process.env), {idleMs: 0})
+    if (flags.from === undefined) return Comparison.make(client, this.files, options, reachOf(flags))
+    const other = HttpClient.connect(await resolveCluster(flags.from, {...flags, vhost: undefined}, process.env), {
+      idleMs: 0,
+    })
     try {
       const wanted = await toWanted(other.url, asExport('', await readAll(other, askedVhost)), options)
       const reach = {prune: true, pruneUsers: true, pruneVhosts: askedVhost === undefined}
-      return await Comparison.of(http, wanted, reach, new Only(flags.only))
+      return await Comparison.of(client, wanted, reach, new Only(flags.only))
     } finally {
       await other.close()
     }
@@ -84,11 +86,11 @@ export default class Diff extends BrokerCommand<typeof Diff> {
   }
 
   protected override async work() {
-    const {flags, http} = this
+    const {flags, client} = this
     const comparison = await this.compare()
     const {changes, isPrunable} = comparison.plan
     for (const note of comparison.notes) remark(`Note: ${note}.`)
-    const [left] = await listLeft(http)
+    const [left] = await listLeft(client)
     if (left)
       remark(
         `Note: a run that replaced '${left.name}' was interrupted. Nothing is lost: the next apply finishes it first.`,
@@ -99,7 +101,7 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     if (isPrunable && isForPeople(stdout()) && !this.isQuiet)
       remark('Note: add --prune to see what is on the broker and not in the files.')
     if (changes.length > 0 && !this.wantsObject)
-      await expectAccess(http, changes).catch((error: Error) => remark(`Note: apply would fail: ${error.message}`))
+      await expectAccess(client, changes).catch((error: Error) => remark(`Note: apply would fail: ${error.message}`))
     if (flags['exit-code'] && changes.length > 0) throw new ToolError('', 'differs', {layout: 'bare'})
   }
 }

@@ -3,7 +3,7 @@ import {ConfigCommand} from '../cli/base/config.js'
 import {connectionWords} from '../cli/parser/connection_args.js'
 import {addLinks} from '../client/api/links.js'
 import {hasHiddenVhosts, takeSnapshot} from '../client/api/snapshot.js'
-import {Http} from '../client/http/client.js'
+import {HttpClient} from '../client/http/client.js'
 import {checkFile} from '../config/check.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {ToolError} from '../lib/errors.js'
@@ -90,24 +90,24 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   /** Only --vhost chooses a virtual host here. That of a profile is for commands that need one. */
   private async examineCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
-    const http = Http.connect(settings)
+    const client = HttpClient.connect(settings)
     try {
       const {vhost} = this.flags
-      const now = await addLinks(http, await takeSnapshot(http, vhost), vhost)
+      const now = await addLinks(client, await takeSnapshot(client, vhost), vhost)
       const findings = findAll(healthRules, new Cluster(now))
       // Another rmqctl may be moving messages at this moment.
       const lasting = findings.filter(({objects}) => !objects.every(({name}) => mayBeInUse(name)))
-      const isPartial = vhost === undefined && (await hasHiddenVhosts(http, now))
+      const isPartial = vhost === undefined && (await hasHiddenVhosts(client, now))
       // What an interrupted run has left may be the cause of the rest.
       return {
         findings: withOptions(
-          [...(await findInterrupted(http, now, vhost)), ...lasting],
+          [...(await findInterrupted(client, now, vhost)), ...lasting],
           connectionWords(this.invocation.options),
         ),
         hidden: [...now.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
       }
     } finally {
-      await http.close()
+      await client.close()
     }
   }
 

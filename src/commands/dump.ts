@@ -50,9 +50,9 @@ export default class Dump extends BrokerCommand<typeof Dump> {
   protected override async work() {
     const {file = '-'} = this.args
     const only = this.askedVhost
-    if (only !== undefined && !(await vhosts.exists(this.http, only))) throw new VhostNotFound(only)
+    if (only !== undefined && !(await vhosts.exists(this.client, only))) throw new VhostNotFound(only)
     const isJson = this.formatterName === 'json' || /\.json$/i.test(file)
-    const {definitions, leftOut} = await dump(this.http, only)
+    const {definitions, leftOut} = await dump(this.client, only)
     const text = await definitionsText(definitions, isJson)
     if (file === '-') print(text)
     else if (!this.rehearsal) await writeText(file, text)

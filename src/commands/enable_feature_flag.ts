@@ -39,7 +39,7 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
     const hasOptedIn = this.flags['opt-in'] || this.flags.experimental
     if (name === 'all' && hasOptedIn) throw optInToAll()
     try {
-      await (name === 'all' ? this.enableAll() : features.enableFlag(this.http, name, hasOptedIn))
+      await (name === 'all' ? this.enableAll() : features.enableFlag(this.client, name, hasOptedIn))
     } catch (error) {
       if (!(error instanceof FeatureFlagUnsupported)) throw error
       const text = `This feature flag is not supported by node ${await this.node()}`
@@ -49,9 +49,9 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
 
   /** An old node does not know the flags of a new one, so it has none to enable. rabbitmqctl succeeds there too. */
   private async enableAll() {
-    const enabled = await features.enableAllFlags(this.http)
+    const enabled = await features.enableAllFlags(this.client)
     if (enabled.length > 0) return
-    const members = await nodeVersions.list(this.http).catch(ignoreToolError)
+    const members = await nodeVersions.list(this.client).catch(ignoreToolError)
     const mismatch = members && nodeVersions.findMismatch(members)
     if (mismatch)
       this.warn(

@@ -20,7 +20,7 @@ export default class Environment extends NodeCommand<typeof Environment> {
 
   protected override async work() {
     await this.expectAnswering('the application environment')
-    const term = parseTerm(await environment.getText(this.http))
+    const term = parseTerm(await environment.getText(this.client))
     await this.printValue(this.wantsObject ? withText(term) : term)
   }
 }

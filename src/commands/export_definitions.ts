@@ -47,7 +47,7 @@ export default class ExportDefinitions extends BrokerCommand<typeof ExportDefini
   /** Uses only a --vhost from the command line: a virtual host from the settings must not shrink a backup. */
   protected override async work() {
     const {file_path: path} = this.args
-    const text = await stringify(await definitions.exportAll(this.http, this.askedVhost))
+    const text = await stringify(await definitions.exportAll(this.client, this.askedVhost))
     if (path === '-') print((await this.valueText(text)).trimEnd())
     else if (!this.rehearsal) await writeText(path, text)
   }

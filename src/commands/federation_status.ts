@@ -36,12 +36,12 @@ export default class FederationStatus extends NodeCommand<typeof FederationStatu
   }
 
   protected override async work() {
-    const all = await federation.list(this.http, this.flags['only-down'] ? 'down' : 'all')
+    const all = await federation.list(this.client, this.flags['only-down'] ? 'down' : 'all')
     const {askedVhost} = this
     const links = all
       .filter(({node, vhost}) => node === this.flags.node && (askedVhost === undefined || vhost === askedVhost))
       .sort((a, b) => byBytes(getSortKey(a), getSortKey(b)))
-    const user = await session.whoami(this.http)
+    const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) remark(permissionNote(user.name, 'links'))
     await this.printRows(linkRows(links.map(linkEntry), this.formatterName))
   }

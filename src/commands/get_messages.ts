@@ -64,17 +64,17 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     const {vhost, count, remove, reject, truncate} = this.flags
     const name = this.args.queue
     const members = ['type', 'arguments', 'effective_policy_definition']
-    const queue = await queues.get(this.http, vhost, name, members).catch(async (error) => {
-      throw error instanceof QueueNotFound ? await queues.missingHere(this.http, vhost, name) : error
+    const queue = await queues.get(this.client, vhost, name, members).catch(async (error) => {
+      throw error instanceof QueueNotFound ? await queues.missingHere(this.client, vhost, name) : error
     })
     if (queue.type === 'stream')
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
-    if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.http, vhost, {...queue, name})
+    if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, {...queue, name})
     const fate = remove ? 'remove' : reject ? 'reject' : 'keep'
     if (fate !== 'keep' && !this.rehearsal) return this.take(queue, fate)
-    const found = await messages.get(this.http, {vhost, name}, {count, fate, truncate})
+    const found = await messages.get(this.client, {vhost, name}, {count, fate, truncate})
     await this.show(found)
-    const left = fate === 'keep' ? await looksLeft(this.http, queue, found) : undefined
+    const left = fate === 'keep' ? await looksLeft(this.client, queue, found) : undefined
     if (left !== undefined && left < 6)
       remark(`Warning: each look counts as a delivery. After ${left} more the broker drops a message of '${name}'.`)
   }
@@ -102,11 +102,11 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
   private async take(queue: queues.Queue, fate: 'remove' | 'reject'): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = raw || this.isText ? 'text' : this.formatterName
-    await withdraw(this.http, {
+    await withdraw(this.client, {
       ...{vhost, name: this.args.queue, count, fate},
       isInParts: ['text', 'table', 'json_stream'].includes(format),
       isBackup: fate === 'remove' && format.startsWith('json') && !isLossy,
-      isOrderUnsafe: !isLossy && (await requeuesAtTail(this.http, queue)),
+      isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
       print: (found) => this.show(found),
     })
     if (this.printed === 0 && (this.wantsObject || this.isText)) await this.show([])

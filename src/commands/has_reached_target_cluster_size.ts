@@ -18,7 +18,7 @@ export default class HasReachedTargetClusterSize extends CheckCommand<typeof Has
   protected override async probe() {
     await this.expectAnswering('the target cluster size')
     const {node} = this.flags
-    const {passed, online, target} = await health.checkClusterSize(this.http)
+    const {passed, online, target} = await health.checkClusterSize(this.client)
     if (passed) return {passed, message: `Target cluster size has been reached on node ${node}`}
     const message = `Target cluster size on node ${node} has not been reached: ${online} of ${target} nodes are online`
     return {passed, message: `Error:\n${message}`, object: {result: 'error', message, online, target}}

@@ -57,12 +57,12 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
   protected override async work() {
     const wanted = this.chosen(await parseDefinitions(await readText(this.args.file_path)))
     this.size = Object.values(wanted).flat().length
-    const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.areImported(this.http, wanted))
+    const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.areImported(this.client, wanted))
     // The import may change the caller's password, so what the output needs is requested before it.
     await this.prefetchNode()
     const sentence = isUnchanged || this.wantsObject || this.isQuiet ? undefined : await this.sentence()
     if (isUnchanged) remark('Note: nothing was imported, because the broker already has all of these definitions.')
-    else await definitions.importAll(this.http, wanted)
+    else await definitions.importAll(this.client, wanted)
     if (this.wantsObject) print((await this.valueText(termMap({node: await this.node(), result: 'ok'}))).trimEnd())
     else if (sentence) await this.printValue(sentence)
   }
@@ -77,7 +77,7 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
 
   /** The original's words, although over HTTP the import has already finished. */
   private async sentence() {
-    const advice = (await overview.majorRelease(this.http)) < 4 ? '' : ' Watch target node logs for completion.'
+    const advice = (await overview.majorRelease(this.client)) < 4 ? '' : ' Watch target node logs for completion.'
     return `Successfully started definition import. This process is asynchronous and can take some time.${advice}`
   }
 }

@@ -46,11 +46,11 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
   }
 
   protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.http, columnSets, this.flags.verbose, asked)
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
   }
 
   protected override items(needs: string[]) {
-    return connections.listAmqp10(this.http, needs)
+    return connections.listAmqp10(this.client, needs)
   }
 
   protected override sortKey({name}: Connection) {

@@ -34,6 +34,6 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
   }
 
   protected override items(needs: string[]) {
-    return bindings.list(this.http, this.flags.vhost, needs)
+    return bindings.list(this.client, this.flags.vhost, needs)
   }
 }

@@ -53,9 +53,9 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
   }
 
   protected override async items(needs: string[]) {
-    if (!needs.includes('user_provided_name')) return channels.list(this.http, needs)
-    const found = await channels.list(this.http, [...needs, 'connection_details.name'])
-    return withClientNames(this.http, found, ({connection_details: connection}) => connection?.name)
+    if (!needs.includes('user_provided_name')) return channels.list(this.client, needs)
+    const found = await channels.list(this.client, [...needs, 'connection_details.name'])
+    return withClientNames(this.client, found, ({connection_details: connection}) => connection?.name)
   }
 
   protected override sortKey({name}: Channel) {

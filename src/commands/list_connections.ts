@@ -29,7 +29,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   }
 
   protected override items(needs: string[]) {
-    return connections.list(this.http, needs)
+    return connections.list(this.client, needs)
   }
 
   protected override sortKey({name}: Connection) {

@@ -32,9 +32,9 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   }
 
   protected override async items(needs: string[]) {
-    if (!needs.includes('user_provided_name')) return consumers.list(this.http, this.flags.vhost, needs)
-    const found = await consumers.list(this.http, this.flags.vhost, [...needs, 'channel_details.connection_name'])
-    return withClientNames(this.http, found, ({channel_details: {connection_name: name}}) => name)
+    if (!needs.includes('user_provided_name')) return consumers.list(this.client, this.flags.vhost, needs)
+    const found = await consumers.list(this.client, this.flags.vhost, [...needs, 'channel_details.connection_name'])
+    return withClientNames(this.client, found, ({channel_details: {connection_name: name}}) => name)
   }
 
   /** The original always prints the columns in this order, whatever order is asked for. */

@@ -27,7 +27,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   }
 
   protected override items() {
-    return features.listDeprecated(this.http, this.flags.used ? 'used' : 'all')
+    return features.listDeprecated(this.client, this.flags.used ? 'used' : 'all')
   }
 
   /** Releases before 4.1 do not report the state: the column is left out unless it is asked for. */

@@ -23,6 +23,6 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges, Exc
   }
 
   protected override items(needs: string[]) {
-    return exchanges.list(this.http, this.flags.vhost, needs)
+    return exchanges.list(this.client, this.flags.vhost, needs)
   }
 }

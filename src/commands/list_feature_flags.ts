@@ -25,6 +25,6 @@ export default class ListFeatureFlags extends ListCommand<typeof ListFeatureFlag
   }
 
   protected override items() {
-    return features.listFlags(this.http)
+    return features.listFlags(this.client)
   }
 }

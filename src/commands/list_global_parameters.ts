@@ -27,7 +27,7 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   }
 
   protected override async items() {
-    const all = await parameters.listGlobal(this.http)
+    const all = await parameters.listGlobal(this.client)
     return Promise.all(all.map(async (parameter) => ({...parameter, value: await stringify(parameter.value)})))
   }
 }

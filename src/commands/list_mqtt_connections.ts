@@ -37,11 +37,11 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   }
 
   protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.http, columnSets, this.flags.verbose, asked)
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
   }
 
   protected override items(needs: string[]) {
-    return connections.listByProtocol(this.http, /^MQTT /, needs)
+    return connections.listByProtocol(this.client, /^MQTT /, needs)
   }
 
   protected override sortKey({name}: Connection) {

@@ -28,7 +28,7 @@ export default class ListNodeAuthAttemptStats extends NodeCommand<typeof ListNod
 
   protected override async work() {
     const {node = '', 'by-source': isBySource} = this.flags
-    const all = await attempts.list(this.http, node, isBySource)
+    const all = await attempts.list(this.client, node, isBySource)
     const names = isBySource ? Object.keys(columns) : [...counts]
     const rows = all.map((each) => toRow(columns, names, each))
     if (this.wantsObject) {

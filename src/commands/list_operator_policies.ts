@@ -20,6 +20,6 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
   }
 
   protected override async items() {
-    return stringifyDefinitions(await policies.listInVhost(this.http, 'operator-policies', this.flags.vhost))
+    return stringifyDefinitions(await policies.listInVhost(this.client, 'operator-policies', this.flags.vhost))
   }
 }

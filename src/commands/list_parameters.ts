@@ -25,7 +25,7 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   }
 
   protected override async items() {
-    const all = await parameters.listInVhost(this.http, this.flags.vhost)
+    const all = await parameters.listInVhost(this.client, this.flags.vhost)
     return Promise.all(all.map(async (parameter) => ({...parameter, value: await stringify(parameter.value)})))
   }
 }

@@ -23,6 +23,6 @@ export default class ListPermissions extends ListCommand<typeof ListPermissions,
   }
 
   protected override items() {
-    return permissions.listInVhost(this.http, this.flags.vhost)
+    return permissions.listInVhost(this.client, this.flags.vhost)
   }
 }

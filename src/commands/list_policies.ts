@@ -20,6 +20,6 @@ export default class ListPolicies extends ListCommand<typeof ListPolicies, Liste
   }
 
   protected override async items() {
-    return stringifyDefinitions(await policies.listInVhost(this.http, 'policies', this.flags.vhost))
+    return stringifyDefinitions(await policies.listInVhost(this.client, 'policies', this.flags.vhost))
   }
 }

@@ -33,18 +33,18 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   }
 
   protected override async items(needs: string[]) {
-    return queues.withLeaders(this.http, await this.chosen(needs), needs)
+    return queues.withLeaders(this.client, await this.chosen(needs), needs)
   }
 
   private async chosen(needs: string[]) {
     const {online, offline, local, vhost} = this.flags
     if (local) {
       const node = await this.node()
-      const all = await queues.list(this.http, vhost, [...needs, 'node', 'leader'])
+      const all = await queues.list(this.client, vhost, [...needs, 'node', 'leader'])
       return all.filter((queue) => (queue.leader ?? queue.node) === node)
     }
-    if (online === offline) return queues.list(this.http, vhost, needs)
-    const all = await queues.list(this.http, vhost, [...needs, 'state'])
+    if (online === offline) return queues.list(this.client, vhost, needs)
+    const all = await queues.list(this.client, vhost, [...needs, 'state'])
     return all.filter((queue) => (queue.state === 'down') === !online)
   }
 }

@@ -45,11 +45,11 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   }
 
   protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.http, columnSets, this.flags.verbose, asked)
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
   }
 
   protected override items(needs: string[]) {
-    return connections.listByProtocol(this.http, /^STOMP /, needs)
+    return connections.listByProtocol(this.client, /^STOMP /, needs)
   }
 
   protected override sortKey({name}: Connection) {

@@ -44,8 +44,8 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   static override isStreamed = true
 
   protected override async chooseColumns(asked?: string[]) {
-    const names = await choosePluginColumns(this.http, columnSets, this.flags.verbose, asked)
-    if (!this.flags.verbose || !(await isSince(this.http, '4.3.1'))) return names
+    const names = await choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
+    if (!this.flags.verbose || !(await isSince(this.client, '4.3.1'))) return names
     return names.toSpliced(names.indexOf('peer_cert_subject') + 1, 0, 'peer_cert_serial_number')
   }
 
@@ -54,9 +54,9 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   }
 
   protected override async items(needs: string[]) {
-    const connections = await streams.listConnections(this.http, needs)
+    const connections = await streams.listConnections(this.client, needs)
     if (!needs.includes('subscriptions')) return connections
-    const counts = await streams.countSubscriptions(this.http)
+    const counts = await streams.countSubscriptions(this.client)
     return connections.map((connection) => ({...connection, subscriptions: counts.get(connection.name) ?? 0}))
   }
 

@@ -45,11 +45,11 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   }
 
   protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.http, columnSets, this.flags.verbose, asked)
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
   }
 
   protected override items(needs: string[]) {
-    return streams.listConsumers(this.http, this.flags.vhost, needs)
+    return streams.listConsumers(this.client, this.flags.vhost, needs)
   }
 
   protected override sortKey(item: Consumer) {

@@ -45,11 +45,11 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   }
 
   protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.http, columnSets, this.flags.verbose, asked)
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
   }
 
   protected override items(needs: string[]) {
-    return streams.listPublishers(this.http, this.flags.vhost, needs)
+    return streams.listPublishers(this.client, this.flags.vhost, needs)
   }
 
   protected override sortKey(item: Publisher) {

@@ -23,6 +23,6 @@ export default class ListTopicPermissions extends ListCommand<typeof ListTopicPe
   }
 
   protected override items() {
-    return permissions.listTopicsInVhost(this.http, this.flags.vhost)
+    return permissions.listTopicsInVhost(this.client, this.flags.vhost)
   }
 }

@@ -36,10 +36,10 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
 
   protected override async work() {
     if (this.flags.global) return super.work()
-    await this.printValue(await stringify(await limits.getForUser(this.http, this.flags.user)))
+    await this.printValue(await stringify(await limits.getForUser(this.client, this.flags.user)))
   }
 
   protected override async items() {
-    return toPrintable(await limits.listForUsers(this.http))
+    return toPrintable(await limits.listForUsers(this.client))
   }
 }

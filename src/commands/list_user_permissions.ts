@@ -25,6 +25,6 @@ export default class ListUserPermissions extends ListCommand<typeof ListUserPerm
   }
 
   protected override items() {
-    return permissions.listForUser(this.http, this.args.username)
+    return permissions.listForUser(this.client, this.args.username)
   }
 }

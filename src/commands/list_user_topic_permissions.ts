@@ -32,6 +32,6 @@ export default class ListUserTopicPermissions extends ListCommand<typeof ListUse
   }
 
   protected override items() {
-    return permissions.listTopicsForUser(this.http, this.args.username)
+    return permissions.listTopicsForUser(this.client, this.args.username)
   }
 }

@@ -23,6 +23,6 @@ export default class ListUsers extends ListCommand<typeof ListUsers, User> {
   }
 
   protected override items(needs: string[]) {
-    return users.list(this.http, needs)
+    return users.list(this.client, needs)
   }
 }

@@ -30,11 +30,11 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
 
   protected override async work() {
     if (this.flags.global) return super.work()
-    const own = await limits.getForVhost(this.http, this.flags.vhost)
+    const own = await limits.getForVhost(this.client, this.flags.vhost)
     await this.printValue(own ? await this.withNode(await stringify(own)) : [])
   }
 
   protected override async items() {
-    return toPrintable(await limits.listForVhosts(this.http))
+    return toPrintable(await limits.listForVhosts(this.client))
   }
 }

@@ -23,7 +23,7 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
   }
 
   protected override items(needs: string[]) {
-    return vhosts.list(this.http, needs)
+    return vhosts.list(this.client, needs)
   }
 
   /** Like the original, leaves out columns without a value, in the header too. */

@@ -27,11 +27,11 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   }
 
   protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.http, columnSets, this.flags.verbose, asked)
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
   }
 
   protected override items(needs: string[]) {
-    return connections.listByProtocol(this.http, /^Web MQTT /, needs)
+    return connections.listByProtocol(this.client, /^Web MQTT /, needs)
   }
 
   protected override sortKey({name}: Connection) {

@@ -59,8 +59,8 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost && !toExchange)
       throw new UsageError('the source and the destination are the same queue')
-    const source = await sourceOf(this.http, {vhost, name})
-    const ready = await countWanted(this.http, source)
+    const source = await sourceOf(this.client, {vhost, name})
+    const ready = await countWanted(this.client, source)
     const total = Math.min(ready, wanted)
     if (source.isFragile && total < ready && !isLossAllowed)
       throw new ToolError(
@@ -68,14 +68,14 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
         'differs',
       )
     const place = {vhost: toVhost, name: to}
-    return withStop(this.settings as ClientSettings, async (http, stop) => {
+    return withStop(this.settings as ClientSettings, async (client, stop) => {
       const open = toExchange ? openExchange : openQueue
-      const destination = await open(http, place, source, total, isLossAllowed)
+      const destination = await open(client, place, source, total, isLossAllowed)
       const result = await through(destination.route, async () => {
         if (!isLossAllowed) expectNoReturns(source, destination)
-        return move(http, {source, ...destination, total, isOver: () => stop.isAsked})
+        return move(client, {source, ...destination, total, isOver: () => stop.isAsked})
       })
-      return resultOf(http, {result, source, total, stop, destination})
+      return resultOf(client, {result, source, total, stop, destination})
     })
   }
 }

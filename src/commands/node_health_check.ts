@@ -23,7 +23,7 @@ export default class NodeHealthCheck extends NodeCommand<typeof NodeHealthCheck>
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await isSince(this.http, '3.13')
+    this.isNoOp = await isSince(this.client, '3.13')
   }
 
   protected override banner() {
@@ -41,7 +41,7 @@ export default class NodeHealthCheck extends NodeCommand<typeof NodeHealthCheck>
   protected override async work() {
     const {node = ''} = this.flags
     if (!this.isNoOp) {
-      const reason = await health.checkNode(this.http, this.settings?.node?.name)
+      const reason = await health.checkNode(this.client, this.settings?.node?.name)
       if (reason !== undefined)
         throw new ToolError(`Error: health check failed. Message: ${reason}`, 'software', {layout: 'block'})
       await this.printValue('Health check passed')

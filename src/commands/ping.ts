@@ -32,14 +32,14 @@ export default class Ping extends BrokerCommand<typeof Ping> {
 
   protected override async work() {
     const {node} = this.settings ?? {}
-    if (node) await nodes.expectRunning(this.http, node.name)
+    if (node) await nodes.expectRunning(this.client, node.name)
     await this.printValue('Ping succeeded')
   }
 
   override async catch(error: Error) {
     if (!(error instanceof ToolError) || !['unavailable', 'temporary'].includes(error.exit)) throw error
     const why = error instanceof NodeNotRunning ? '' : `\n${error.message}`
-    const target = this.flags.node ?? this.http.url
+    const target = this.flags.node ?? this.client.url
     const text = `Failed to connect and authenticate to ${target} in ${this.timeoutMs} ms${why}`
     throw new ToolError(text, 'unavailable', {layout: 'block', cause: error})
   }

@@ -85,9 +85,9 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
 
   protected override async perform() {
     const {vhost} = this.flags
-    const restoration = new Restoration(this.http, vhost, this.flags['allow-data-loss'])
+    const restoration = new Restoration(this.client, vhost, this.flags['allow-data-loss'])
     const release = whenInterrupted(() => {
-      const doubt = this.http.changes.underWay.size > 0 ? ' The next one may have been published too.' : ''
+      const doubt = this.client.changes.underWay.size > 0 ? ' The next one may have been published too.' : ''
       complain(`Interrupted: ${this.done}.${doubt}`)
       return restoration.close()
     })
@@ -95,7 +95,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     try {
       for await (const {queue, line, ...message} of messagesFrom(this.args.payload, this.flags)) {
         if (queue !== undefined) await restoration.publish(queue, message)
-        else if (!(await messages.publish(this.http, vhost, message))) unrouted++
+        else if (!(await messages.publish(this.client, vhost, message))) unrouted++
         this.published++
         this.line = line
       }

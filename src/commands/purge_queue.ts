@@ -32,24 +32,24 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   }
 
   protected get targets() {
-    const {http, flags, selection} = this
+    const {client, flags, selection} = this
     return {
-      ...countedQueues(http, flags, selection),
+      ...countedQueues(client, flags, selection),
       async remove(queue: queues.Queue) {
         const {name, type} = queue
         // The broker would not respond until a killed node is back (4.0.5, 4.2.5).
         if (!isAvailable(queue)) throw new QueueUnavailable({...queue, vhost: flags.vhost})
         if (type === 'stream') throw new ToolError('a stream cannot be purged', 'unavailable')
-        await queues.purge(http, flags.vhost, name)
+        await queues.purge(client, flags.vhost, name)
       },
     }
   }
 
   protected override async perform() {
     try {
-      await queues.purge(this.http, this.flags.vhost, this.args.queue)
+      await queues.purge(this.client, this.flags.vhost, this.args.queue)
     } catch (error) {
-      if (!(error instanceof QueueNotFound) || (await overview.majorRelease(this.http)) < 4) throw error
+      if (!(error instanceof QueueNotFound) || (await overview.majorRelease(this.client)) < 4) throw error
       throw objectNotFound()
     }
   }

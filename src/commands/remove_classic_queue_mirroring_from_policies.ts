@@ -20,7 +20,7 @@ export default class RemoveClassicQueueMirroringFromPolicies extends ActionComma
   }
 
   protected override async perform() {
-    await policies.removeMirroring(this.http, 'policies')
-    await policies.removeMirroring(this.http, 'operator-policies')
+    await policies.removeMirroring(this.client, 'policies')
+    await policies.removeMirroring(this.client, 'operator-policies')
   }
 }

@@ -31,11 +31,11 @@ export default class Report extends NodeCommand<typeof Report> {
 
   protected override async work() {
     await this.preferNodeTool('does not show the command-line arguments and environment variables of the node')
-    const {rabbitmq_version: release} = await overview.get(this.http)
+    const {rabbitmq_version: release} = await overview.get(this.client)
     // The parts need not look for the node again.
     const {node} = this.flags
     if (node) this.settings = {...(this.settings as Settings), node: {name: node, source: '--node', isFound: true}}
-    const names = (await vhosts.list(this.http, ['name'])).map(({name}) => name).sort(byBytes)
+    const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(byBytes)
     const {manifest} = this.invocation
     const ofNode = findAvailable(partsOfNode(release), manifest)
     const ofVhost = findAvailable(partsOfVhost(release), manifest)

@@ -35,14 +35,14 @@ export default class RequeueMessages extends BrokerCommand<typeof RequeueMessage
   }
 
   protected override async work() {
-    const source = await sourceOf(this.http, {vhost: this.flags.vhost, name: this.args.queue})
-    const total = await countWanted(this.http, source, this.flags.count)
-    await withStop(this.settings as ClientSettings, async (http, stop) => {
-      const {result, given} = await requeue(http, source, {total, isOver: () => stop.isAsked})
+    const source = await sourceOf(this.client, {vhost: this.flags.vhost, name: this.args.queue})
+    const total = await countWanted(this.client, source, this.flags.count)
+    await withStop(this.settings as ClientSettings, async (client, stop) => {
+      const {result, given} = await requeue(client, source, {total, isOver: () => stop.isAsked})
       if (given) await this.printResultAs(describe(source, given, this.flags.count && total))
       if (given?.get(source.name)) remark('What stayed comes from no queue that sends its dead letters here.')
       if (!given && !result.wasLost) remark('The broker does not tell where they went: list_queues shows it.')
-      await resultOf(http, {result, source, total, stop})
+      await resultOf(client, {result, source, total, stop})
     })
   }
 }

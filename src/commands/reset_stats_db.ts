@@ -22,7 +22,7 @@ export default class ResetStatsDb extends BrokerCommand<typeof ResetStatsDb> {
   }
 
   protected override async work() {
-    if (this.flags.all) await statistics.resetAll(this.http)
-    else await statistics.reset(this.http, await this.node())
+    if (this.flags.all) await statistics.resetAll(this.client)
+    else await statistics.reset(this.client, await this.node())
   }
 }

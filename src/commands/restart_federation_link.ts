@@ -19,6 +19,6 @@ export default class RestartFederationLink extends NodeCommand<typeof RestartFed
   }
 
   protected override async work() {
-    await federation.restart(this.http, await this.node(), this.args.link_id)
+    await federation.restart(this.client, await this.node(), this.args.link_id)
   }
 }

@@ -25,7 +25,7 @@ export default class RestartShovel extends NodeCommand<typeof RestartShovel> {
   protected override async work() {
     const {vhost} = this.flags
     try {
-      await shovels.restart(this.http, vhost, this.args.name)
+      await shovels.restart(this.client, vhost, this.args.name)
     } catch (error) {
       if (!(error instanceof ShovelNotFound)) throw error
       throw new ToolError(shovelNotFound(await this.node(), vhost), 'unavailable', {layout: 'block'})

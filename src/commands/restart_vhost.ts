@@ -23,7 +23,7 @@ export default class RestartVhost extends NodeCommand<typeof RestartVhost> {
 
   protected override async work() {
     const {node = '', vhost} = this.flags
-    const isStarted = await vhosts.start(this.http, vhost, node).catch((error) => {
+    const isStarted = await vhosts.start(this.client, vhost, node).catch((error) => {
       throw this.failed(error)
     })
     await this.printValue(

@@ -16,6 +16,6 @@ export default class SetClusterName extends ActionCommand<typeof SetClusterName>
   }
 
   protected override async perform() {
-    await cluster.rename(this.http, this.args.name)
+    await cluster.rename(this.client, this.args.name)
   }
 }

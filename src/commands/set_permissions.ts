@@ -22,6 +22,6 @@ export default class SetPermissions extends ActionCommand<typeof SetPermissions>
 
   protected override async perform() {
     const {username, ...patterns} = this.args
-    await permissions.set(this.http, this.flags.vhost, username, patterns)
+    await permissions.set(this.client, this.flags.vhost, username, patterns)
   }
 }

@@ -22,7 +22,7 @@ export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   }
 
   protected override async perform() {
-    const policy = await parsePolicy(this.http, this.args, this.flags)
-    await policies.set(this.http, 'policies', this.flags.vhost, this.args.name, policy)
+    const policy = await parsePolicy(this.client, this.args, this.flags)
+    await policies.set(this.client, 'policies', this.flags.vhost, this.args.name, policy)
   }
 }

@@ -27,6 +27,6 @@ export default class SetTopicPermissions extends ActionCommand<typeof SetTopicPe
 
   protected override async perform() {
     const {username, ...patterns} = this.args
-    await permissions.setTopic(this.http, this.flags.vhost, username, patterns)
+    await permissions.setTopic(this.client, this.flags.vhost, username, patterns)
   }
 }

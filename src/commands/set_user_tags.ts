@@ -31,6 +31,6 @@ export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
 
   protected override async perform() {
     await this.prefetchNode()
-    await users.setTags(this.http, this.args.username, this.tags)
+    await users.setTags(this.client, this.args.username, this.tags)
   }
 }

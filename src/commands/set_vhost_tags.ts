@@ -33,6 +33,6 @@ export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {
   }
 
   protected override async perform() {
-    await vhosts.update(this.http, this.args.vhost, {tags: this.tags})
+    await vhosts.update(this.client, this.args.vhost, {tags: this.tags})
   }
 }

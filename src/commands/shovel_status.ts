@@ -26,9 +26,9 @@ export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
   }
 
   protected override async work() {
-    const all = await shovels.list(this.http)
+    const all = await shovels.list(this.client)
     // Up to 3.x the original lists only the shovels of the node itself.
-    const isOld = all.length > 0 && (await overview.majorRelease(this.http)) < 4
+    const isOld = all.length > 0 && (await overview.majorRelease(this.client)) < 4
     const own = isOld ? all.filter(({node}) => node === this.flags.node) : all
     await this.noteHidden()
     const {askedVhost} = this
@@ -39,9 +39,9 @@ export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
   }
 
   private async noteHidden() {
-    const user = await session.whoami(this.http)
+    const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) return remark(permissionNote(user.name, 'shovels'))
-    const hidden = await shovels.hiddenVhosts(this.http)
+    const hidden = await shovels.hiddenVhosts(this.client)
     if (hidden.length === 0) return
     const names = hidden.map((vhost) => `'${vhost}'`).join(', ')
     remark(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)

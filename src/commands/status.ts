@@ -46,14 +46,14 @@ export default class Status extends NodeCommand<typeof Status> {
   }
 
   protected override async work() {
-    const report = new StatusReport(await status.get(this.http, `${this.flags.node}`), this.flags.unit)
+    const report = new StatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
     if (report.gaps.length > 0) await this.preferNodeTool(describeGaps(report))
     await printReport(report, this.formatterName, (term) => this.printValue(term))
   }
 
   private async release() {
     await this.prepare()
-    return overview.majorRelease(this.http)
+    return overview.majorRelease(this.client)
   }
 
   private unknownUnit(known: string) {

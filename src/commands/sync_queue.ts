@@ -18,6 +18,6 @@ export default class SyncQueue extends ActionCommand<typeof SyncQueue> {
   }
 
   protected override perform() {
-    return mirrors.synchronise(this.http, this.flags.vhost, this.args.queue)
+    return mirrors.synchronise(this.client, this.flags.vhost, this.args.queue)
   }
 }

@@ -48,7 +48,7 @@ export default class Top extends BrokerCommand<typeof Top> {
 
   /** Each refresh has the time of --timeout for itself. */
   private look(choice: Choice, rows: number): Promise<Snapshot> {
-    return look(this.settings ? this.http.share(this.settings) : this.http, choice, rows)
+    return look(this.settings ? this.client.share(this.settings) : this.client, choice, rows)
   }
 
   private async printFrames(choice: Choice) {

@@ -18,7 +18,7 @@ export default class TraceOff extends NodeCommand<typeof TraceOff> {
 
   protected override async work() {
     await this.expectAnswering('tracing', 'switches')
-    await vhosts.update(this.http, this.flags.vhost, {tracing: false})
+    await vhosts.update(this.client, this.flags.vhost, {tracing: false})
     await this.printValue(await this.withNode(`Trace disabled for vhost ${this.flags.vhost}`))
   }
 }

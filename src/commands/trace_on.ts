@@ -18,7 +18,7 @@ export default class TraceOn extends NodeCommand<typeof TraceOn> {
 
   protected override async work() {
     await this.expectAnswering('tracing', 'switches')
-    await vhosts.update(this.http, this.flags.vhost, {tracing: true})
+    await vhosts.update(this.client, this.flags.vhost, {tracing: true})
     await this.printValue(await this.withNode(`Trace enabled for vhost ${this.flags.vhost}`))
   }
 }

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 
 import {BrokerCommand} from '../cli/base/broker.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {Http} from '../client/http/client.js'
+import {HttpClient} from '../client/http/client.js'
 import type {ClientSettings} from '../client/http/failover.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
@@ -69,15 +69,16 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
 
   protected override async work() {
     const {vhost, exchange, enable} = this.flags
-    if (exchange === undefined) await expectTraceable(this.http, vhost, this.flags)
-    const source = exchange === undefined ? tracedSource(this.flags) : await exchangeSource(this.http, vhost, exchange)
+    if (exchange === undefined) await expectTraceable(this.client, vhost, this.flags)
+    const source =
+      exchange === undefined ? tracedSource(this.flags) : await exchangeSource(this.client, vhost, exchange)
     const {timeout, ...endless} = this.settings as ClientSettings
-    const http = Http.connect(endless)
-    const prefix = exchange === undefined ? await expectTracing(http, vhost, enable) : lasting
-    const tap = new Tap(http, vhost, prefix)
+    const client = HttpClient.connect(endless)
+    const prefix = exchange === undefined ? await expectTracing(client, vhost, enable) : lasting
+    const tap = new Tap(client, vhost, prefix)
     let closing: Promise<void> | undefined
     const close = () => {
-      closing ??= tap.close().then(() => (prefix === temporary ? endTracing(http, vhost) : undefined))
+      closing ??= tap.close().then(() => (prefix === temporary ? endTracing(client, vhost) : undefined))
       return closing
     }
     const stopWatching = whenInterrupted(close)
@@ -91,7 +92,7 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
       // An interruption has to wait for the end of tracing.
       await close().finally(async () => {
         stopWatching()
-        await http.close()
+        await client.close()
       })
     }
   }

@@ -44,7 +44,7 @@ export default class UpdateVhostMetadata extends ActionCommand<typeof UpdateVhos
   protected override async perform() {
     const {description, tags, 'default-queue-type': type, 'protected-from-deletion': isProtected} = this.flags
     await vhosts.updateMetadata(
-      this.http,
+      this.client,
       this.args.vhost,
       {
         ...(description !== undefined && {description}),

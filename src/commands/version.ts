@@ -14,7 +14,7 @@ export default class Version extends BrokerCommand<typeof Version> {
   static override defaultTimeout = 10
 
   protected override async work() {
-    const {rabbitmq_version: version, node} = await overview.get(this.http)
+    const {rabbitmq_version: version, node} = await overview.get(this.client)
     await this.printVersions({...this.own, version}, node)
   }
 

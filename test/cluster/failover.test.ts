@@ -6,7 +6,7 @@ import {afterAll, afterEach, beforeAll, describe, expect, inject, it} from 'vite
 
 import * as users from '../../src/client/api/users.js'
 import * as vhosts from '../../src/client/api/vhosts.js'
-import {Http, path} from '../../src/client/http/client.js'
+import {HttpClient, path} from '../../src/client/http/client.js'
 import {ToolError} from '../../src/lib/errors.js'
 import {api} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, type Outcome, startCluster} from '../helpers/broker/index.js'
@@ -174,7 +174,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   })
 
   it('one session loses no read and no change while the nodes that serve it stop', async () => {
-    const http = Http.connect(settings(urls(), {password: 'guest', retries: 2}))
+    const client = HttpClient.connect(settings(urls(), {password: 'guest', retries: 2}))
     const troubleOf = async (operation: Promise<unknown>) => {
       const error = await operation.then(
         () => undefined,
@@ -189,14 +189,14 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
       const name = `failover ${number}`
       const resource = `session ${number}`
       const isEven = number % 2 === 0
-      const readTrouble = await troubleOf((isEven ? users : vhosts).list(http, ['name']))
+      const readTrouble = await troubleOf((isEven ? users : vhosts).list(client, ['name']))
       const change = isEven
-        ? users.setTags(http, name, ['session'])
-        : http.put(path`/global-parameters/${resource}`, {name: resource, value: 1})
+        ? users.setTags(client, name, ['session'])
+        : client.put(path`/global-parameters/${resource}`, {name: resource, value: 1})
       const trouble = await troubleOf(change)
       all.push({readTrouble, trouble, isIn: isEven ? hasTag(name, 'session') : hasParameter(resource)})
     }
-    await http.close()
+    await client.close()
     await account('one session', all)
   })
 })

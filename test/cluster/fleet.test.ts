@@ -27,7 +27,7 @@ async function prepare(broker: Broker, name: string) {
   await sendTo(broker, 'PUT', `/queues/%2F/of-${name}`, {durable: true})
   const front = new Front(broker.url)
   fronts.push(front)
-  const url = await front.http((request, response) => {
+  const url = await front.client((request, response) => {
     const {authorization} = request.headers
     if (authorization) logins.add(`${name} got ${atob(authorization.replace('Basic ', ''))}`)
     return passOn(request, response, front)

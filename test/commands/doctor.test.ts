@@ -80,7 +80,7 @@ const api =
 
 const passed = ['name ok', 'tcp ok', 'tls ok', 'http ok', 'release ok', 'clock ok', 'path ok', 'user ok', 'vhost ok']
 const serve = async (answers: Answers = {}) =>
-  `http://127.0.0.1:${await (answers.decodes ? servers.decoding(api(answers)) : servers.http(api(answers)))}`
+  `http://127.0.0.1:${await (answers.decodes ? servers.decoding(api(answers)) : servers.client(api(answers)))}`
 
 describe('doctor', () => {
   it('reports that all is well', async () => {
@@ -255,7 +255,7 @@ describe('doctor: TLS', () => {
   })
 
   it('reports a server without TLS, and one that wants a client certificate', async () => {
-    const plain = await servers.http(api())
+    const plain = await servers.client(api())
     const outcome = await doctor('--url', `https://127.0.0.1:${plain}`)
     expect(outcome).toMatchObject({exitCode: 69, verdicts: ['name ok', 'tcp ok', 'tls failed']})
     expect(detail(outcome.rows, 'tls')).toContain('does not speak TLS')

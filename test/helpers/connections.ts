@@ -1,7 +1,7 @@
 import {inspect} from 'node:util'
 
 import {afterEach, expect} from 'vitest'
-import {Http} from '../../src/client/http/client.js'
+import {HttpClient} from '../../src/client/http/client.js'
 import type {Limits} from '../../src/client/http/endpoint.js'
 import {ToolError} from '../../src/lib/errors.js'
 import {Servers} from './servers.js'
@@ -31,7 +31,7 @@ export const json = {
 /** Opens servers and clients that close after each test, and records the requests to the servers of `client`. */
 export function connections() {
   const servers = new Servers()
-  const clients: Http[] = []
+  const clients: HttpClient[] = []
   const seen: Seen[] = []
 
   afterEach(async () => {
@@ -40,15 +40,15 @@ export function connections() {
     seen.length = 0
   })
 
-  function open(url: string | readonly string[], more: More = {}, limits: Partial<Limits> = {}): Http {
-    const http = Http.connect(settings(url, more), limits)
-    clients.push(http)
-    return http
+  function open(url: string | readonly string[], more: More = {}, limits: Partial<Limits> = {}): HttpClient {
+    const client = HttpClient.connect(settings(url, more), limits)
+    clients.push(client)
+    return client
   }
 
   /** Opens a client whose server always gives the same answer. */
   async function client({status = 200, headers = json, body = '{}'}: Reply = {}, prefix = '', more: More = {}) {
-    const port = await servers.http(async (request, response) => {
+    const port = await servers.client(async (request, response) => {
       let text = ''
       for await (const chunk of request) text += chunk
       const {method, url} = request

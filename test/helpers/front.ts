@@ -32,8 +32,8 @@ export class Front {
   close = () => this.#servers.close()
 
   /** The methods below start a server and resolve to its URL. */
-  async http(behave: Behaviour): Promise<string> {
-    return `http://127.0.0.1:${await this.#servers.http(this.#counted(behave))}`
+  async client(behave: Behaviour): Promise<string> {
+    return `http://127.0.0.1:${await this.#servers.client(this.#counted(behave))}`
   }
 
   async https(options: ServerOptions, behave: Behaviour = passOn): Promise<string> {

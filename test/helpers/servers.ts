@@ -8,7 +8,7 @@ export class Servers {
   readonly #running: Array<{server: Server; sockets: Set<Socket>}> = []
 
   /** The methods below resolve to the port, which is a free one by default. */
-  http = (listener: RequestListener, port = 0): Promise<number> => this.listen(createHttp(keepsPaths(listener)), port)
+  client = (listener: RequestListener, port = 0): Promise<number> => this.listen(createHttp(keepsPaths(listener)), port)
 
   https = (options: ServerOptions, listener: RequestListener): Promise<number> =>
     this.listen(createHttps(options, keepsPaths(listener)))

@@ -33,7 +33,7 @@ export async function stubBroker(responses: Record<string, unknown> = {}) {
   const requests: {route: string; body: string; authorization: string | undefined}[] = []
   const servers = new Servers()
   onTestFinished(() => servers.close())
-  const port = await servers.http(async (request, response) => {
+  const port = await servers.client(async (request, response) => {
     const route = `${request.method} ${request.url?.replace(/^\/api|\?.*/g, '')}`
     requests.push({route, body: await text(request), authorization: request.headers.authorization})
     const body = bodies[route]

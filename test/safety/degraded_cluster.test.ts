@@ -278,7 +278,7 @@ describe('a node that stops while a command runs', () => {
   ) {
     const front = new Front(first.url)
     let stopped: Promise<void> | undefined
-    const url = await front.http(async (request, response) => {
+    const url = await front.client(async (request, response) => {
       if (trigger.test(`${request.method} ${request.url}`))
         stopped ??= before().then(() => takeDown(third, 'stop_app', first))
       await stopped

@@ -63,7 +63,7 @@ const html = {'content-type': 'text/html'}
 const page = '<html><body>Please log in</body></html>'
 const noApi = /is not a management API: check the port .* and the path prefix/
 
-const http = (behave: front.Behaviour) => (over: front.Front) => over.http(behave)
+const client = (behave: front.Behaviour) => (over: front.Front) => over.client(behave)
 const tls =
   (options: (certificates: Certificates) => ServerOptions) =>
   async (over: front.Front, certificates: Certificates) => ({
@@ -71,7 +71,7 @@ const tls =
     options: ['--cacert', certificates.authority.cert],
   })
 const hurried = (behave: front.Behaviour) => async (over: front.Front) => ({
-  url: await over.http(behave),
+  url: await over.client(behave),
   options: ['-t', '1'],
 })
 
@@ -96,17 +96,17 @@ const sockets: Fault[] = [
   },
   {
     fault: 'the connection is closed after the request, which does not reach the broker',
-    route: http(front.drop),
+    route: client(front.drop),
     ...lost(/closed the connection without an answer/, false),
   },
   {
     fault: 'the connection is closed after the broker has handled the request, before the answer',
-    route: http(front.dropAfterwards),
+    route: client(front.dropAfterwards),
     ...lost(/closed the connection without an answer/, true),
   },
   {
     fault: 'the connection is closed after the broker has handled the request, before the answer, but only once',
-    route: http(front.atFirst(front.dropAfterwards)),
+    route: client(front.atFirst(front.dropAfterwards)),
     ...settled,
   },
   {
@@ -116,12 +116,12 @@ const sockets: Fault[] = [
   },
   {
     fault: 'the connection is closed in the body of the answer',
-    route: http(front.breakOff),
+    route: client(front.breakOff),
     ...lost(/broke off its answer/, true),
   },
   {
     fault: 'the answer is slow, but within the timeout',
-    route: http(front.delay(300)),
+    route: client(front.delay(300)),
     read: {exitCode: 0},
     change: {exitCode: 0, isDone: true},
   },
@@ -136,33 +136,33 @@ const sockets: Fault[] = [
 const statuses: Fault[] = [
   {
     fault: '301 to another host',
-    route: http(front.answer(301, {location: 'http://elsewhere.invalid:1/?s3cret=hunter2'})),
+    route: client(front.answer(301, {location: 'http://elsewhere.invalid:1/?s3cret=hunter2'})),
     ...status(69, /redirected \S+ \S+ to http:\/\/elsewhere\.invalid:1 \(301\), which is not followed/),
   },
   {
     fault: '401',
-    route: http(front.answer(401, json, '{"error":"not_authorised","reason":"Login failed"}')),
+    route: client(front.answer(401, json, '{"error":"not_authorised","reason":"Login failed"}')),
     ...status(77, /refused the user "faulty" or its password \(401\)/),
   },
   {
     fault: '403',
-    route: http(front.answer(403, json, '{"error":"forbidden","reason":"no"}')),
+    route: client(front.answer(403, json, '{"error":"forbidden","reason":"no"}')),
     ...status(77, /does not let the user "faulty" \S+ \S+ \(403\): no/),
   },
   {
     fault: '404 with an HTML page',
-    route: http(front.answer(404, html, page)),
+    route: client(front.answer(404, html, page)),
     // The second request finds out whether anything is the broker's.
     ...same({exitCode: 69, message: noApi, requests: 2}),
   },
   {
     fault: '429, Retry-After: 1',
-    route: http(front.answer(429, {...json, 'retry-after': '1'}, '{"error":"slow down"}')),
+    route: client(front.answer(429, {...json, 'retry-after': '1'}, '{"error":"slow down"}')),
     ...status(75, /answered 429 to \S+ \S+: slow down/, 2),
   },
   {
     fault: '500',
-    route: http(front.answer(500, json, '{"error":"internal","reason":"boom"}')),
+    route: client(front.answer(500, json, '{"error":"internal","reason":"boom"}')),
     ...status(69, /answered 500 to \S+ \S+: boom/),
   },
   ...[502, 503, 504].flatMap((code): Fault[] => {
@@ -172,13 +172,13 @@ const statuses: Fault[] = [
     return [
       {
         fault: `${code} from a gateway`,
-        route: http(front.answer(code, html, page)),
+        route: client(front.answer(code, html, page)),
         read,
         change: {exitCode, message: withDoubt(message), requests: code === 504 ? 1 : tries},
       },
       {
         fault: `${code} from a gateway after the broker has handled the request`,
-        route: http(front.answerAfterwards(code, html, page)),
+        route: client(front.answerAfterwards(code, html, page)),
         read,
         change: {exitCode, message: withDoubt(message), isDone: true, requests: code === 504 ? 1 : tries},
       },
@@ -187,7 +187,7 @@ const statuses: Fault[] = [
         : [
             {
               fault: `${code} from a gateway after the broker has handled the request, but only once`,
-              route: http(front.atFirst(front.answerAfterwards(code, html, page))),
+              route: client(front.atFirst(front.answerAfterwards(code, html, page))),
               ...settled,
             },
           ]),
@@ -204,18 +204,18 @@ const large: Pick<Fault, 'read' | 'change'> = {
 const answers: Fault[] = [
   {
     fault: 'an HTML page instead of JSON',
-    route: http(front.answer(200, html, page)),
+    route: client(front.answer(200, html, page)),
     ...same({exitCode: 69, message: noApi}),
   },
   {
     fault: 'JSON that is cut off',
-    route: http(front.answerAfterwards(200, json, '[{"name":"hunter2')),
+    route: client(front.answerAfterwards(200, json, '[{"name":"hunter2')),
     read: {exitCode: 69, message: /answered GET \/api\/global-parameters with broken JSON/},
     change: {exitCode: 0, isDone: true},
   },
   {
     fault: "JSON that is not in RabbitMQ's form",
-    route: http(front.answerAfterwards(200, json, '{"items":[]}')),
+    route: client(front.answerAfterwards(200, json, '{"items":[]}')),
     read: {
       exitCode: 69,
       message: /answered GET \/api\/global-parameters with JSON that RabbitMQ would not send: the whole is an object/,
@@ -224,15 +224,15 @@ const answers: Fault[] = [
   },
   {
     fault: 'a list whose items lack a name',
-    route: http(front.answerAfterwards(200, json, '[{"value":1}]')),
+    route: client(front.answerAfterwards(200, json, '[{"value":1}]')),
     read: {exitCode: 69, message: /name of item 1 is missing, not a string/},
     change: {exitCode: 0, isDone: true},
   },
-  {fault: 'an answer of 200 MB', route: http(front.flood(200e6)), ...large},
-  {fault: 'an answer without an end', route: http(front.flood()), ...large},
+  {fault: 'an answer of 200 MB', route: client(front.flood(200e6)), ...large},
+  {fault: 'an answer without an end', route: client(front.flood()), ...large},
   {
     fault: 'a compressed answer of 2 GB',
-    route: http(front.flood(2e9, true)),
+    route: client(front.flood(2e9, true)),
     ...large,
   },
 ]
@@ -270,7 +270,7 @@ const certificates: Fault[] = [
   },
   {
     fault: 'TLS: the endpoint does not use TLS',
-    route: async (over) => (await over.http(front.passOn)).replace('http:', 'https:'),
+    route: async (over) => (await over.client(front.passOn)).replace('http:', 'https:'),
     ...same({exitCode: 69, message: /does not speak TLS: try http:/, requests: 0}),
   },
 ]
@@ -285,7 +285,7 @@ const proxies: Fault[] = [
     fault: 'the proxy closes the connection instead of opening a tunnel',
     route: async (over) => ({
       url: 'https://broker.invalid:15671',
-      options: ['--proxy', (await over.http(front.drop)).replace('//', '//u:s3cret@')],
+      options: ['--proxy', (await over.client(front.drop)).replace('//', '//u:s3cret@')],
     }),
     ...same({exitCode: 69, message: /The proxy \S+ of --proxy cannot be used for broker\.invalid:15671/, requests: 0}),
   },
@@ -293,7 +293,7 @@ const proxies: Fault[] = [
     fault: 'the proxy refuses the password',
     route: async (over) => ({
       url: 'http://broker.invalid:15672',
-      options: ['--proxy', (await over.http(front.answer(407))).replace('//', '//u:s3cret@')],
+      options: ['--proxy', (await over.client(front.answer(407))).replace('//', '//u:s3cret@')],
     }),
     ...same({exitCode: 78, message: /The proxy \S+ of --proxy refused the user or password \(407\)/}),
   },

@@ -34,7 +34,7 @@ const publish = () =>
  */
 async function run(args: string[], meanwhile: () => Promise<unknown> = async () => {}) {
   let isLost = false
-  const url = await front.http(async (request, response, behind) => {
+  const url = await front.client(async (request, response, behind) => {
     if (request.method === 'GET' || isLost) return passOn(request, response, behind)
     isLost = true
     await behind.pass(request)

@@ -7,5 +7,5 @@ import {type Behaviour, Front} from '../helpers/front.js'
 export async function behindProxy(broker: Broker, behave: Behaviour): Promise<Broker> {
   const front = new Front(broker.url)
   onTestFinished(front.close)
-  return {...broker, url: await front.http(behave)}
+  return {...broker, url: await front.client(behave)}
 }

@@ -6,7 +6,7 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {Http} from '../../src/client/http/client.js'
+import {HttpClient} from '../../src/client/http/client.js'
 import {inParallel} from '../../src/lib/parallel.js'
 import {Job} from '../../src/operations/recreate/journal.js'
 import {removeRemains} from '../../src/operations/recreate/orphaned_queue.js'
@@ -268,9 +268,9 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const young = ['young', 'full']
     for (const name of young) await send('PUT', `/queues/halves/${name}`, JSON.parse(body))
     await fill(broker, 'halves', 'full', 3)
-    const http = Http.connect(settings(broker.url, {password: broker.password}))
-    await inParallel([...young, ...halves], (queue) => removeRemains(http, 'halves', {action: 'create', queue}))
-    await http.close()
+    const client = HttpClient.connect(settings(broker.url, {password: broker.password}))
+    await inParallel([...young, ...halves], (queue) => removeRemains(client, 'halves', {action: 'create', queue}))
+    await client.close()
     // rmqctl has read the first message, which 3.13 requeues at the tail of a queue without a delivery limit.
     const isRotated = since('3.13') && !since('4.0')
     expect(await drain(broker, 'halves', 'full')).toEqual(isRotated ? ['1', '2', '0'] : ['0', '1', '2'])
@@ -289,9 +289,9 @@ describe('apply --replace', {timeout: 600_000}, () => {
       finished++
       await sleep(1000)
     }
-    const clients = [1, 2].map(() => Http.connect(settings(broker.url, {password: broker.password})))
-    expect(await Promise.all(clients.map((http) => Job.finishLeft(http, finish)))).toEqual([true, true])
-    await Promise.all(clients.map((http) => http.close()))
+    const clients = [1, 2].map(() => HttpClient.connect(settings(broker.url, {password: broker.password})))
+    expect(await Promise.all(clients.map((client) => Job.finishLeft(client, finish)))).toEqual([true, true])
+    await Promise.all(clients.map((client) => client.close()))
     expect(finished).toBe(1)
     expect(await send('GET', '/queues/%2F?columns=name')).toEqual([])
   })

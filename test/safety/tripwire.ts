@@ -15,7 +15,7 @@ export class Tripwire {
   async before(broker: Broker): Promise<Broker> {
     const front = new Front(broker.url)
     onTestFinished(front.close)
-    const url = await front.http(async (request, response) => {
+    const url = await front.client(async (request, response) => {
       const passed = await front.pass(request).catch(() => undefined)
       if (!passed) return response.destroy()
       this.#onDone(`${request.method} ${request.url}`)

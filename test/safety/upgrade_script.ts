@@ -33,7 +33,7 @@ export async function runUpgradeScript(
 ): Promise<ScriptRun> {
   const remoteCommands: string[] = []
   const servers = new Servers()
-  const port = await servers.http(async (request, response) => {
+  const port = await servers.client(async (request, response) => {
     const line = await text(request)
     remoteCommands.push(line)
     try {

@@ -2,7 +2,7 @@ import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-import {Http} from '../../src/client/http/client.js'
+import {HttpClient} from '../../src/client/http/client.js'
 import {resolveSettings} from '../../src/config/resolve.js'
 import {describeTarget} from '../../src/operations/migrate/clusters.js'
 import {translate} from '../../src/operations/migrate/definitions.js'
@@ -106,14 +106,14 @@ describe('if the API does not list password hashes', () => {
   })
 
   it('migrate copies the hashes', async () => {
-    const http = Http.connect(
+    const client = HttpClient.connect(
       await resolveSettings({}, {RMQCTL_URL: (await redacting(omitHash)).url, XDG_CONFIG_HOME: '/nonexistent'}),
     )
-    onTestFinished(http.close)
+    onTestFinished(client.close)
     const {password_hash: hash} = await getAlice()
-    const target = await describeTarget(http)
+    const target = await describeTarget(client)
     expect(target.users.get('alice')).toBe(hash)
-    const {definitions} = await translate(http, {...target, users: new Map()})
+    const {definitions} = await translate(client, {...target, users: new Map()})
     expect(definitions.users).toContainEqual(expect.objectContaining({name: 'alice', password_hash: hash}))
   })
 })

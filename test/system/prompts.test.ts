@@ -38,7 +38,7 @@ async function atTerminal(args: string[], typed: string) {
   return {screen, exitCode}
 }
 
-const listener: Parameters<Servers['http']>[0] = (request, response) => {
+const listener: Parameters<Servers['client']>[0] = (request, response) => {
   sent.push(request.headers.authorization ?? '')
   response.writeHead(200, json).end('[{"name":"/"}]')
 }
@@ -46,7 +46,7 @@ const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`
 
 describe('at a terminal', () => {
   it('asks once for a missing password, without showing it', async () => {
-    const url = `http://127.0.0.1:${await servers.http(listener)}`
+    const url = `http://127.0.0.1:${await servers.client(listener)}`
     const dead = `http://127.0.0.1:${await findUnusedPort()}`
     const outcome = await atTerminal(['--username', 'alice', '--url', dead, '--url', url], 's3cret word')
     expect(outcome).toEqual({screen: `Password of alice at ${dead}: \r\n/\r\n`, exitCode: 0})
@@ -54,7 +54,7 @@ describe('at a terminal', () => {
   })
 
   it('asks for the password of the user in the URL', async () => {
-    const [a, b] = [await findUnusedPort(), await servers.http(listener)]
+    const [a, b] = [await findUnusedPort(), await servers.client(listener)]
     const urls = ['--url', `http://alice@127.0.0.1:${a}`, '--url', `http://bob@127.0.0.1:${b}`]
     const {screen} = await atTerminal(urls, 's3cret')
     expect(screen).toContain(`Password of alice at http://127.0.0.1:${a}: `)

@@ -66,7 +66,7 @@ describe('--watch', () => {
     it('keeps the last state while the broker is away', async () => {
       const front = new Front(broker.url)
       let isAway = false
-      const url = await front.http((request, response, self) =>
+      const url = await front.client((request, response, self) =>
         isAway ? request.socket.destroy() : passOn(request, response, self),
       )
       await start(url, 50)

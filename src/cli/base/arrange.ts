@@ -1,5 +1,5 @@
 import * as vhosts from '../../client/api/vhosts.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {byBytes} from '../../lib/byte_order.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {Float} from '../../lib/float.js'
@@ -42,19 +42,19 @@ const mostElsewhere = 20
 
 /** Whether one of the other virtual hosts has items. */
 export async function listsElsewhere<R>(
-  http: Http,
+  client: HttpClient,
   vhost: string,
   list: (vhost: string) => Promise<R[]>,
 ): Promise<boolean> {
-  const others = (await vhosts.list(http, ['name'])).filter(({name}) => name !== vhost)
+  const others = (await vhosts.list(client, ['name'])).filter(({name}) => name !== vhost)
   for (const {name} of others.slice(0, mostElsewhere)) if ((await list(name).catch(() => [])).length > 0) return true
   return false
 }
 
 /** Lists the items of one virtual host after the other, each with its virtual host. */
-export async function listEverywhere<R>(http: Http, list: (vhost: string) => Promise<R[]>): Promise<R[]> {
+export async function listEverywhere<R>(client: HttpClient, list: (vhost: string) => Promise<R[]>): Promise<R[]> {
   const all: R[] = []
-  for (const {name: vhost} of await vhosts.list(http, ['name'])) {
+  for (const {name: vhost} of await vhosts.list(client, ['name'])) {
     for (const item of await list(vhost)) all.push({...item, vhost})
   }
   return all

@@ -40,7 +40,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   protected override async prepare(): Promise<void> {
     await super.prepare()
-    if (!this.isDryRun) await this.fallback?.expectAnswer(this.http)
+    if (!this.isDryRun) await this.fallback?.expectAnswer(this.client)
     await this.checkNode(this.settings as Settings)
   }
 
@@ -54,14 +54,14 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   /** @throws NodeNotRunning */
   protected expectNode(node: string): Promise<void> {
-    return nodes.expectRunning(this.http, node)
+    return nodes.expectRunning(this.client, node)
   }
 
   override async run(): Promise<void> {
     try {
       await super.run()
     } catch (error) {
-      const planned = await this.fallback?.planAfter(error, this.http)
+      const planned = await this.fallback?.planAfter(error, this.client)
       if (!planned) throw error
       await this.callNode(planned)
     } finally {
@@ -82,7 +82,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
    */
   protected async preferNodeTool(gap: string): Promise<void> {
     const reason = `the management API ${gap}`
-    if (await this.fallback?.plan(reason, this.http)) throw new MissingFromApi(reason)
+    if (await this.fallback?.plan(reason, this.client)) throw new MissingFromApi(reason)
   }
 
   /** The same, with a warning if the command goes on. @param outcome such as `; printed empty` */
@@ -106,12 +106,12 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
   }
 
   override async catch(error: Error): Promise<void> {
-    if (!this.http) throw error
+    if (!this.client) throw error
     const {explainError} = await import('./explain_error.js')
     throw await explainError(error, {
       texts: this.statics.errorTexts,
       verifyWith: this.statics.verifyWith,
-      http: this.http,
+      client: this.client,
       nodeSource: this.settings?.node?.source,
       wantsObject: this.wantsObject,
       findNode: () => this.node(),
@@ -126,7 +126,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   /** The node of -n, or else the one that answers. */
   protected async node(): Promise<string> {
-    return this.flags.node ?? (await overview.get(this.http)).node
+    return this.flags.node ?? (await overview.get(this.client)).node
   }
 
   /** The node that a JSON or YAML result names. It is empty if the request fails, because the work has succeeded. */
@@ -153,7 +153,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
   /** Whether the command acts on the node that answers. */
   protected async isAnswering(): Promise<boolean> {
     const asked = this.settings?.node?.name
-    return asked === undefined || asked === (await overview.get(this.http)).node
+    return asked === undefined || asked === (await overview.get(this.client)).node
   }
 
   /**
@@ -164,7 +164,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
    */
   protected async expectAnswering(what: string, does = 'reports'): Promise<void> {
     if (await this.isAnswering()) return
-    const {node: answering} = await overview.get(this.http)
+    const {node: answering} = await overview.get(this.client)
     throw new MissingFromApi(
       `the management API ${does} ${what} only for the node that answers (${answering})`,
       `use the URL of ${this.flags.node}`,

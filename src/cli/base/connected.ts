@@ -1,5 +1,5 @@
 import type {Command} from '@oclif/core/command'
-import {Http} from '../../client/http/client.js'
+import {HttpClient} from '../../client/http/client.js'
 import type {Limits} from '../../client/http/endpoint.js'
 import type {ClientSettings} from '../../client/http/failover.js'
 import {resolveNode, resolveSettings, type Settings} from '../../config/resolve.js'
@@ -27,11 +27,11 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
 
   /** After `prepare`, the virtual host, node and timeout are those of the settings. */
   declare protected flags: CommandFlags<T> & {vhost: string}
-  protected http!: Http
+  protected client!: HttpClient
   /** Set already when the command runs as part of another one. */
   settings?: ClientSettings
   /** The client of a batch, whose connections its commands share. */
-  sharedHttp?: Http
+  sharedHttp?: HttpClient
   /** The value of --vhost, without the virtual host of the settings. */
   protected askedVhost: string | undefined
   private stopWatching = () => {}
@@ -50,15 +50,15 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
   /**
    * Uses the settings of another command. Its own command line may name another virtual host, node or timeout.
    *
-   * @param http shares the connections too
+   * @param client shares the connections too
    */
-  adopt({node: usual, ...others}: Settings, http?: Http): void {
+  adopt({node: usual, ...others}: Settings, client?: HttpClient): void {
     const {options} = this.invocation
     const vhost = lastValue(options, 'vhost')
     const name = lastValue(options, 'node')
     const timeout = lastValue(options, 'timeout')
     const node = name === undefined ? usual : resolveNode({value: name, source: '--node'}, others.hasUrl)
-    if (http) this.sharedHttp = http
+    if (client) this.sharedHttp = client
     this.settings = {
       ...others,
       ...(vhost !== undefined && {vhost}),
@@ -71,7 +71,7 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
     super.lead(other)
     if (!this.settings || !(other instanceof ConnectedCommand)) return
     const {options} = other.invocation
-    if (!Object.keys(connection).some((name) => options.has(name))) other.adopt(this.settings, this.http)
+    if (!Object.keys(connection).some((name) => options.has(name))) other.adopt(this.settings, this.client)
   }
 
   /** Finds out which cluster the command acts on, and as which user. */
@@ -96,13 +96,13 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
   private connect(settings: ClientSettings): void {
     const {limits} = this.statics
     const canShare = Object.keys(limits).length === 0
-    this.http = this.sharedHttp && canShare ? this.sharedHttp.share(settings) : Http.connect(settings, limits)
+    this.client = this.sharedHttp && canShare ? this.sharedHttp.share(settings) : HttpClient.connect(settings, limits)
     if (!this.sharedHttp) this.reportInterruption()
   }
 
   /** Has an interrupted command say which changes it has made. Commands that know more about them override it. */
   protected reportInterruption(): void {
-    const {changes} = this.http
+    const {changes} = this.client
     changes.onFirst = async () => {
       const {retryAdvice, summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
       this.stopWatching = whenInterrupted(() => {
@@ -120,11 +120,11 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
   /** Such as `prod (https://mq.example:15671)`. */
   protected get brokerName(): string {
     const {profile} = this.settings ?? {}
-    return profile === undefined ? this.http.url : `${profile} (${this.http.url})`
+    return profile === undefined ? this.client.url : `${profile} (${this.client.url})`
   }
 
   protected override progress(): string {
-    const {done, expected} = this.http.changes
+    const {done, expected} = this.client.changes
     return expected === undefined ? '' : `${done} of ${expected} changes done`
   }
 
@@ -134,24 +134,24 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
     if (seconds === undefined || this.rehearsal) return this.work()
     if (this.sharedHttp) throw new UsageError('--watch has no end: leave it out here')
     const {watch} = await import('../../output/screen/watch.js')
-    const {http, settings} = this
+    const {client, settings} = this
     const isJson = this.formatterName === 'json'
     await watch(seconds, isJson, () => {
-      this.http = settings ? http.share(settings) : http
+      this.client = settings ? client.share(settings) : client
       return this.work()
     }).finally(() => {
-      this.http = http
+      this.client = client
     })
   }
 
   override async finally(): Promise<void> {
     this.stopWatching()
-    await this.http?.close()
+    await this.client?.close()
   }
 
   protected timeoutError(): ToolError {
     const {node, timeout} = this.flags
-    const where = node ? `node ${node}` : this.http.url
+    const where = node ? `node ${node}` : this.client.url
     const sentence = `operation ${this.invocation.name} on ${where} timed out. Timeout value used: ${timeout}`
     return new ToolError(sentence, 'temporary')
   }

@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import * as consumers from '../../client/api/consumers.js'
 import {countOf, describeMessages} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {amount, count} from '../../lib/numbers.js'
 import {agree} from '../../lib/text.js'
 import type {Condition, Selection} from '../views/conditions.js'
@@ -25,11 +25,11 @@ const sparesUsed = ({column, findFault}: Condition): boolean =>
 
 /** Finds queues by conditions, of which some may be about counts. */
 export const countedQueues = (
-  http: Http,
+  client: HttpClient,
   {vhost, 'allow-data-loss': isLossAllowed}: {vhost: string; 'allow-data-loss'?: boolean},
   selection: Selection | undefined,
 ): Pick<Targets<Queue>, 'list' | 'isSpared' | 'describeLoss' | 'findObjection'> => ({
-  list: (members) => consumers.listQueuesWithCounts(http, vhost, ['type', 'exclusive', ...members]),
+  list: (members) => consumers.listQueuesWithCounts(client, vhost, ['type', 'exclusive', ...members]),
   /** Only its own connection can delete or purge such a queue. */
   isSpared: ({exclusive}) => exclusive === true,
   describeLoss(items) {

@@ -1,7 +1,7 @@
 import {AmqpError, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as overview from '../../client/api/overview.js'
 import * as releases from '../../client/api/versions.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {type Exit, ToolError} from '../../lib/errors.js'
 
 interface ErrorText {
@@ -54,11 +54,11 @@ export const missingPassword = (exit: Exit) =>
  * Words an error of delete_queue as the original does. Up to 3.x, an unmet condition is a usage error. From 4.1 on, an unknown
  * queue has another text.
  */
-export async function toDeletionError(http: Http, error: unknown): Promise<unknown> {
+export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
   const usageError = (text: string) => new ToolError(text, 'usage', {layout: 'block'})
   if (error instanceof QueueNotFound)
-    return (await releases.isSince(http, '4.1')) ? usageError('No such queue was found') : error
+    return (await releases.isSince(client, '4.1')) ? usageError('No such queue was found') : error
   if (!(error instanceof AmqpError && error.code === 'precondition_failed')) return error
-  if ((await overview.majorRelease(http)) >= 4) return error
+  if ((await overview.majorRelease(client)) >= 4) return error
   return usageError(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty')
 }

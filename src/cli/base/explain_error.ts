@@ -1,6 +1,6 @@
 import {NodeNotRunning, VhostNotFound} from '../../client/api/broker_errors.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {retryAdvice} from '../../client/http/unknown_outcomes.js'
 import {BrokerError, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
 import {isForPeople, stderr} from '../../output/streams.js'
@@ -11,7 +11,7 @@ export interface ErrorContext {
   texts: ErrorTexts
   verifyWith: string | undefined
   /** Missing when the command failed before it had a client. */
-  http: Http | undefined
+  client: HttpClient | undefined
   /** The option, variable or key that names the node. */
   nodeSource: string | undefined
   wantsObject: boolean
@@ -21,16 +21,16 @@ export interface ErrorContext {
 
 /** Words an error as the original does for this command, and adds what the user can do about it. */
 export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
-  const {http, timeoutError} = context
+  const {client, timeoutError} = context
   const unknown = UnknownOutcome.findBehind(error)
   if (unknown) return withRetryAdvice(error as ToolError, unknown, context)
   if (isTimeout(error)) return timeoutError()
-  if (!(error instanceof ToolError) && http && http.answered.length > 0) return toUnexpectedResponse(error, http)
+  if (!(error instanceof ToolError) && client && client.answered.length > 0) return toUnexpectedResponse(error, client)
   if (error instanceof NodeNotRunning) return withNodeAdvice(error, context)
   if (!(error instanceof BrokerError)) return error
   const worded = await toOriginalText(error, context)
-  const isMisspelt = error instanceof VhostNotFound && http && isForPeople(stderr()) && !context.wantsObject
-  return isMisspelt ? vhosts.withSimilarName(http, error.subject, worded) : worded
+  const isMisspelt = error instanceof VhostNotFound && client && isForPeople(stderr()) && !context.wantsObject
+  return isMisspelt ? vhosts.withSimilarName(client, error.subject, worded) : worded
 }
 
 const isTimeout = (error: Error) => error instanceof TimedOut && error.limit === 'deadline'
@@ -42,7 +42,7 @@ function withRetryAdvice(error: ToolError, unknown: UnknownOutcome, {verifyWith,
 }
 
 /** For an error of our own code while it reads an answer: the answer is more likely to be wrong than the code. */
-function toUnexpectedResponse(error: Error, {url, answered}: Http) {
+function toUnexpectedResponse(error: Error, {url, answered}: HttpClient) {
   const message = `what ${url} answered to ${answered.join(', ')} makes no sense (${error.message}): is it RabbitMQ's management API?`
   return new UnexpectedResponse(message, {cause: error})
 }

@@ -161,7 +161,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
 
   private async itemsEverywhere(needs: string[]): Promise<R[]> {
     const {listEverywhere} = await import('./arrange.js')
-    return listEverywhere(this.http, (vhost) => {
+    return listEverywhere(this.client, (vhost) => {
       this.flags.vhost = vhost
       return this.items(needs)
     })
@@ -226,9 +226,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
   private async describeMissingVhost(): Promise<string | undefined> {
     if (this.formatterName !== 'aligned' || this.askedVhost === undefined) return undefined
     const vhosts = await import('../../client/api/vhosts.js')
-    if (await vhosts.exists(this.http, this.askedVhost)) return undefined
-    const error = await vhosts.explainNotFound(this.http, this.askedVhost)
-    return (await vhosts.withSimilarName(this.http, this.askedVhost, error)).message
+    if (await vhosts.exists(this.client, this.askedVhost)) return undefined
+    const error = await vhosts.explainNotFound(this.client, this.askedVhost)
+    return (await vhosts.withSimilarName(this.client, this.askedVhost, error)).message
   }
 
   /** An empty list may be wrong, since the API hides items that the user may not see. */
@@ -236,19 +236,19 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
     const isForPeople = this.formatterName === 'aligned' && this.listOptions.banner !== undefined
     this.hint = isForPeople ? await this.findHint(needs) : undefined
     if (this.hint !== undefined) return
-    const user = await session.whoami(this.http)
+    const user = await session.whoami(this.client)
     if (!session.seesAll(user)) remark(`Note: the list holds only what user '${user.name}' may see.`)
   }
 
   /** Tells people why a list is empty: they may see nothing, or look in the wrong virtual host. */
   private async findHint(needs: string[]): Promise<string | undefined> {
-    const {flags, http} = this
+    const {flags, client} = this
     const vhost = this.statics.flags?.vhost && !this.isEverywhere ? flags.vhost : undefined
     const {describeMissingAccess} = await import('../../client/api/access.js')
-    const missing = await describeMissingAccess(http, vhost)
+    const missing = await describeMissingAccess(client, vhost)
     if (missing !== undefined || vhost === undefined || this.askedVhost !== undefined) return missing
     const {listsElsewhere} = await import('./arrange.js')
-    const isElsewhere = await listsElsewhere(http, vhost, (other) => {
+    const isElsewhere = await listsElsewhere(client, vhost, (other) => {
       this.flags = {...flags, vhost: other}
       return this.items(needs).then((items) => this.narrow(items))
     })

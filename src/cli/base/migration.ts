@@ -29,7 +29,7 @@ export const queueType = {
   }),
 }
 
-/** A command between two clusters, where `http` is the new one. What it needs to know later stands in the new cluster. */
+/** A command between two clusters, where `client` is the new one. What it needs to know later stands in the new cluster. */
 export abstract class MigrationCommand<T extends typeof Command> extends PlanCommand<T> {
   static override forOne = 'it moves applications between two'
   static override section = 'Definitions'
@@ -64,7 +64,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
   }
 
   override async finally() {
-    await this.old?.http.close()
+    await this.old?.client.close()
     await super.finally()
   }
 
@@ -77,11 +77,11 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
   /** All virtual hosts, unless --vhost names one. What the new cluster has already may belong to somebody else, and stays. */
   protected override async compare() {
     const {'queue-type': type} = this.sides
-    const target = await describeTarget(this.http, type)
-    const {definitions, notes} = await translate(this.old.http, target, this.askedVhost)
+    const target = await describeTarget(this.client, type)
+    const {definitions, notes} = await translate(this.old.client, target, this.askedVhost)
     const wanted = await toWanted(this.old.name, definitions, {defaultVhost: '/'})
     const leaves = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
-    const comparison = await Comparison.of(this.http, {...wanted, notes}, {leaves})
+    const comparison = await Comparison.of(this.client, {...wanted, notes}, {leaves})
     for (const change of comparison.left) notes.push(stayingNote(change))
     return comparison
   }

@@ -1,5 +1,5 @@
 import * as overview from '../../client/api/overview.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
 import {remark, takeBack} from '../../output/streams.js'
 import type {NodeCall} from '../via/call.js'
@@ -18,16 +18,16 @@ export class NodeFallback {
   }
 
   /** Asks the API one question before the command prints, reads or changes anything: later it could not be handed over. */
-  async expectAnswer(http: Http): Promise<void> {
-    await overview.get(http).catch((error) => {
+  async expectAnswer(client: HttpClient): Promise<void> {
+    await overview.get(client).catch((error) => {
       this.#outage = describeOutage(error)
       if (this.#outage !== undefined) throw error
     })
   }
 
   /** What to tell the tool, or nothing when it cannot run the command, or when the command has already changed something. */
-  async plan(reason: string, http?: Http): Promise<NodeCall | undefined> {
-    if (!this.isAvailable || http?.changes.haveBegun) return undefined
+  async plan(reason: string, client?: HttpClient): Promise<NodeCall | undefined> {
+    if (!this.isAvailable || client?.changes.haveBegun) return undefined
     try {
       return await this.#planCall(reason)
     } catch (error) {
@@ -39,10 +39,10 @@ export class NodeFallback {
   }
 
   /** The same for a command that has failed: nothing when the tool would not help. */
-  async planAfter(error: unknown, http?: Http): Promise<NodeCall | undefined> {
+  async planAfter(error: unknown, client?: HttpClient): Promise<NodeCall | undefined> {
     const isMissing = error instanceof MissingFromApi
     const reason = isMissing ? error.gap : this.#outage
-    const planned = reason === undefined ? undefined : await this.plan(reason, http)
+    const planned = reason === undefined ? undefined : await this.plan(reason, client)
     if (!planned) return undefined
     // The tool prints a banner of its own.
     takeBack()

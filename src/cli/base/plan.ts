@@ -76,9 +76,9 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
   /** An earlier run must not block the work of users with fewer rights, nor work elsewhere while it waits for a node. */
   private async finishEarlierRun(): Promise<boolean> {
     try {
-      return await finishLeft(this.http)
+      return await finishLeft(this.client)
     } catch (error) {
-      if (error instanceof Unfinished && !(await listLeft(this.http)).some(({vhost}) => this.dependsOn(vhost))) {
+      if (error instanceof Unfinished && !(await listLeft(this.client)).some(({vhost}) => this.dependsOn(vhost))) {
         remark(`Warning: an earlier run in another virtual host is unfinished: ${error.message}`)
         return false
       }
@@ -110,23 +110,23 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
 
   protected override async work() {
     await this.makePlan()
-    const {comparison, http} = this
+    const {comparison, client} = this
     const {changes} = comparison.plan
     if (changes.length === 0) return this.printPlan()
     await this.expectAllowed()
     await this.review()
-    await expectAccess(http, changes)
+    await expectAccess(client, changes)
     if (!this.rehearsal) await this.writeUndo()
-    const caller = await session.whoami(http)
+    const caller = await session.whoami(client)
     const interrupt = new Interrupt(() => remark('Finishing the changes under way; interrupt again to end at once.'))
     const goesOn = () => interrupt.name === undefined
-    await carryOut(http, changes, {
+    await carryOut(client, changes, {
       name: caller.name,
       isAdministrator: session.isAdministrator(caller),
       allowsLoss: this.planOptions['allow-data-loss'],
       goesOn,
     })
-    if (!this.rehearsal) await verify(http, comparison, caller.name)
+    if (!this.rehearsal) await verify(client, comparison, caller.name)
     hideSecrets(changes, comparison.secrets)
     await this.printPlan()
     interrupt.release()
@@ -145,7 +145,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
       )
     await writeText(
       file,
-      await definitionsText(await undoOf(this.http, this.comparison.plan.changes), /\.json$/i.test(file)),
+      await definitionsText(await undoOf(this.client, this.comparison.plan.changes), /\.json$/i.test(file)),
     )
   }
 

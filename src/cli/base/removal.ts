@@ -79,9 +79,9 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends Action
   /** Everything else is only loaded for a selection. */
   private async selected(selection: Selection) {
     const {Selected} = await import('./selected.js')
-    const {http, flags, statics, targets} = this
+    const {client, flags, statics, targets} = this
     return new Selected<R>({
-      ...{http, targets, selection, columns: statics.columns, shown: statics.shownColumns, words: statics.words},
+      ...{client, targets, selection, columns: statics.columns, shown: statics.shownColumns, words: statics.words},
       vhost: statics.flags?.vhost ? flags.vhost : undefined,
       layOut: async (rows: Row[]) => (await formatter('aligned')).rows(rows, this.formatOptions),
       print: (result) => this.printResultAs(result),

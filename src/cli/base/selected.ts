@@ -1,5 +1,5 @@
 import * as vhosts from '../../client/api/vhosts.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {type Row, type Term, TermMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {count} from '../../lib/numbers.js'
@@ -33,7 +33,7 @@ export interface Words {
 const isReserved = (name: string) => /^(?:amq\.|rmqctl-)|^$/.test(name)
 
 interface Context<R> {
-  http: Http
+  client: HttpClient
   targets: Targets<R>
   selection: Selection
   columns: Columns<never>
@@ -63,7 +63,7 @@ export class Selected<R> {
    * @throws ToolError (2) if nothing was removed, since `isAllowed` is false or an option is missing
    */
   async remove(isAllowed: boolean): Promise<void> {
-    const {http, targets, words} = this.context
+    const {client, targets, words} = this.context
     const first = await this.look(this.context.shown)
     const items = [...first.selected.values()]
     const objection = items.length > 0 ? targets.findObjection?.(items) : undefined
@@ -72,7 +72,7 @@ export class Selected<R> {
       if (items.length > 0) throw await this.refusal(items, objection, isAllowed)
       return
     }
-    http.changes.expected = items.length
+    client.changes.expected = items.length
     const fates = await removeInRounds(first, {
       look: () => this.look([]),
       remove: (item) => targets.remove(item),
@@ -115,8 +115,8 @@ export class Selected<R> {
 
   /** An unknown virtual host is empty, which would look like success. */
   private async expectVhost(): Promise<void> {
-    const {http, vhost} = this.context
-    if (vhost !== undefined && !(await vhosts.exists(http, vhost))) throw await vhosts.explainNotFound(http, vhost)
+    const {client, vhost} = this.context
+    if (vhost !== undefined && !(await vhosts.exists(client, vhost))) throw await vhosts.explainNotFound(client, vhost)
   }
 
   private get nameColumn(): string {

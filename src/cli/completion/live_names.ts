@@ -1,5 +1,5 @@
 import {listNames, type NameKind} from '../../client/api/names.js'
-import {Http} from '../../client/http/client.js'
+import {HttpClient} from '../../client/http/client.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
 import {NameCache} from './name_cache.js'
 
@@ -24,9 +24,9 @@ export async function liveNames(kind: NameKind, {start, flags, env}: Place): Pro
   const cache = await NameCache.open(env, await describe(settings, kind))
   if (cache.isFresh(start)) return cache.namesFor(start)
   const timeout = Math.max((Number(env.RMQCTL_TAB_MS) || defaultMs) - performance.now(), leastMs) / 1000
-  const http = Http.connect({...settings, retries: 0, traceHttp: false, timeout})
+  const client = HttpClient.connect({...settings, retries: 0, traceHttp: false, timeout})
   try {
-    const names = await listNames(http, kind, settings.vhost, start)
+    const names = await listNames(client, kind, settings.vhost, start)
     await cache.keep(start, names)
     return names
   } catch {
@@ -34,7 +34,7 @@ export async function liveNames(kind: NameKind, {start, flags, env}: Place): Pro
     return cache.namesFor(start)
   } finally {
     // A broker that is silent would keep its socket open for longer than anybody waits.
-    void http.close()
+    void client.close()
   }
 }
 

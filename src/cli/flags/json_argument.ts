@@ -1,5 +1,5 @@
 import * as overview from '../../client/api/overview.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {prettyAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
@@ -27,10 +27,10 @@ export async function parseJsonArgument(text: string): Promise<Json> {
  * @param what a noun with its article, such as `The definition of a policy`
  * @throws ToolError (69) with the text of the broker's release
  */
-export async function parseObjectArgument(http: Http, text: string, what: string): Promise<JsonObject> {
+export async function parseObjectArgument(client: HttpClient, text: string, what: string): Promise<JsonObject> {
   const value = await parseJsonArgument(text).catch(async (error) => {
     if (!speaksAsOriginal()) throw error
-    throw (await overview.majorRelease(http)) < 4 ? decodingError() : quotingError(text)
+    throw (await overview.majorRelease(client)) < 4 ? decodingError() : quotingError(text)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
   throw jsonError(`${what} must be a JSON object`)

@@ -2,7 +2,7 @@
 
 import * as Flags from '@oclif/core/flags'
 import * as overview from '../../client/api/overview.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 
 export const verbose = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
 
@@ -20,12 +20,12 @@ export interface ColumnSets {
 
 /** @param asked the columns on the command line, which count for nothing beside -V */
 export async function choosePluginColumns(
-  http: Http,
+  client: HttpClient,
   {old, current}: ColumnSets,
   isVerbose: boolean,
   asked: string[] | undefined,
 ): Promise<string[]> {
   if (asked && !isVerbose) return asked
-  const {all, defaults} = (await overview.majorRelease(http)) < 4 ? old : current
+  const {all, defaults} = (await overview.majorRelease(client)) < 4 ? old : current
   return [...(isVerbose ? all : defaults)]
 }

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
 import type {NamedPolicy, Policy} from '../../client/api/policies.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {propertyList} from '../../lib/erlang/term.js'
 import {type JsonObject, stringify} from '../../lib/json.js'
 import {type Columns, fields} from '../../output/columns.js'
@@ -31,11 +31,11 @@ export const policyFlags = {
 
 /** The API answers 500 if the definition is not an object, so this is checked first. */
 export async function parsePolicy(
-  http: Http,
+  client: HttpClient,
   {pattern, definition}: {pattern: string; definition: string},
   {priority, 'apply-to': applyTo}: {priority: number | bigint; 'apply-to': string},
 ): Promise<Policy> {
-  const settings = await parseObjectArgument(http, definition, 'The definition of a policy')
+  const settings = await parseObjectArgument(client, definition, 'The definition of a policy')
   return {pattern, definition: settings, priority, 'apply-to': applyTo}
 }
 

@@ -1,4 +1,4 @@
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {whenInterrupted} from '../../output/signals.js'
 import {complain, printLine} from '../../output/streams.js'
 import {type Configuration, isOn} from './configuration.js'
@@ -31,7 +31,7 @@ export class Broker {
   readonly #requestTimeout: number
 
   private constructor(
-    readonly http: Http,
+    readonly client: HttpClient,
     readonly settings: Settings,
     requestTimeout: number,
   ) {
@@ -39,7 +39,7 @@ export class Broker {
   }
 
   static async connect(configuration: Configuration, env: NodeJS.ProcessEnv): Promise<Broker> {
-    const {http, vhost, requestTimeout} = await connect(configuration, env)
+    const {client, vhost, requestTimeout} = await connect(configuration, env)
     const {values} = configuration
     const settings = {
       format: values.format ?? 'table',
@@ -51,12 +51,12 @@ export class Broker {
       hasDepth: values.depth !== undefined,
       isVerbose: isOn(values.verbose ?? 'True'),
     }
-    return new Broker(http, settings, requestTimeout)
+    return new Broker(client, settings, requestTimeout)
   }
 
   /** The host that answers, for messages. */
   get host(): string {
-    return new URL(this.http.url).hostname
+    return new URL(this.client.url).hostname
   }
 
   /** Prints a remark, unless `--quiet` is given. */
@@ -68,12 +68,12 @@ export class Broker {
    * Sends requests. If one of them fails, the error has the words of the original.
    * @param address what the original calls the object: its path and query below `/api`
    */
-  async send<T>(address: string, requests: (http: Http) => Promise<T>): Promise<T> {
+  async send<T>(address: string, requests: (client: HttpClient) => Promise<T>): Promise<T> {
     const stopWatching = this.#watch()
     try {
-      return await requests(this.http)
+      return await requests(this.client)
     } catch (error) {
-      const {pathname} = new URL(this.http.url)
+      const {pathname} = new URL(this.client.url)
       throw explainFailure(error, `${pathname.replace(/\/$/, '')}/api${address}`, this.#requestTimeout)
     } finally {
       stopWatching()
@@ -82,7 +82,7 @@ export class Broker {
 
   /** If a change is interrupted, says that it may have taken effect. */
   #watch(): () => void {
-    const {changes} = this.http
+    const {changes} = this.client
     let stopWatching = () => {}
     changes.onFirst = async () => {
       const {summarizeChanges} = await import('../../client/http/unknown_outcomes.js')

@@ -2,7 +2,7 @@ import * as exchanges from '../../client/api/exchanges.js'
 import * as queues from '../../client/api/queues.js'
 import {withoutStatistics} from '../../client/api/statistics.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import {type Http, path} from '../../client/http/client.js'
+import {type HttpClient, path} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
 import {print} from '../../output/streams.js'
 import type {Broker} from './broker.js'
@@ -48,10 +48,10 @@ async function printObjects(
   }
   const resource = `/${noun.replaceAll('_', '-')}`
   const at = isInVhost && settings.vhost ? resource + path`/${settings.vhost}` : resource
-  const items = await broker.send(withQuery(at, query), async (http) =>
+  const items = await broker.send(withQuery(at, query), async (client) =>
     verb === 'show'
-      ? [await http.get<JsonObject>(at, query)]
-      : http.list<JsonObject>(at, {...query, ...(noun === 'queues' && liveTotals(columns, settings.sort))}),
+      ? [await client.get<JsonObject>(at, query)]
+      : client.list<JsonObject>(at, {...query, ...(noun === 'queues' && liveTotals(columns, settings.sort))}),
   )
   print(await formatList(items, format, {...settings, columns, json}))
 }
@@ -85,28 +85,32 @@ async function readObject(
 
 async function declare(broker: Broker, words: readonly string[]): Promise<void> {
   const {noun, body, path} = await readObject(broker, words, declarable)
-  await broker.send(path, async (http) => {
-    if (noun === 'binding') await http.post(path, body, {ifLost: 'undone'})
-    else if (noun === 'vhost') await declareVhost(http, path, body)
+  await broker.send(path, async (client) => {
+    if (noun === 'binding') await client.post(path, body, {ifLost: 'undone'})
+    else if (noun === 'vhost') await declareVhost(client, path, body)
     else if (noun === 'exchange')
-      await exchanges.declareWith(http, String(body.vhost), String(body.name), () => http.put(path, body))
-    else await http.put(path, noun === 'queue' ? withQueueType(body) : body)
+      await exchanges.declareWith(client, String(body.vhost), String(body.name), () => client.put(path, body))
+    else await client.put(path, noun === 'queue' ? withQueueType(body) : body)
   })
   broker.say(`${noun} declared`)
 }
 
 /** A PUT to a virtual host that exists would erase its description and its tags. */
-async function declareVhost(http: Http, path: string, {name, tracing, default_queue_type: type}: Body): Promise<void> {
-  if (!(await vhosts.exists(http, String(name)))) {
+async function declareVhost(
+  client: HttpClient,
+  path: string,
+  {name, tracing, default_queue_type: type}: Body,
+): Promise<void> {
+  if (!(await vhosts.exists(client, String(name)))) {
     // 3.10 reads the type by another name.
-    await http.put(path, {tracing, default_queue_type: type, defaultqueuetype: type})
+    await client.put(path, {tracing, default_queue_type: type, defaultqueuetype: type})
     return
   }
   const change = {
     ...(tracing !== undefined && {tracing: parseBoolean(String(tracing))}),
     ...(type !== undefined && {default_queue_type: String(type)}),
   }
-  if (Object.keys(change).length > 0) await vhosts.update(http, String(name), change)
+  if (Object.keys(change).length > 0) await vhosts.update(client, String(name), change)
 }
 
 function parseBoolean(text: string): boolean {
@@ -121,12 +125,12 @@ async function remove(
   done: string,
 ): Promise<void> {
   const {noun, body, path} = await readObject(broker, words, known)
-  await broker.send(path, (http) =>
-    http.delete(path, {ifLost: noun === 'queue' ? fateOfQueue(http, body, done) : 'undone'}),
+  await broker.send(path, (client) =>
+    client.delete(path, {ifLost: noun === 'queue' ? fateOfQueue(client, body, done) : 'undone'}),
   )
   broker.say(`${noun} ${done}`)
 }
 
 /** Finds out what became of a queue if the answer is lost. Its messages may have come since. */
-const fateOfQueue = (http: Http, {vhost, name}: Body, done: string) =>
-  done === 'purged' ? 'unknown' : () => queues.findFateOfDeleted(http, String(vhost), String(name))
+const fateOfQueue = (client: HttpClient, {vhost, name}: Body, done: string) =>
+  done === 'purged' ? 'unknown' : () => queues.findFateOfDeleted(client, String(vhost), String(name))

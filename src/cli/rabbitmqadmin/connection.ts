@@ -1,6 +1,6 @@
 import {existsSync} from 'node:fs'
 import {devNull} from 'node:os'
-import {Http} from '../../client/http/client.js'
+import {HttpClient} from '../../client/http/client.js'
 import {profileV1} from '../../config/rabbitmqadmin/v1.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
 import {complain, remark} from '../../output/streams.js'
@@ -10,7 +10,7 @@ import {Failure} from './failures.js'
 import type {Values} from './options.js'
 
 export interface Connection {
-  http: Http
+  client: HttpClient
   /** The virtual host of rmqctl's settings, if they are in use and name one. */
   vhost: string | undefined
   /** In seconds. */
@@ -28,7 +28,7 @@ export async function connect(configuration: Configuration, env: NodeJS.ProcessE
   const settings = shared ?? (await resolveOwn(flags, env))
   const idleMs = requestTimeout * 1000
   return {
-    http: Http.connect(ignoresNames ? acceptOtherNames(settings) : settings, {
+    client: HttpClient.connect(ignoresNames ? acceptOtherNames(settings) : settings, {
       idleMs,
       connectMs: Math.min(idleMs, 10_000),
     }),

@@ -11,7 +11,7 @@ import {Failure, Refusal} from './failures.js'
 export async function exportDefinitions(broker: Broker, words: readonly string[]): Promise<void> {
   const file = expectFile(words)
   const at = pathOf(broker)
-  const definitions = await broker.send(at, (http) => http.get<JsonObject>(at))
+  const definitions = await broker.send(at, (client) => client.get<JsonObject>(at))
   await replaceFile(file, await stringify(definitions)).catch(({code}: NodeJS.ErrnoException) => {
     throw new Failure(`The file ${file} cannot be written (${code}).`)
   })
@@ -25,9 +25,9 @@ export async function importDefinitions(broker: Broker, words: readonly string[]
   const definitions = await readDefinitions(file)
   const {vhost} = broker.settings
   const exchanges = isObject(definitions) ? getItems(definitions, 'exchanges') : []
-  await broker.send(at, async (http) => {
-    await deletionMarks.clearBeforeImport(http, vhost ? exchanges.map((each) => ({...each, vhost})) : exchanges)
-    await http.post(at, definitions)
+  await broker.send(at, async (client) => {
+    await deletionMarks.clearBeforeImport(client, vhost ? exchanges.map((each) => ({...each, vhost})) : exchanges)
+    await client.post(at, definitions)
   })
   // The original has the host and the file in this order.
   broker.say(

@@ -44,7 +44,7 @@ async function run(argv: readonly string[]): Promise<void> {
   try {
     await command(broker, rest)
   } finally {
-    await broker.http.close()
+    await broker.client.close()
   }
 }
 

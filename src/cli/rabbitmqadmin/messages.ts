@@ -19,7 +19,7 @@ export async function publishMessage(broker: Broker, words: readonly string[]): 
   const body = await parseWords(words, objects.publish, broker.settings)
   const path = fillIn(objects.publish.path, body)
   const message = 'payload' in body ? body : {...body, payload: await readBase64(), payload_encoding: 'base64'}
-  const {value, source} = await broker.send(path, (http) => http.submit(path, message))
+  const {value, source} = await broker.send(path, (client) => client.submit(path, message))
   const {routed} = expectObject<{routed: boolean}>(value, {routed: 'boolean'}, source)
   broker.say(routed ? 'Message published' : 'Message published but NOT routed')
 }
@@ -40,7 +40,7 @@ export async function getMessages(broker: Broker, words: readonly string[]): Pro
     throw new Failure(`Invalid ackmode value: ${ackmode}. Valid values are: ${ackModes.join(', ')}`)
   if (file && count !== '1') throw new Refusal('Cannot get multiple messages using payload_file')
   const get = async () => {
-    const {value, source} = await broker.send(path, (http) => http.submit(path, body))
+    const {value, source} = await broker.send(path, (client) => client.submit(path, body))
     return expectList<JsonObject>(value, {}, source)
   }
   const output = async (request: Get) => {

@@ -1,22 +1,22 @@
 import {describeMissingAccess} from '../../client/api/access.js'
 import * as monitor from '../../client/api/monitor.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {type Choice, isDescending, type Snapshot} from './state.js'
 
 /** Asks the broker for what is on the screen, and for nothing else. */
-export async function look(http: Http, choice: Choice, rows: number): Promise<Snapshot> {
+export async function look(client: HttpClient, choice: Choice, rows: number): Promise<Snapshot> {
   const {vhost, filter, sort, view} = choice
   const start = performance.now()
   const [totals, nodes, {items, total}, connections, names] = await Promise.all([
-    monitor.getTotals(http),
-    monitor.listNodes(http),
-    monitor.listQueues(http, {vhost, filter, sort, isDescending: isDescending(choice), count: Math.max(1, rows)}),
-    view === 'connections' ? monitor.listConnections(http, rows) : [],
-    view === 'vhosts' ? vhosts.list(http, ['name']) : [],
+    monitor.getTotals(client),
+    monitor.listNodes(client),
+    monitor.listQueues(client, {vhost, filter, sort, isDescending: isDescending(choice), count: Math.max(1, rows)}),
+    view === 'connections' ? monitor.listConnections(client, rows) : [],
+    view === 'vhosts' ? vhosts.list(client, ['name']) : [],
   ])
-  const queues = await Promise.all(withChosen(items, choice).map((queue) => monitor.addStatistics(http, queue)))
-  const hint = total === 0 && filter === '' ? await describeMissingAccess(http, vhost) : undefined
+  const queues = await Promise.all(withChosen(items, choice).map((queue) => monitor.addStatistics(client, queue)))
+  const hint = total === 0 && filter === '' ? await describeMissingAccess(client, vhost) : undefined
   return {
     ...{totals, nodes, queues, count: total, hint, connections},
     vhosts: names.map(({name}) => name).sort(),

@@ -1,7 +1,7 @@
 import type {Received} from '../../client/api/messages.js'
 import type {Queue} from '../../client/api/queue.js'
 import * as releases from '../../client/api/versions.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import type {Row} from '../../lib/erlang/term.js'
 import type {JsonObject} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
@@ -54,11 +54,15 @@ const usualLimit = 20
  * How often the message with the most deliveries can still be put back before the broker drops it. On 4.3 a look does not
  * count.
  */
-export async function looksLeft(http: Http, queue: Queue, messages: readonly Received[]): Promise<number | undefined> {
-  if (queue.type !== 'quorum' || messages.length === 0 || (await releases.isSince(http, '4.3'))) return undefined
+export async function looksLeft(
+  client: HttpClient,
+  queue: Queue,
+  messages: readonly Received[],
+): Promise<number | undefined> {
+  if (queue.type !== 'quorum' || messages.length === 0 || (await releases.isSince(client, '4.3'))) return undefined
   const limits = [queue.arguments['x-delivery-limit'], queue.effective_policy_definition?.['delivery-limit']]
   const own = limits.filter((limit) => typeof limit === 'number')
-  const limit = own.length > 0 ? Math.min(...own) : (await releases.isSince(http, '4.0')) ? usualLimit : -1
+  const limit = own.length > 0 ? Math.min(...own) : (await releases.isSince(client, '4.0')) ? usualLimit : -1
   if (limit < 0) return undefined
   const counts = messages.map(({properties}) =>
     Number((properties as {headers?: JsonObject}).headers?.['x-delivery-count'] ?? 0),

@@ -1,5 +1,5 @@
 import {HttpError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {missingFeature} from './versions.js'
 
 /** Counts of login attempts by protocol and, if the node tracks them, by client address and user. */
@@ -13,19 +13,22 @@ export interface Attempts {
 }
 
 /** @throws ToolError (69) for releases before 3.8.10, which do not count */
-export async function list(http: Http, node: string, isBySource: boolean): Promise<Attempts[]> {
+export async function list(client: HttpClient, node: string, isBySource: boolean): Promise<Attempts[]> {
   const all = path`/auth/attempts/${node}`
-  return explainMissingCounters(http, http.list<Attempts>(isBySource ? `${all}/source` : all, {}, {protocol: 'string'}))
+  return explainMissingCounters(
+    client,
+    client.list<Attempts>(isBySource ? `${all}/source` : all, {}, {protocol: 'string'}),
+  )
 }
 
 /** Resets all counters of a node. @throws ToolError as `list` does */
-export const reset = (http: Http, node: string) =>
-  explainMissingCounters(http, http.delete(path`/auth/attempts/${node}`))
+export const reset = (client: HttpClient, node: string) =>
+  explainMissingCounters(client, client.delete(path`/auth/attempts/${node}`))
 
-async function explainMissingCounters<T>(http: Http, answer: Promise<T>): Promise<T> {
+async function explainMissingCounters<T>(client: HttpClient, answer: Promise<T>): Promise<T> {
   try {
     return await answer
   } catch (error) {
-    throw HttpError.is(error, 404) ? await missingFeature(http, 'counters of login attempts', '3.8.10') : error
+    throw HttpError.is(error, 404) ? await missingFeature(client, 'counters of login attempts', '3.8.10') : error
   }
 }

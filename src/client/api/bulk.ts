@@ -1,6 +1,6 @@
 import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import * as bindings from './bindings.js'
 import * as deletionMarks from './deletion_marks.js'
 import {noStatistics} from './statistics.js'
@@ -11,13 +11,13 @@ import {noStatistics} from './statistics.js'
  *
  * @throws HttpError (400) if the broker refuses an object; others may have been created
  */
-export const create = (http: Http, category: string, items: readonly JsonObject[]) =>
-  createTogether(http, {[category]: items})
+export const create = (client: HttpClient, category: string, items: readonly JsonObject[]) =>
+  createTogether(client, {[category]: items})
 
 /** Like `create`, for several categories. What belongs to an exchange comes right after it. */
-export async function createTogether(http: Http, all: Record<string, readonly JsonObject[]>): Promise<void> {
-  await deletionMarks.clearBeforeImport(http, all.exchanges ?? [])
-  await http.post('/definitions', all, {ifLost: 'undone'})
+export async function createTogether(client: HttpClient, all: Record<string, readonly JsonObject[]>): Promise<void> {
+  await deletionMarks.clearBeforeImport(client, all.exchanges ?? [])
+  await client.post('/definitions', all, {ifLost: 'undone'})
 }
 
 class NotMade extends ToolError {}
@@ -35,13 +35,13 @@ export const mayBeTooEarly = (error: unknown): boolean =>
  *
  * @throws ToolError (69)
  */
-export async function expectMade(http: Http, category: string, items: readonly JsonObject[]): Promise<void> {
+export async function expectMade(client: HttpClient, category: string, items: readonly JsonObject[]): Promise<void> {
   const [item] = items
-  if (!item || http.isRehearsal || (category !== 'queues' && category !== 'bindings')) return
+  if (!item || client.isRehearsal || (category !== 'queues' && category !== 'bindings')) return
   const isMade =
     category === 'queues'
-      ? await isThere(http, item)
-      : (await bindings.between(http, item as unknown as bindings.Identity)).length > 0
+      ? await isThere(client, item)
+      : (await bindings.between(client, item as unknown as bindings.Identity)).length > 0
   if (!isMade)
     throw new NotMade(
       `the broker has made none of the ${category}: it waits until as many nodes run as cluster_formation.target_cluster_size_hint says.`,
@@ -49,9 +49,9 @@ export async function expectMade(http: Http, category: string, items: readonly J
     )
 }
 
-async function isThere(http: Http, {vhost, name}: JsonObject): Promise<boolean> {
+async function isThere(client: HttpClient, {vhost, name}: JsonObject): Promise<boolean> {
   try {
-    await http.get(path`/queues/${String(vhost)}/${String(name)}`, {columns: 'name', ...noStatistics})
+    await client.get(path`/queues/${String(vhost)}/${String(name)}`, {columns: 'name', ...noStatistics})
     return true
   } catch (error) {
     // A name such as `..` cannot be part of a path.

@@ -1,4 +1,4 @@
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import {markShared} from './connections.js'
 
 export interface Channel {
@@ -28,8 +28,8 @@ export interface Channel {
   isShared?: boolean
 }
 
-export const list = async (http: Http, members: string[]) =>
+export const list = async (client: HttpClient, members: string[]) =>
   markShared(
-    await http.list<Channel>('/channels', {columns: members.join(',')}, {name: 'string'}),
+    await client.list<Channel>('/channels', {columns: members.join(',')}, {name: 'string'}),
     ({connection_details: connection}) => connection?.name,
   )

@@ -1,5 +1,5 @@
 import {groupBy} from '../../lib/text.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import type {Channel} from './channels.js'
 import * as channels from './channels.js'
 import type {Connection} from './connections.js'
@@ -40,8 +40,8 @@ export const clientMembers = [
 ] as const
 
 /** Lists the connections of all protocols, with what `listApplications` needs. */
-export const listConnections = (http: Http): Promise<Connection[]> =>
-  http.list<Connection>(
+export const listConnections = (client: HttpClient): Promise<Connection[]> =>
+  client.list<Connection>(
     '/connections',
     {columns: ['type', 'protocol', 'vhost', ...clientMembers].join()},
     {name: 'string'},
@@ -83,8 +83,8 @@ export const listWithGlobalPrefetch = (
     : all.flatMap(({global_prefetch_count: limit, connection_details: own}) => (limit && own ? [own.name] : []))
 
 /** The clients that consume from queues, by the names of the queues. */
-export async function listConsuming(http: Http, vhost: string): Promise<Map<string, Client[]>> {
-  const all = await consumers.list(http, vhost, ['queue.name', 'channel_details'])
+export async function listConsuming(client: HttpClient, vhost: string): Promise<Map<string, Client[]>> {
+  const all = await consumers.list(client, vhost, ['queue.name', 'channel_details'])
   const found = all.flatMap(({queue, channel_details: {user = '', name, connection_name: connection = name}}) =>
     isUser(user) ? [{queue: queue.name, client: {user, connection}}] : [],
   )
@@ -95,11 +95,11 @@ export async function listConsuming(http: Http, vhost: string): Promise<Map<stri
  * The clients that may publish straight to any queue of a virtual host, over the default exchange. The API does not tell to
  * which one. None if nobody has used that exchange.
  */
-export async function listPublishingDirectly(http: Http, vhost: string): Promise<Client[]> {
-  const {message_stats: stats} = (await exchanges.find(http, vhost, '')) ?? {}
+export async function listPublishingDirectly(client: HttpClient, vhost: string): Promise<Client[]> {
+  const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}
   if (!stats?.publish_in) return []
   const members = ['vhost', 'name', 'user', 'connection_details.name', 'message_stats.publish']
-  return (await channels.list(http, members))
+  return (await channels.list(client, members))
     .filter((channel) => channel.vhost === vhost && channel.message_stats?.publish && isUser(channel.user))
     .map(({user, name, connection_details: connection}) => ({user, connection: connection?.name ?? name}))
 }

@@ -1,5 +1,5 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import * as session from './session.js'
 
@@ -46,17 +46,17 @@ const nodeMembers = [
 ]
 
 /** Lists what all nodes listen on, or returns nothing if that is hidden from the user. */
-export const findListeners = async (http: Http): Promise<Listener[] | undefined> =>
-  (await http.get<Partial<Status>>('/overview', {columns: listenerMembers.join(',')}, {listeners: 'list?'})).listeners
+export const findListeners = async (client: HttpClient): Promise<Listener[] | undefined> =>
+  (await client.get<Partial<Status>>('/overview', {columns: listenerMembers.join(',')}, {listeners: 'list?'})).listeners
 
 /**
  * Lists what a node and its plugins listen on. The clustering listener appears when the node has booted.
  * @throws ToolError (77) if they are hidden from the user, (69) if the API has no statistics
  */
-export async function listListeners(http: Http, node: string): Promise<Listener[]> {
-  const listeners = await findListeners(http)
+export async function listListeners(client: HttpClient, node: string): Promise<Listener[]> {
+  const listeners = await findListeners(client)
   if (listeners) return listeners.filter((listener) => listener.node === node)
-  const user = await session.whoami(http)
+  const user = await session.whoami(client)
   if (session.seesAll(user))
     throw new ToolError(
       'the management API hides the listeners while its statistics are disabled: enable them in the configuration of the broker.',
@@ -69,31 +69,31 @@ export async function listListeners(http: Http, node: string): Promise<Listener[
 }
 
 /** A running node has booted when its clustering listener is open: only the client listeners open later. */
-export async function getBootState(http: Http, name: string): Promise<'booted' | 'booting' | 'stopped'> {
-  const listeners = await listListeners(http, name)
-  if (!(await nodes.list(http, ['name', 'running'])).some((node) => node.name === name && node.running))
+export async function getBootState(client: HttpClient, name: string): Promise<'booted' | 'booting' | 'stopped'> {
+  const listeners = await listListeners(client, name)
+  if (!(await nodes.list(client, ['name', 'running'])).some((node) => node.name === name && node.running))
     return 'stopped'
   return listeners.some(({protocol}) => /^clustering/.test(protocol)) ? 'booted' : 'booting'
 }
 
-export async function getStatus(http: Http): Promise<Status> {
-  const overview = await http.get<Status>(
+export async function getStatus(client: HttpClient): Promise<Status> {
+  const overview = await client.get<Status>(
     '/overview',
     {columns: [...overviewMembers, ...listenerMembers].join(',')},
     {listeners: 'list?'},
   )
   const members = [...nodeMembers, 'applications.name', 'applications.version']
-  return {...overview, nodes: await nodes.list(http, members), ...(await listFeatureFlags(http))}
+  return {...overview, nodes: await nodes.list(client, members), ...(await listFeatureFlags(client))}
 }
 
 /** 3.10.8 shows feature flags only to administrators. */
-async function listFeatureFlags(http: Http): Promise<Pick<Status, 'feature_flags'>> {
+async function listFeatureFlags(client: HttpClient): Promise<Pick<Status, 'feature_flags'>> {
   try {
-    return {feature_flags: await http.list<FeatureFlag>('/feature-flags', {}, {name: 'string'})}
+    return {feature_flags: await client.list<FeatureFlag>('/feature-flags', {}, {name: 'string'})}
   } catch (error) {
     if (HttpError.is(error, 401)) return {}
     throw error
   }
 }
 
-export const rename = (http: Http, name: string) => http.put('/cluster-name', {name})
+export const rename = (client: HttpClient, name: string) => client.put('/cluster-name', {name})

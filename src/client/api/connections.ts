@@ -1,7 +1,7 @@
 import {setTimeout} from 'node:timers/promises'
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {ConnectionNotFound} from './broker_errors.js'
 import {noStatistics} from './statistics.js'
 import * as releases from './versions.js'
@@ -67,9 +67,9 @@ export function markShared<T extends {node: string}>(items: T[], nameOf: (item: 
   return shared.size === 0 ? items : items.map((item) => ({...item, isShared: shared.has(nameOf(item))}))
 }
 
-const fetch = async (http: Http, members: string[]) =>
+const fetch = async (client: HttpClient, members: string[]) =>
   markShared(
-    await http.list<Connection>('/connections', {columns: [...new Set(members)].join(',')}, connectionShape),
+    await client.list<Connection>('/connections', {columns: [...new Set(members)].join(',')}, connectionShape),
     ({name}) => name,
   )
 
@@ -77,8 +77,8 @@ const fetch = async (http: Http, members: string[]) =>
  * Lists the AMQP connections of clients, as rabbitmqctl does. The API also lists streams, MQTT and internal
  * connections.
  */
-export async function list(http: Http, members: string[]): Promise<Connection[]> {
-  const all = await fetch(http, [...members, 'protocol', 'type'])
+export async function list(client: HttpClient, members: string[]): Promise<Connection[]> {
+  const all = await fetch(client, [...members, 'protocol', 'type'])
   // 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them.
   return all.filter(({protocol, type}) => type === 'network' && protocol?.startsWith('AMQP'))
 }
@@ -88,8 +88,8 @@ export async function list(http: Http, members: string[]): Promise<Connection[]>
  * Without statistics the API asks the connections themselves up to 4.2. From 4.3 on it lists only connections that are
  * in the statistics, which are usually up to 5 seconds old.
  */
-export async function listOpen(http: Http, where: {vhost: string} | {node: string}): Promise<string[]> {
-  const all = await http.list<Connection>(
+export async function listOpen(client: HttpClient, where: {vhost: string} | {node: string}): Promise<string[]> {
+  const all = await client.list<Connection>(
     '/connections',
     {...noStatistics, columns: 'name,vhost,node'},
     {name: 'string'},
@@ -100,11 +100,11 @@ export async function listOpen(http: Http, where: {vhost: string} | {node: strin
 
 /** Adds to items the name that the client has given its connection. The API has it only in the list of connections. */
 export async function withClientNames<T extends {user_provided_name?: string}>(
-  http: Http,
+  client: HttpClient,
   items: readonly T[],
   connectionOf: (item: T) => string | undefined,
 ): Promise<T[]> {
-  const all = await http.list<Connection>('/connections', {columns: 'name,user_provided_name'}, {name: 'string'})
+  const all = await client.list<Connection>('/connections', {columns: 'name,user_provided_name'}, {name: 'string'})
   const names = new Map(all.map(({name, user_provided_name: own}) => [name, own]))
   return items.map((item) => {
     const own = names.get(connectionOf(item) ?? '')
@@ -122,26 +122,26 @@ export interface Reason {
  * A header cannot hold control characters or more than 4096 bytes, nor begin or end with a space. Up to 3.11 the broker
  * reads it as UTF-8, from 3.12 on as Latin-1.
  */
-export async function reason(http: Http, explanation: string): Promise<Reason> {
+export async function reason(client: HttpClient, explanation: string): Promise<Reason> {
   const line = [...explanation.replace(/[^\P{Cc}\t]+/gu, ' ')].slice(0, 1000).join('').trim()
-  const isLatin = /[^\0-\x7f]/.test(line) && (await releases.isSince(http, '3.12'))
+  const isLatin = /[^\0-\x7f]/.test(line) && (await releases.isSince(client, '3.12'))
   if (!isLatin) return {header: Buffer.from(line).toString('latin1'), text: line}
   const text = line.replace(/[^\0-\xff]/gu, '?')
   return {header: text, text}
 }
 
 /** Finds the names of connections by the address of their client, such as `10.0.0.5:50123`, or by the name that it uses. */
-export async function findByClient(http: Http, client: string): Promise<string[]> {
-  const all = await http.list<Connection>('/connections', {columns: 'name,user_provided_name'}, {name: 'string'})
+export async function findByClient(client: HttpClient, clientName: string): Promise<string[]> {
+  const all = await client.list<Connection>('/connections', {columns: 'name,user_provided_name'}, {name: 'string'})
   return all
-    .filter(({name, user_provided_name: own}) => own === client || name.startsWith(`${client} -> `))
+    .filter(({name, user_provided_name: own}) => own === clientName || name.startsWith(`${clientName} -> `))
     .map(({name}) => name)
 }
 
 /** @throws ConnectionNotFound */
-export async function close(http: Http, name: string, {header}: Reason): Promise<void> {
+export async function close(client: HttpClient, name: string, {header}: Reason): Promise<void> {
   try {
-    await http.delete(`${path`/connections/${name}`}?disable_stats=true`, {headers: {'x-reason': header}})
+    await client.delete(`${path`/connections/${name}`}?disable_stats=true`, {headers: {'x-reason': header}})
   } catch (error) {
     throw HttpError.is(error, 404) ? new ConnectionNotFound(name) : error
   }
@@ -151,13 +151,13 @@ export async function close(http: Http, name: string, {header}: Reason): Promise
  * Closes the connections one by one. A connection that is already gone counts as closed.
  * @throws ToolError (3) if only some could be closed
  */
-export async function closeAll(http: Http, names: string[], why: Reason, delayMs: number): Promise<void> {
-  http.changes.expected = names.length
+export async function closeAll(client: HttpClient, names: string[], why: Reason, delayMs: number): Promise<void> {
+  client.changes.expected = names.length
   const failures: ToolError[] = []
   for (const [i, name] of names.entries()) {
     if (i > 0 && delayMs > 0) await setTimeout(delayMs)
     try {
-      await close(http, name, why)
+      await close(client, name, why)
     } catch (error) {
       if (error instanceof ConnectionNotFound) continue
       if (!(error instanceof ToolError)) throw error
@@ -174,23 +174,23 @@ function throwPartialFailure(closed: number, all: number, first: ToolError): nev
 }
 
 /** @throws ToolError (69) if the release cannot do this */
-export async function closeForUser(http: Http, username: string, {header}: Reason): Promise<void> {
+export async function closeForUser(client: HttpClient, username: string, {header}: Reason): Promise<void> {
   try {
-    await http.delete(path`/connections/username/${username}`, {
+    await client.delete(path`/connections/username/${username}`, {
       headers: {'x-reason': header},
       // A second request would also close clients that have reconnected since.
       ifLost: 'unknown',
     })
   } catch (error) {
     if (HttpError.is(error, 404, 405))
-      throw await releases.missingFeature(http, 'a way to close all connections of a user', '3.10.8')
+      throw await releases.missingFeature(client, 'a way to close all connections of a user', '3.10.8')
     throw error
   }
 }
 
 /** @param protocol matches the name and version, such as `MQTT 3.1.1` */
-export async function listByProtocol(http: Http, protocol: RegExp, members: string[]): Promise<Connection[]> {
-  const all = await fetch(http, [...members, 'protocol'])
+export async function listByProtocol(client: HttpClient, protocol: RegExp, members: string[]): Promise<Connection[]> {
+  const all = await fetch(client, [...members, 'protocol'])
   return all.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
 }
 
@@ -198,16 +198,16 @@ export async function listByProtocol(http: Http, protocol: RegExp, members: stri
  * Counts the client connections on a node as rabbitmqctl does: AMQP connections and, from 3.12 on, also streams and
  * MQTT.
  */
-export async function countOnNode(http: Http, node: string, release: string): Promise<number> {
+export async function countOnNode(client: HttpClient, node: string, release: string): Promise<number> {
   const members = ['node', 'protocol', 'type']
   const all = releases.isAtLeast(release, '3.12')
-    ? await http.list<Connection>('/connections', {columns: members.join()})
-    : await list(http, members)
+    ? await client.list<Connection>('/connections', {columns: members.join()})
+    : await list(client, members)
   return all.filter((connection) => connection.node === node && connection.type !== 'direct').length
 }
 
 /** Lists AMQP 1.0 connections. Releases before 4.0 return one item per session, all with the name of the connection. */
-export async function listAmqp10(http: Http, members: string[]): Promise<Connection[]> {
-  const all = await listByProtocol(http, /^AMQP 1[.-]0$/, [...members, 'name', 'node'])
+export async function listAmqp10(client: HttpClient, members: string[]): Promise<Connection[]> {
+  const all = await listByProtocol(client, /^AMQP 1[.-]0$/, [...members, 'name', 'node'])
   return [...new Map(all.map((each) => [JSON.stringify([each.node, each.name]), each])).values()]
 }

@@ -2,7 +2,7 @@ import {setTimeout} from 'node:timers/promises'
 
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {remark} from '../../output/streams.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import type {Outcome} from '../http/unknown_outcomes.js'
 import {type DefaultPermissions, getDefaultPermissions} from './default_users.js'
 import * as session from './session.js'
@@ -33,16 +33,16 @@ export class CreatorPermissionsLeft extends ToolError {
  * @throws the error of `create`; CreatorPermissionsLeft
  */
 export async function withoutCreatorPermissions(
-  http: Http,
+  client: HttpClient,
   vhosts: readonly string[],
   create: (ifLost: () => Promise<Outcome>) => Promise<unknown>,
 ): Promise<void> {
-  const {name: caller} = await session.whoami(http)
-  const defaults = await getDefaultPermissions(http, caller).catch(() => undefined)
-  const resetAll = () => resetPermissions(http, vhosts, caller, defaults)
+  const {name: caller} = await session.whoami(client)
+  const defaults = await getDefaultPermissions(client, caller).catch(() => undefined)
+  const resetAll = () => resetPermissions(client, vhosts, caller, defaults)
   try {
     await create(async () => {
-      await awaitGrants(http, vhosts, caller)
+      await awaitGrants(client, vhosts, caller)
       return 'undone'
     })
   } catch (error) {
@@ -58,7 +58,7 @@ export async function withoutCreatorPermissions(
 }
 
 async function resetPermissions(
-  http: Http,
+  client: HttpClient,
   vhosts: readonly string[],
   caller: string,
   defaults: DefaultPermissions | undefined,
@@ -69,7 +69,7 @@ async function resetPermissions(
     try {
       const grant = path`/permissions/${vhost}/${caller}`
       const permissions = defaults?.(vhost)
-      await (permissions ? http.put(grant, permissions) : http.delete(grant))
+      await (permissions ? client.put(grant, permissions) : client.delete(grant))
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
       // The virtual host was not created, or the caller is not an internal user and got no permissions.
@@ -87,11 +87,11 @@ type Grant = Record<'user' | 'vhost' | 'configure' | 'write' | 'read', string>
 const grantTimeoutMs = 5000
 
 /** The broker finishes an import after its connection is lost. Its grant comes last, and must not follow the reset. */
-async function awaitGrants(http: Http, vhosts: readonly string[], caller: string): Promise<void> {
+async function awaitGrants(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
   for (const end = Date.now() + grantTimeoutMs; Date.now() < end; await setTimeout(100)) {
-    const existing = await http.list<{name: string}>('/vhosts', {columns: 'name', ...noStatistics})
+    const existing = await client.list<{name: string}>('/vhosts', {columns: 'name', ...noStatistics})
     const created = existing.filter(({name}) => vhosts.includes(name))
-    const grants = await http.list<Grant>('/permissions')
+    const grants = await client.list<Grant>('/permissions')
     const granted = new Set(grants.filter((grant) => grant.user === caller && isFull(grant)).map(({vhost}) => vhost))
     if (created.every(({name}) => granted.has(name))) return
   }

@@ -1,7 +1,7 @@
 import {lookUp, parseTerm, textOf} from '../../lib/erlang/parse.js'
 import {getPairs, isList, type Term} from '../../lib/erlang/term.js'
 import {HttpError} from '../../lib/errors.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import {compileBytePattern} from './byte_pattern.js'
 
 /** Returns the permissions that a user gets in a new virtual host, or `undefined` if it gets none. */
@@ -13,8 +13,8 @@ export type DefaultPermissions = (vhost: string) => Record<'configure' | 'write'
  *
  * @throws ToolError or SyntaxError if the configuration cannot be read
  */
-export async function getDefaultPermissions(http: Http, username: string): Promise<DefaultPermissions> {
-  const text = await http.text('/config/effective').catch((error) => {
+export async function getDefaultPermissions(client: HttpClient, username: string): Promise<DefaultPermissions> {
+  const text = await client.text('/config/effective').catch((error) => {
     if (HttpError.is(error, 404)) return ''
     throw error
   })

@@ -1,7 +1,7 @@
 import {byBytes} from '../../lib/byte_order.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {canonical, isObject, type Json, type JsonObject} from '../../lib/json.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import {VhostNotFound} from './broker_errors.js'
 import {CreatorPermissionsLeft, withoutCreatorPermissions} from './creator_permissions.js'
 import * as deletionMarks from './deletion_marks.js'
@@ -38,11 +38,11 @@ const categoriesShape = Object.fromEntries(Object.keys(keys).map((category) => [
  * @param vhost export only this virtual host
  * @throws VhostNotFound
  */
-export async function exportAll(http: Http, vhost?: string): Promise<Definitions> {
+export async function exportAll(client: HttpClient, vhost?: string): Promise<Definitions> {
   // On 4.x the export of a single virtual host is broken JSON if its name is not ASCII, so everything is exported.
   const [whole, known] = await Promise.all([
-    http.get<Record<string, JsonObject[]>>('/definitions', {}, categoriesShape),
-    vhosts.list(http, ['name', 'metadata']),
+    client.get<Record<string, JsonObject[]>>('/definitions', {}, categoriesShape),
+    vhosts.list(client, ['name', 'metadata']),
   ])
   if (vhost !== undefined && !known.some(({name}) => name === vhost)) throw new VhostNotFound(vhost)
   const all = vhost === undefined ? whole : selectVhost(whole, vhost)
@@ -97,18 +97,18 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
  *
  * @throws VhostNotFound, on 3.x; ToolError (69) with the text of the broker; CreatorPermissionsLeft (3)
  */
-export async function importAll(http: Http, definitions: JsonObject): Promise<void> {
-  const existing = new Set((await vhosts.list(http, ['name'])).map(({name}) => name))
+export async function importAll(client: HttpClient, definitions: JsonObject): Promise<void> {
+  const existing = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
   const added = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
   const rest = {...repairOperatorPolicies(definitions)}
-  await deletionMarks.clearBeforeImport(http, getItems(definitions, 'exchanges'))
+  await deletionMarks.clearBeforeImport(client, getItems(definitions, 'exchanges'))
   let left: CreatorPermissionsLeft | undefined
   try {
     if (added.length > 0) {
-      left = await importNewVhosts(http, added, getItems(definitions, 'permissions'))
+      left = await importNewVhosts(client, added, getItems(definitions, 'permissions'))
       rest.vhosts = (definitions.vhosts as JsonObject[]).filter((item) => !added.includes(item))
     }
-    await http.post('/definitions', rest)
+    await client.post('/definitions', rest)
   } catch (error) {
     if (HttpError.is(error, 400)) throw toRefusal(error.reason, added.length > 0)
     if (HttpError.is(error, 500))
@@ -119,14 +119,14 @@ export async function importAll(http: Http, definitions: JsonObject): Promise<vo
 }
 
 /** @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite */
-async function importNewVhosts(http: Http, items: JsonObject[], permissions: JsonObject[]) {
+async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
   const names = items.map(({name}) => String(name))
   try {
-    await withoutCreatorPermissions(http, names, (ifLost) => http.post('/definitions', {vhosts: items}, {ifLost}))
+    await withoutCreatorPermissions(client, names, (ifLost) => client.post('/definitions', {vhosts: items}, {ifLost}))
     return undefined
   } catch (error) {
     if (!(error instanceof CreatorPermissionsLeft)) throw error
-    const {name: caller} = await session.whoami(http)
+    const {name: caller} = await session.whoami(client)
     const isOverwritten = (name: string) => permissions.some(({user, vhost}) => user === caller && vhost === name)
     return error.vhosts.every(isOverwritten) ? undefined : error
   }
@@ -142,8 +142,8 @@ export const getItems = (definitions: JsonObject, category: string): JsonObject[
  * Whether an import is known to change nothing, by a comparison with `GET /api/definitions`. A field or a category that
  * the export does not have counts as changed.
  */
-export async function areImported(http: Http, definitions: JsonObject): Promise<boolean> {
-  const exported = await exportAll(http)
+export async function areImported(client: HttpClient, definitions: JsonObject): Promise<boolean> {
+  const exported = await exportAll(client)
   return Object.entries(repairOperatorPolicies(definitions)).every(([category, items]) => {
     // Other fields describe the export, such as `rabbit_version`.
     if (!Object.hasOwn(keys, category)) return !Array.isArray(items) || items.length === 0

@@ -1,6 +1,6 @@
 import {HttpError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {ifThere} from './broker_errors.js'
 import * as parameters from './parameters.js'
 
@@ -18,22 +18,22 @@ export interface Mark {
 }
 
 /** Lists the marks of all virtual hosts that the user can see. That needs the policymaker tag. */
-export const list = (http: Http) => http.list<Mark>(path`/parameters/${component}`, {}, {name: 'string'})
+export const list = (client: HttpClient) => client.list<Mark>(path`/parameters/${component}`, {}, {name: 'string'})
 
 /** Lets the broker create exchanges again. */
-export async function clear(http: Http, isMeant: (mark: Mark) => boolean): Promise<void> {
-  for (const {vhost, name} of (await list(http)).filter(isMeant))
-    await ifThere(parameters.clear(http, {vhost, component, name}))
+export async function clear(client: HttpClient, isMeant: (mark: Mark) => boolean): Promise<void> {
+  for (const {vhost, name} of (await list(client)).filter(isMeant))
+    await ifThere(parameters.clear(client, {vhost, component, name}))
 }
 
 /**
  * Clears the marks of the exchanges that an import is about to create. It does nothing for a user who may not see marks,
  * whose import the broker refuses too.
  */
-export async function clearBeforeImport(http: Http, exchanges: readonly JsonObject[]): Promise<void> {
+export async function clearBeforeImport(client: HttpClient, exchanges: readonly JsonObject[]): Promise<void> {
   if (exchanges.length === 0) return
   try {
-    await clear(http, (mark) => exchanges.some(({vhost, name}) => vhost === mark.vhost && name === mark.name))
+    await clear(client, (mark) => exchanges.some(({vhost, name}) => vhost === mark.vhost && name === mark.name))
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
   }

@@ -1,5 +1,5 @@
 import {HttpError} from '../../lib/errors.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import {featureMissingFromApi} from './versions.js'
 
 /**
@@ -8,20 +8,20 @@ import {featureMissingFromApi} from './versions.js'
  *
  * @throws ToolError (69) if the release does not have it
  */
-export async function getText(http: Http): Promise<string> {
+export async function getText(client: HttpClient): Promise<string> {
   try {
-    return await http.text('/config/effective')
+    return await client.text('/config/effective')
   } catch (error) {
     if (HttpError.is(error, 404))
-      throw await featureMissingFromApi(http, "a node's application environment in its API", '3.10.13')
+      throw await featureMissingFromApi(client, "a node's application environment in its API", '3.10.13')
     throw error
   }
 }
 
 /** Returns undefined if the user may not see it or the release does not have it. */
-export async function getTextIfAny(http: Http): Promise<string | undefined> {
+export async function getTextIfAny(client: HttpClient): Promise<string | undefined> {
   try {
-    return await http.text('/config/effective')
+    return await client.text('/config/effective')
   } catch (error) {
     if (HttpError.is(error, 401, 404)) return undefined
     throw error

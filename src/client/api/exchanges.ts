@@ -1,7 +1,7 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellWords} from '../../lib/shell_quote.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {ExchangeNotFound} from './broker_errors.js'
 import * as deletionMarks from './deletion_marks.js'
 import * as session from './session.js'
@@ -26,19 +26,19 @@ export interface Exchange {
  * @param members the members to ask for
  * @throws ToolError (77) if the virtual host may exist but is hidden from the user
  */
-export const list = (http: Http, vhost: string, members: string[]) =>
-  vhosts.listContentsIfAny(http, vhost, 'exchanges', (from, ...more) =>
-    http.list<Exchange>(from, {columns: [...members, ...more].join(), ...noStatistics}, {name: 'string'}),
+export const list = (client: HttpClient, vhost: string, members: string[]) =>
+  vhosts.listContentsIfAny(client, vhost, 'exchanges', (from, ...more) =>
+    client.list<Exchange>(from, {columns: [...members, ...more].join(), ...noStatistics}, {name: 'string'}),
   )
 
 /** Lists the names of the exchanges in all virtual hosts. */
-export const listEverywhere = (http: Http) =>
-  http.list<{vhost: string; name: string}>('/exchanges', {columns: 'vhost,name'}, {name: 'string', vhost: 'string'})
+export const listEverywhere = (client: HttpClient) =>
+  client.list<{vhost: string; name: string}>('/exchanges', {columns: 'vhost,name'}, {name: 'string', vhost: 'string'})
 
 /** The types of exchanges that the broker knows, also those of its plugins. */
-export const listTypes = async (http: Http): Promise<string[]> =>
+export const listTypes = async (client: HttpClient): Promise<string[]> =>
   (
-    await http.get<{exchange_types: {name: string}[]}>(
+    await client.get<{exchange_types: {name: string}[]}>(
       '/overview',
       {columns: 'exchange_types.name', ...noStatistics},
       {exchange_types: 'list'},
@@ -46,22 +46,22 @@ export const listTypes = async (http: Http): Promise<string[]> =>
   ).exchange_types.map(({name}) => name)
 
 /** One exchange, or nothing. The default exchange, which has no name, is called `amq.default` in a path. After a 404 it asks for the virtual host too. */
-export async function find(http: Http, vhost: string, name: string): Promise<Exchange | undefined> {
+export async function find(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
   try {
-    return await http.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, {}, {name: 'string'})
+    return await client.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, {}, {name: 'string'})
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    if (await vhosts.exists(http, vhost)) return undefined
-    throw await vhosts.explainNotFound(http, vhost)
+    if (await vhosts.exists(client, vhost)) return undefined
+    throw await vhosts.explainNotFound(client, vhost)
   }
 }
 
 /** The exchange that gets the messages which no binding matches, if there is one: by an argument or by a policy. */
-export async function alternateOf(http: Http, vhost: string, exchange: Exchange): Promise<string | undefined> {
+export async function alternateOf(client: HttpClient, vhost: string, exchange: Exchange): Promise<string | undefined> {
   const own = exchange.arguments['alternate-exchange']
   if (own !== undefined) return String(own)
   if (!exchange.policy) return undefined
-  const policy = await http.get<{definition: JsonObject}>(path`/policies/${vhost}/${exchange.policy}`)
+  const policy = await client.get<{definition: JsonObject}>(path`/policies/${vhost}/${exchange.policy}`)
   const alternate = policy.definition['alternate-exchange']
   return alternate === undefined ? undefined : String(alternate)
 }
@@ -73,21 +73,26 @@ export type Declaration = Pick<Exchange, 'type' | 'durable' | 'auto_delete' | 'i
  * Creates an exchange. One that is there stays as it is, and the API says so only for some members.
  * @throws ToolError (77) if an interrupted deletion is in the way, and the user may not clear its mark
  */
-export async function declare(http: Http, vhost: string, name: string, exchange: Declaration): Promise<void> {
+export async function declare(client: HttpClient, vhost: string, name: string, exchange: Declaration): Promise<void> {
   session.expectOneLine(name)
-  await declareWith(http, vhost, name, () => put(http, vhost, name, exchange))
+  await declareWith(client, vhost, name, () => put(client, vhost, name, exchange))
 }
 
 /**
  * Like `declare`, for a caller that builds the request itself.
  * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again after a mark was cleared
  */
-export async function declareWith(http: Http, vhost: string, name: string, send: () => Promise<number>): Promise<void> {
+export async function declareWith(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  send: () => Promise<number>,
+): Promise<void> {
   const isCalledNew = (await send()) === 201
   // A failed check is no reason to report the declaration as failed.
-  if (!isCalledNew || http.isRehearsal || (await find(http, vhost, name).catch(() => true))) return
+  if (!isCalledNew || client.isRehearsal || (await find(client, vhost, name).catch(() => true))) return
   try {
-    await deletionMarks.clear(http, (mark) => mark.vhost === vhost && mark.name === name)
+    await deletionMarks.clear(client, (mark) => mark.vhost === vhost && mark.name === name)
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
     throw new ToolError(
@@ -98,13 +103,13 @@ export async function declareWith(http: Http, vhost: string, name: string, send:
   await send()
 }
 
-async function put(http: Http, vhost: string, name: string, exchange: Declaration): Promise<number> {
+async function put(client: HttpClient, vhost: string, name: string, exchange: Declaration): Promise<number> {
   try {
-    return await http.put(path`/exchanges/${vhost}/${name}`, exchange)
+    return await client.put(path`/exchanges/${vhost}/${name}`, exchange)
   } catch (error) {
     throw HttpError.is(error, 404)
-      ? await vhosts.explainNotFound(http, vhost)
-      : await session.withPermissionHint(http, vhost, error)
+      ? await vhosts.explainNotFound(client, vhost)
+      : await session.withPermissionHint(client, vhost, error)
   }
 }
 
@@ -112,17 +117,17 @@ async function put(http: Http, vhost: string, name: string, exchange: Declaratio
  * Deletes an exchange with its bindings.
  * @throws ExchangeNotFound; ToolError (65) for one that is in use
  */
-export async function remove(http: Http, vhost: string, name: string, ifUnused = false): Promise<void> {
+export async function remove(client: HttpClient, vhost: string, name: string, ifUnused = false): Promise<void> {
   session.expectOneLine(name)
-  if (!(await find(http, vhost, name))) throw new ExchangeNotFound(name)
+  if (!(await find(client, vhost, name))) throw new ExchangeNotFound(name)
   // 4.x answers 500 in place of this reason when the name of the virtual host is not ASCII.
-  const bound = ifUnused ? await http.list(path`/exchanges/${vhost}/${name}/bindings/source`) : []
+  const bound = ifUnused ? await client.list(path`/exchanges/${vhost}/${name}/bindings/source`) : []
   if (bound.length > 0) throw new ToolError(`exchange '${name}' in vhost '${vhost}' has bindings.`, 'dataError')
   try {
-    await http.delete(`${path`/exchanges/${vhost}/${name}`}${ifUnused ? '?if-unused=true' : ''}`)
+    await client.delete(`${path`/exchanges/${vhost}/${name}`}${ifUnused ? '?if-unused=true' : ''}`)
   } catch (error) {
     if (HttpError.is(error, 404)) throw new ExchangeNotFound(name)
     if (HttpError.is(error, 400)) throw new ToolError(`${error.reason}.`, 'dataError')
-    throw await session.withPermissionHint(http, vhost, error)
+    throw await session.withPermissionHint(client, vhost, error)
   }
 }

@@ -1,5 +1,5 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {FeatureFlagUnsupported} from './broker_errors.js'
 import * as nodeVersions from './node_versions.js'
 import {missingFeature} from './versions.js'
@@ -23,7 +23,8 @@ export interface DeprecatedFeature {
   doc_url: string
 }
 
-export const listFlags = (http: Http) => http.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'})
+export const listFlags = (client: HttpClient) =>
+  client.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'})
 
 /** 3.13 has a flag of this name too, so 4.2.5 enables it in a mixed cluster. Some nodes then refuse every login. */
 const khepri = 'khepri_db'
@@ -36,8 +37,8 @@ const khepri = 'khepri_db'
  * @throws FeatureFlagUnsupported; ToolError (64) for an experimental flag, (69) with the text of the broker, or for
  * `khepri_db` unless all nodes are known to run the same version
  */
-export async function enableFlag(http: Http, name: string, hasOptedIn: boolean): Promise<void> {
-  const flag = (await listFlags(http)).find((each) => each.name === name)
+export async function enableFlag(client: HttpClient, name: string, hasOptedIn: boolean): Promise<void> {
+  const flag = (await listFlags(client)).find((each) => each.name === name)
   if (!flag) throw new FeatureFlagUnsupported(name)
   if (flag.stability === 'experimental' && !hasOptedIn) {
     throw new ToolError(
@@ -47,8 +48,8 @@ export async function enableFlag(http: Http, name: string, hasOptedIn: boolean):
       {layout: 'block'},
     )
   }
-  if (name === khepri && flag.state !== 'enabled') await assertSameVersion(http, `feature flag ${name}`)
-  await enable(http, name)
+  if (name === khepri && flag.state !== 'enabled') await assertSameVersion(client, `feature flag ${name}`)
+  await enable(client, name)
 }
 
 /**
@@ -58,21 +59,23 @@ export async function enableFlag(http: Http, name: string, hasOptedIn: boolean):
  * @throws FeatureFlagUnsupported if a node lacks one of them; ToolError (69) unless all nodes are known to run the same
  * version, or with the text of the broker
  */
-export async function enableAllFlags(http: Http): Promise<string[]> {
-  const pending = (await listFlags(http)).filter(({state, stability}) => stability === 'stable' && state !== 'enabled')
+export async function enableAllFlags(client: HttpClient): Promise<string[]> {
+  const pending = (await listFlags(client)).filter(
+    ({state, stability}) => stability === 'stable' && state !== 'enabled',
+  )
   if (pending.length === 0) return []
   const unavailable = pending.find(({state}) => state === 'unavailable')
   if (unavailable) throw new FeatureFlagUnsupported(unavailable.name)
   // The state is not enough: while the old nodes are down, 4.2.5 reports the flags that they lack as disabled.
-  await assertSameVersion(http, 'all feature flags')
+  await assertSameVersion(client, 'all feature flags')
   // If the broker refuses another flag, the metadata has not been migrated yet.
   const names = pending.map(({name}) => name).sort((one, other) => Number(one === khepri) - Number(other === khepri))
-  for (const name of names) await enable(http, name)
+  for (const name of names) await enable(client, name)
   return names
 }
 
-async function assertSameVersion(http: Http, subject: string): Promise<void> {
-  const mismatch = nodeVersions.findMismatch(await nodeVersions.listWhenReported(http))
+async function assertSameVersion(client: HttpClient, subject: string): Promise<void> {
+  const mismatch = nodeVersions.findMismatch(await nodeVersions.listWhenReported(client))
   if (mismatch === undefined) return
   throw new ToolError(
     `cannot enable ${subject} while ${mismatch}: all nodes must be running and report the same version.`,
@@ -80,9 +83,9 @@ async function assertSameVersion(http: Http, subject: string): Promise<void> {
   )
 }
 
-async function enable(http: Http, name: string): Promise<void> {
+async function enable(client: HttpClient, name: string): Promise<void> {
   try {
-    await http.put(path`/feature-flags/${name}/enable`, {name})
+    await client.put(path`/feature-flags/${name}/enable`, {name})
   } catch (error) {
     if (!HttpError.is(error, 400)) throw error
     if (error.reason === 'unsupported') throw new FeatureFlagUnsupported(name)
@@ -94,14 +97,14 @@ async function enable(http: Http, name: string): Promise<void> {
  * @param which all features that the broker knows, or only those in use
  * @throws ToolError (69) for releases before 3.13
  */
-export async function listDeprecated(http: Http, which: 'all' | 'used'): Promise<DeprecatedFeature[]> {
+export async function listDeprecated(client: HttpClient, which: 'all' | 'used'): Promise<DeprecatedFeature[]> {
   try {
-    return await http.list<DeprecatedFeature>(
+    return await client.list<DeprecatedFeature>(
       `/deprecated-features${which === 'used' ? '/used' : ''}`,
       {},
       {name: 'string'},
     )
   } catch (error) {
-    throw HttpError.is(error, 404) ? await missingFeature(http, 'a list of deprecated features', '3.13') : error
+    throw HttpError.is(error, 404) ? await missingFeature(client, 'a list of deprecated features', '3.13') : error
   }
 }

@@ -1,7 +1,7 @@
 import pRetry from 'p-retry'
 
 import {HttpError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {LinkNotFound, PluginDisabled} from './broker_errors.js'
 
 /** The connection of an exchange or a queue to its upstream. */
@@ -30,10 +30,14 @@ export interface Link {
  * @param which all links of the cluster, or those that are neither running nor starting
  * @throws ToolError (69) if the management plugin of federation is disabled
  */
-export async function list(http: Http, which: 'all' | 'down'): Promise<Link[]> {
+export async function list(client: HttpClient, which: 'all' | 'down'): Promise<Link[]> {
   try {
     return await retryOn500(() =>
-      http.list<Link>(which === 'all' ? '/federation-links' : '/federation-links/state/down/', {}, {status: 'string?'}),
+      client.list<Link>(
+        which === 'all' ? '/federation-links' : '/federation-links/state/down/',
+        {},
+        {status: 'string?'},
+      ),
     )
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
@@ -49,11 +53,11 @@ const retryOn500 = <T>(ask: () => Promise<T>): Promise<T> =>
   pRetry(ask, {retries: 5, minTimeout: 250, shouldRetry: ({error}) => HttpError.is(error, 500)})
 
 /** @throws LinkNotFound */
-export async function restart(http: Http, node: string, id: string): Promise<void> {
-  const link = (await list(http, 'all')).find((each) => each.id === id && each.node === node)
+export async function restart(client: HttpClient, node: string, id: string): Promise<void> {
+  const link = (await list(client, 'all')).find((each) => each.id === id && each.node === node)
   if (!link) throw new LinkNotFound(id)
   try {
-    await http.delete(path`/federation-links/vhost/${link.vhost}/${id}/${node}/restart`, {ifLost: 'unknown'})
+    await client.delete(path`/federation-links/vhost/${link.vhost}/${id}/${node}/restart`, {ifLost: 'unknown'})
   } catch (error) {
     throw HttpError.is(error, 404) ? new LinkNotFound(id) : error
   }

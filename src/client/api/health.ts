@@ -1,5 +1,5 @@
 import {HttpError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
 import {isSince, missingFeature} from './versions.js'
 import * as vhosts from './vhosts.js'
@@ -64,9 +64,9 @@ export type Result = ({passed: true} | {passed: false}) & Details
  *
  * @throws HttpError for any status but 200 and 503, such as 404 if the release does not have the check
  */
-export async function runCheck(http: Http, check: string): Promise<Result> {
+export async function runCheck(client: HttpClient, check: string): Promise<Result> {
   try {
-    return {...(await http.get<Details>(`/health/checks${check}`, {}, detailsShape)), passed: true}
+    return {...(await client.get<Details>(`/health/checks${check}`, {}, detailsShape)), passed: true}
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed')
       return {...(error.body as unknown as Details), passed: false}
@@ -75,25 +75,25 @@ export async function runCheck(http: Http, check: string): Promise<Result> {
 }
 
 /** Runs a check that nothing can replace. @throws ToolError (69) if the release does not have it */
-async function requireCheck(http: Http, check: string, feature: string, since: string): Promise<Result> {
+async function requireCheck(client: HttpClient, check: string, feature: string, since: string): Promise<Result> {
   try {
-    return await runCheck(http, check)
+    return await runCheck(client, check)
   } catch (error) {
     // 3.10.8 answers 400 to an unknown path that contains anything but letters.
-    const isRefused = HttpError.is(error, 400, 404) && !(await isSince(http, since))
-    throw isRefused ? await missingFeature(http, feature, since) : error
+    const isRefused = HttpError.is(error, 400, 404) && !(await isSince(client, since))
+    throw isRefused ? await missingFeature(client, feature, since) : error
   }
 }
 
 /** Runs a check that has a substitute on older releases. */
 async function runCheckOr<T>(
-  http: Http,
+  client: HttpClient,
   check: string,
   read: (result: Result) => T,
   fallback: () => Promise<T>,
 ): Promise<T> {
   try {
-    return read(await runCheck(http, check))
+    return read(await runCheck(client, check))
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
     return fallback()
@@ -101,54 +101,64 @@ async function runCheckOr<T>(
 }
 
 /** Lists the alarms in the cluster. 3.8.9 has no health checks, so there they come from the statistics of the nodes. */
-export const listAlarms = (http: Http): Promise<Alarm[]> =>
-  runCheckOr(http, '/alarms', readAlarms, () => listNodeAlarms(http))
+export const listAlarms = (client: HttpClient): Promise<Alarm[]> =>
+  runCheckOr(client, '/alarms', readAlarms, () => listNodeAlarms(client))
 
 /** Lists the alarms of the node that answers. */
-export const listLocalAlarms = (http: Http, node: string | undefined): Promise<Alarm[]> =>
-  runCheckOr(http, '/local-alarms', readAlarms, async () =>
-    (await listNodeAlarms(http)).filter((alarm) => alarm.node === node),
+export const listLocalAlarms = (client: HttpClient, node: string | undefined): Promise<Alarm[]> =>
+  runCheckOr(client, '/local-alarms', readAlarms, async () =>
+    (await listNodeAlarms(client)).filter((alarm) => alarm.node === node),
   )
 
-async function listNodeAlarms(http: Http): Promise<Alarm[]> {
-  const all = await nodes.list(http, ['name', 'mem_alarm', 'disk_free_alarm'])
+async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
+  const all = await nodes.list(client, ['name', 'mem_alarm', 'disk_free_alarm'])
   return all.flatMap(nodes.alarmsOf)
 }
 
 /** Lists the virtual hosts that are down on the node that answers. */
-export const listDownVhosts = (http: Http, node: string | undefined): Promise<string[]> =>
+export const listDownVhosts = (client: HttpClient, node: string | undefined): Promise<string[]> =>
   runCheckOr(
-    http,
+    client,
     '/virtual-hosts',
     (result) => (result.passed ? [] : result['virtual-hosts']),
-    () => vhosts.listDownOn(http, `${node}`),
+    () => vhosts.listDownOn(client, `${node}`),
   )
 
-export const checkCertificates = (http: Http, within: number | bigint, unit: string) =>
-  requireCheck(http, path`/certificate-expiration/${`${within}`}/${unit}`, 'a health check for certificates', '3.8.10')
+export const checkCertificates = (client: HttpClient, within: number | bigint, unit: string) =>
+  requireCheck(
+    client,
+    path`/certificate-expiration/${`${within}`}/${unit}`,
+    'a health check for certificates',
+    '3.8.10',
+  )
 
-export const checkQuorum = (http: Http) =>
-  requireCheck(http, '/node-is-quorum-critical', 'a health check for quorums', '3.8.10')
+export const checkQuorum = (client: HttpClient) =>
+  requireCheck(client, '/node-is-quorum-critical', 'a health check for quorums', '3.8.10')
 
 /** Removed in 4.0 together with mirrored queues. */
-export const checkMirrors = (http: Http) =>
-  requireCheck(http, '/node-is-mirror-sync-critical', 'a health check for queue mirrors', '3.8.10')
+export const checkMirrors = (client: HttpClient) =>
+  requireCheck(client, '/node-is-mirror-sync-critical', 'a health check for queue mirrors', '3.8.10')
 
-export const checkMetadataStore = (http: Http) =>
-  requireCheck(http, '/metadata-store/initialized', 'a health check for the metadata store', '4.0.6')
+export const checkMetadataStore = (client: HttpClient) =>
+  requireCheck(client, '/metadata-store/initialized', 'a health check for the metadata store', '4.0.6')
 
-export const checkMetadataStoreWithData = (http: Http) =>
-  requireCheck(http, '/metadata-store/initialized/with-data', 'a health check for the metadata store', '4.0.6')
+export const checkMetadataStoreWithData = (client: HttpClient) =>
+  requireCheck(client, '/metadata-store/initialized/with-data', 'a health check for the metadata store', '4.0.6')
 
-export const checkClusterSize = (http: Http) =>
-  requireCheck(http, '/reached-target-cluster-size', 'a health check for the cluster size', '4.2.4')
+export const checkClusterSize = (client: HttpClient) =>
+  requireCheck(client, '/reached-target-cluster-size', 'a health check for the cluster size', '4.2.4')
 
 /** @param vhost undefined for all virtual hosts */
-export function checkLeaders(http: Http, pattern: string, vhost?: string): Promise<Result> {
+export function checkLeaders(client: HttpClient, pattern: string, vhost?: string): Promise<Result> {
   // A path cannot contain an empty segment, `.` or `..`, so such a pattern is written as a group.
   const segment = /^\.{0,2}$/.test(pattern) ? `(?:${pattern})` : pattern
   const of = vhost === undefined ? path`/all-vhosts/pattern/${segment}` : path`/vhost/${vhost}/pattern/${segment}`
-  return requireCheck(http, `/quorum-queues-without-elected-leaders${of}`, 'a health check for queue leaders', '4.1.0')
+  return requireCheck(
+    client,
+    `/quorum-queues-without-elected-leaders${of}`,
+    'a health check for queue leaders',
+    '4.1.0',
+  )
 }
 
 /**
@@ -157,9 +167,9 @@ export function checkLeaders(http: Http, pattern: string, vhost?: string): Promi
  * @param node by default the node that answers
  * @returns why the check failed, or undefined
  */
-export async function checkNode(http: Http, node?: string): Promise<string | undefined> {
+export async function checkNode(client: HttpClient, node?: string): Promise<string | undefined> {
   try {
-    await http.get(node === undefined ? '/healthchecks/node' : path`/healthchecks/node/${node}`)
+    await client.get(node === undefined ? '/healthchecks/node' : path`/healthchecks/node/${node}`)
     return undefined
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed') return error.reason

@@ -1,7 +1,7 @@
 import {setTimeout} from 'node:timers/promises'
 import {byBytes} from '../../lib/byte_order.js'
 import {MissingFromApi} from '../../lib/errors.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import * as overview from './overview.js'
 
@@ -32,9 +32,9 @@ const stillMs = 2000
  * @returns the nodes that have leaders, with a count for each type
  * @throws MissingFromApi (69) if queues of other types are replicated, because the API would move them too
  */
-export async function rebalance(http: Http, type: string): Promise<Load[]> {
-  const types = await listTypes(http)
-  let queues = await listReplicated(http, types)
+export async function rebalance(client: HttpClient, type: string): Promise<Load[]> {
+  const types = await listTypes(client)
+  let queues = await listReplicated(client, types)
   const others = type === 'all' ? [] : queues.filter((queue) => queue.type !== type)
   if (others.length > 0) {
     throw new MissingFromApi(
@@ -42,11 +42,11 @@ export async function rebalance(http: Http, type: string): Promise<Load[]> {
       'use all',
     )
   }
-  await http.post('/rebalance/queues', {})
-  const running = (await nodes.list(http, ['name', 'running'])).filter((node) => node.running).length
+  await client.post('/rebalance/queues', {})
+  const running = (await nodes.list(client, ['name', 'running'])).filter((node) => node.running).length
   for (let moved = Date.now(); !isEven(queues, running) && Date.now() - moved < stillMs; ) {
     await setTimeout(pollMs)
-    const now = await listReplicated(http, types)
+    const now = await listReplicated(client, types)
     if (now.map(getLeader).join() !== queues.map(getLeader).join()) moved = Date.now()
     queues = now
   }
@@ -54,12 +54,12 @@ export async function rebalance(http: Http, type: string): Promise<Load[]> {
 }
 
 /** The types of queues whose leaders the release can move. */
-export const listTypes = async (http: Http): Promise<string[]> =>
-  (await overview.majorRelease(http)) < 4 ? ['quorum', 'classic'] : ['quorum', 'stream']
+export const listTypes = async (client: HttpClient): Promise<string[]> =>
+  (await overview.majorRelease(client)) < 4 ? ['quorum', 'classic'] : ['quorum', 'stream']
 
 /** Lists the queues that have a leader, in the same order each time. */
-async function listReplicated(http: Http, types: string[]): Promise<Queue[]> {
-  const queues = await http.list<Queue>(
+async function listReplicated(client: HttpClient, types: string[]): Promise<Queue[]> {
+  const queues = await client.list<Queue>(
     '/queues',
     {columns: 'vhost,name,type,node,leader,slave_nodes'},
     {type: 'string', slave_nodes: 'list?'},

@@ -1,7 +1,7 @@
 import {byBytes} from '../../lib/byte_order.js'
 import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {ParameterNotFound, UserNotFound, VhostNotFound} from './broker_errors.js'
 import * as users from './users.js'
 import * as vhosts from './vhosts.js'
@@ -23,17 +23,17 @@ export interface UserLimits {
 type Wire<T extends string> = Record<T, string> & {value: Limits | []}
 
 /** Returns undefined if no limits are set. @throws VhostNotFound; ToolError (77) if it may be hidden from the user */
-export async function getForVhost(http: Http, vhost: string): Promise<Limits | undefined> {
-  const fetch = (path: string) => http.list<Wire<'vhost'>>(path, {}, {vhost: 'string', value: 'object'})
-  const [first] = await vhosts.listContents(http, vhost, 'vhost-limits', fetch)
+export async function getForVhost(client: HttpClient, vhost: string): Promise<Limits | undefined> {
+  const fetch = (path: string) => client.list<Wire<'vhost'>>(path, {}, {vhost: 'string', value: 'object'})
+  const [first] = await vhosts.listContents(client, vhost, 'vhost-limits', fetch)
   const limits = first && sortByName(first.value)
   // The original does not distinguish between no limits and an empty set of limits.
   return limits && Object.keys(limits).length > 0 ? limits : undefined
 }
 
 /** Lists only virtual hosts that have limits. */
-export async function listForVhosts(http: Http): Promise<VhostLimits[]> {
-  const all = await http.list<Wire<'vhost'>>('/vhost-limits', {}, {vhost: 'string', value: 'object'})
+export async function listForVhosts(client: HttpClient): Promise<VhostLimits[]> {
+  const all = await client.list<Wire<'vhost'>>('/vhost-limits', {}, {vhost: 'string', value: 'object'})
   return all.map(({vhost, value}) => ({vhost, limits: sortByName(value)}))
 }
 
@@ -45,22 +45,22 @@ const getVhostPath = (vhost: string) => path`/parameters/vhost-limits/${vhost}/l
  *
  * @throws VhostNotFound; ToolError (69) with the text of the broker if it refuses them
  */
-export async function setVhost(http: Http, vhost: string, limits: Limits): Promise<void> {
+export async function setVhost(client: HttpClient, vhost: string, limits: Limits): Promise<void> {
   try {
-    await http.put(getVhostPath(vhost), {value: limits})
+    await client.put(getVhostPath(vhost), {value: limits})
   } catch (error) {
-    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(http, vhost)
+    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
     throw HttpError.is(error, 400) ? withBrokerText(error) : error
   }
 }
 
 /** @throws ParameterNotFound, also for an unknown virtual host; ToolError (77) if it may be hidden from the user */
-export async function clearVhost(http: Http, vhost: string): Promise<void> {
+export async function clearVhost(client: HttpClient, vhost: string): Promise<void> {
   try {
-    await http.delete(getVhostPath(vhost))
+    await client.delete(getVhostPath(vhost))
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await getForVhost(http, vhost).catch((reason) => {
+    await getForVhost(client, vhost).catch((reason) => {
       if (!(reason instanceof VhostNotFound)) throw reason
     })
     throw new ParameterNotFound('limits')
@@ -68,21 +68,21 @@ export async function clearVhost(http: Http, vhost: string): Promise<void> {
 }
 
 /** @throws UserNotFound */
-export async function getForUser(http: Http, username: string): Promise<Limits> {
+export async function getForUser(client: HttpClient, username: string): Promise<Limits> {
   try {
-    const [first] = await http.list<Wire<'user'>>(path`/user-limits/${username}`, {}, {value: 'object'})
+    const [first] = await client.list<Wire<'user'>>(path`/user-limits/${username}`, {}, {value: 'object'})
     return first ? sortByName(first.value) : {}
   } catch (error) {
     if (HttpError.is(error, 404)) throw new UserNotFound(username)
     if (!(error instanceof InvalidName)) throw error
-    if (!(await users.exists(http, username))) throw new UserNotFound(username)
-    return (await listForUsers(http)).find(({user}) => user === username)?.limits ?? {}
+    if (!(await users.exists(client, username))) throw new UserNotFound(username)
+    return (await listForUsers(client)).find(({user}) => user === username)?.limits ?? {}
   }
 }
 
 /** Lists only users that have limits. */
-export async function listForUsers(http: Http): Promise<UserLimits[]> {
-  const all = await http.list<Wire<'user'>>('/user-limits', {}, {user: 'string', value: 'object'})
+export async function listForUsers(client: HttpClient): Promise<UserLimits[]> {
+  const all = await client.list<Wire<'user'>>('/user-limits', {}, {user: 'string', value: 'object'})
   return all.map(({user, value}) => ({user, limits: sortByName(value)}))
 }
 
@@ -92,17 +92,17 @@ export async function listForUsers(http: Http): Promise<UserLimits[]> {
  *
  * @throws UserNotFound; ToolError (69) with the text of the broker if it refuses one, (3) if others were already set
  */
-export async function setUser(http: Http, username: string, limits: Limits): Promise<void> {
+export async function setUser(client: HttpClient, username: string, limits: Limits): Promise<void> {
   const all = Object.keys(limits)
   const valid = all.filter((name) => isValid(name, limits[name]))
   const names = [...all.filter((name) => !valid.includes(name)), ...valid]
-  if (names.length === 0) await getForUser(http, username)
-  http.changes.expected = names.length
+  if (names.length === 0) await getForUser(client, username)
+  client.changes.expected = names.length
   for (const [i, name] of names.entries()) {
     try {
-      await http.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
+      await client.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
     } catch (error) {
-      const reason = await nameAllUnknownLimits(http, username, limits, toRefusal(error, username))
+      const reason = await nameAllUnknownLimits(client, username, limits, toRefusal(error, username))
       if (i === 0 || !(reason instanceof ToolError)) throw reason
       const done = names.slice(0, i).join(', ')
       const left = names.slice(i).join(', ')
@@ -117,12 +117,12 @@ export async function setUser(http: Http, username: string, limits: Limits): Pro
  * @param limit a name, or `all`
  * @throws UserNotFound
  */
-export async function clearUser(http: Http, username: string, limit: string): Promise<void> {
+export async function clearUser(client: HttpClient, username: string, limit: string): Promise<void> {
   try {
-    await http.delete(path`/user-limits/${username}/${limit}`)
+    await client.delete(path`/user-limits/${username}/${limit}`)
   } catch (error) {
     // 3.10.8 answers 500 for an unknown user.
-    if (HttpError.is(error, 404, 500) && !(await users.exists(http, username))) throw new UserNotFound(username)
+    if (HttpError.is(error, 404, 500) && !(await users.exists(client, username))) throw new UserNotFound(username)
     throw error
   }
 }
@@ -141,13 +141,18 @@ function toRefusal(error: unknown, username: string): unknown {
 const unknownTerms = /^Unrecognised terms \[(.*)\] in user-limits$/s
 
 /** The original names all unknown limits in one error. Here each is tried in turn, which changes nothing. */
-async function nameAllUnknownLimits(http: Http, username: string, limits: Limits, reason: unknown): Promise<unknown> {
+async function nameAllUnknownLimits(
+  client: HttpClient,
+  username: string,
+  limits: Limits,
+  reason: unknown,
+): Promise<unknown> {
   const names = Object.keys(limits).filter((name) => !known.has(name))
   if (names.length < 2 || !(reason instanceof ToolError) || !unknownTerms.test(reason.message)) return reason
   const terms: string[] = []
   for (const name of names.sort(byBytes)) {
     try {
-      await http.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
+      await client.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
       return reason
     } catch (error) {
       const [, term] = (HttpError.is(error, 400) && unknownTerms.exec(error.reason)) || []

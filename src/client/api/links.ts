@@ -1,6 +1,6 @@
 import {setTimeout} from 'node:timers/promises'
 
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import * as federation from './federation.js'
 import * as shovels from './shovels.js'
 import {listIfVisible, type Snapshot} from './snapshot.js'
@@ -9,12 +9,12 @@ import {listIfVisible, type Snapshot} from './snapshot.js'
  * Adds the shovels and federation links. This can take five seconds.
  * @param vhost undefined for all that the user may see
  */
-export async function addLinks(http: Http, snapshot: Snapshot, vhost?: string): Promise<Snapshot> {
+export async function addLinks(client: HttpClient, snapshot: Snapshot, vhost?: string): Promise<Snapshot> {
   const hidden = [...snapshot.hidden]
   // A static shovel has no virtual host.
   const isHere = (each: {vhost?: string}) => vhost === undefined || (each.vhost ?? vhost) === vhost
-  const listShovels = async () => (await shovels.list(http)).filter(isHere)
-  const listLinks = async () => (await federation.list(http, 'all')).filter(isHere)
+  const listShovels = async () => (await shovels.list(client)).filter(isHere)
+  const listLinks = async () => (await federation.list(client, 'all')).filter(isHere)
   const [running, links] = await Promise.all([
     listIfVisible(
       'shovels',

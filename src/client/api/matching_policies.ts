@@ -1,5 +1,5 @@
 import {HttpError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {VhostNotFound} from './broker_errors.js'
 import {listMatching} from './effective_policy.js'
 import * as overview from './overview.js'
@@ -14,29 +14,29 @@ type NamedPolicy = policies.NamedPolicy
  * @throws QueueNotFound; ToolError (65) for a pattern that cannot be used, (69) for releases before 3.10, which had
  * other rules
  */
-export async function listForQueue(http: Http, vhost: string, name: string): Promise<NamedPolicy[]> {
-  const {rabbitmq_version: release} = await overview.get(http)
+export async function listForQueue(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
+  const {rabbitmq_version: release} = await overview.get(client)
   if (!releases.isAtLeast(release, '3.10'))
-    throw await releases.missingFeature(http, 'the present rules for matching policies', '3.10')
-  const {type, policy} = await queues.get(http, vhost, name, ['type', 'policy'])
-  const all = await policies.listInVhost(http, 'policies', vhost)
+    throw await releases.missingFeature(client, 'the present rules for matching policies', '3.10')
+  const {type, policy} = await queues.get(client, vhost, name, ['type', 'policy'])
+  const all = await policies.listInVhost(client, 'policies', vhost)
   return withInForceFirst(listMatching(all, {queue: name, type}, release), policy)
 }
 
 /** Like `listForQueue`, but the exchange need not exist. */
-export async function listForExchange(http: Http, vhost: string, name: string): Promise<NamedPolicy[]> {
+export async function listForExchange(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
   try {
-    const all = await policies.listInVhost(http, 'policies', vhost)
-    return withInForceFirst(listMatching(all, {exchange: name}, ''), await findPolicyInForce(http, vhost, name))
+    const all = await policies.listInVhost(client, 'policies', vhost)
+    return withInForceFirst(listMatching(all, {exchange: name}, ''), await findPolicyInForce(client, vhost, name))
   } catch (error) {
     if (error instanceof VhostNotFound) return []
     throw error
   }
 }
 
-async function findPolicyInForce(http: Http, vhost: string, exchange: string): Promise<string | undefined> {
+async function findPolicyInForce(client: HttpClient, vhost: string, exchange: string): Promise<string | undefined> {
   try {
-    return (await http.get<{policy?: string}>(path`/exchanges/${vhost}/${exchange || 'amq.default'}`)).policy
+    return (await client.get<{policy?: string}>(path`/exchanges/${vhost}/${exchange || 'amq.default'}`)).policy
   } catch (error) {
     if (HttpError.is(error, 404)) return undefined
     throw error

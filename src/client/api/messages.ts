@@ -1,6 +1,6 @@
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {expectList, expectObject} from '../http/validate.js'
 import {ExchangeNotFound} from './broker_errors.js'
 import * as queues from './queues.js'
@@ -40,16 +40,16 @@ export interface Received extends Message {
  * @throws ToolError (65) when there is no such exchange or virtual host, (69) when a queue refuses it, (75) when it may have
  * been published, (77) without permission
  */
-export async function publish(http: Http, vhost: string, {exchange, ...message}: Message): Promise<boolean> {
+export async function publish(client: HttpClient, vhost: string, {exchange, ...message}: Message): Promise<boolean> {
   try {
-    const {value, source} = await http.submit(path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`, message)
+    const {value, source} = await client.submit(path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`, message)
     return value === undefined || expectObject<{routed: boolean}>(value, {routed: 'boolean'}, source).routed
   } catch (error) {
-    throw await explainRefusal(http, vhost, exchange, error)
+    throw await explainRefusal(client, vhost, exchange, error)
   }
 }
 
-async function explainRefusal(http: Http, vhost: string, exchange: string, error: unknown): Promise<unknown> {
+async function explainRefusal(client: HttpClient, vhost: string, exchange: string, error: unknown): Promise<unknown> {
   const reason = error instanceof HttpError ? error.reason : ''
   const isBad = HttpError.is(error, 400)
   if (error instanceof UnknownOutcome || (isBad && /confirm|time[d_ -]*out/i.test(reason)))
@@ -57,12 +57,13 @@ async function explainRefusal(http: Http, vhost: string, exchange: string, error
       cause: error,
     })
   // 3.10.8 answers 401 if the virtual host does not exist, and 400 with AMQP's own 404 if the exchange does not.
-  if (HttpError.is(error, 401, 404) && !(await vhosts.exists(http, vhost))) return vhosts.explainNotFound(http, vhost)
+  if (HttpError.is(error, 401, 404) && !(await vhosts.exists(client, vhost)))
+    return vhosts.explainNotFound(client, vhost)
   if (HttpError.is(error, 404) || (isBad && /^404 /.test(reason)))
     return new ToolError(`there is no exchange '${exchange}' in vhost '${vhost}'.`, 'dataError', {
       cause: new ExchangeNotFound(exchange),
     })
-  if (!isBad) return session.withPermissionHint(http, vhost, error)
+  if (!isBad) return session.withPermissionHint(client, vhost, error)
   return new ToolError(
     `the broker refused the message: ${reason}`,
     /^403 /.test(reason) ? 'noPermission' : 'unavailable',
@@ -82,7 +83,7 @@ const ackModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject:
  * @throws ToolError (65) when there is no such queue, (69) for a stream; QueueUnavailable
  */
 export async function get(
-  http: Http,
+  client: HttpClient,
   {vhost, name}: {vhost: string; name: string},
   {count, fate, truncate}: {count: number; fate: Fate; truncate?: number | undefined},
 ): Promise<Received[]> {
@@ -90,13 +91,13 @@ export async function get(
   const body = {count, ackmode: ackModes[fate], encoding: 'auto', ...(truncate !== undefined && {truncate})}
   const from = path`/queues/${vhost}/${name}/get`
   try {
-    const {value, source} = await (fate === 'keep' ? http.ask(from, body) : http.submit(from, body))
+    const {value, source} = await (fate === 'keep' ? client.ask(from, body) : client.submit(from, body))
     if (value === undefined) return []
     const found = expectList<Omit<Received, 'queue'>>(value, {payload: 'string', payload_encoding: 'string'}, source)
     return found.map((message) => ({...message, queue: name}))
   } catch (error) {
     if (HttpError.is(error, 404)) {
-      await assertAvailable(http, vhost, [name])
+      await assertAvailable(client, vhost, [name])
       throw queues.missing(vhost, name)
     }
     if (error instanceof TooLarge)

@@ -1,13 +1,13 @@
 import {setTimeout} from 'node:timers/promises'
 
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
 
 /** Lists the mirrored queues of which a mirror lacks messages. That is only in the statistics. */
-export async function listUnsynchronised(http: Http): Promise<Queue[]> {
-  const all = await http.list<Queue>(
+export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
+  const all = await client.list<Queue>(
     '/queues',
     {columns: 'vhost,name,slave_nodes,synchronised_slave_nodes'},
     {vhost: 'string', name: 'string'},
@@ -27,11 +27,11 @@ const patienceMs = 10_000
  *
  * @throws ToolError (69) with the text of 3.10.8 if there is nothing to synchronise, or if somebody stops it
  */
-export async function synchronise(http: Http, vhost: string, name: string): Promise<void> {
-  const queue = await findQueue(http, vhost, name)
+export async function synchronise(client: HttpClient, vhost: string, name: string): Promise<void> {
+  const queue = await findQueue(client, vhost, name)
   if (!queue.slave_nodes) throw originalError('not_mirrored')
-  await startAction(http, vhost, name, 'sync')
-  await waitUntilSynchronised(http, vhost, name)
+  await startAction(client, vhost, name, 'sync')
+  await waitUntilSynchronised(client, vhost, name)
 }
 
 /**
@@ -40,16 +40,16 @@ export async function synchronise(http: Http, vhost: string, name: string): Prom
  * @returns whether the queue was synchronising, according to the statistics
  * @throws ToolError (69) for a queue that cannot have mirrors
  */
-export async function cancel(http: Http, vhost: string, name: string): Promise<boolean> {
-  const {slave_nodes, state} = await findQueue(http, vhost, name)
+export async function cancel(client: HttpClient, vhost: string, name: string): Promise<boolean> {
+  const {slave_nodes, state} = await findQueue(client, vhost, name)
   if (!slave_nodes) return false
-  await startAction(http, vhost, name, 'cancel_sync')
+  await startAction(client, vhost, name, 'cancel_sync')
   return state === 'syncing'
 }
 
 /** @throws ToolError (69) for releases that cannot mirror queues */
-export async function expectMirrors(http: Http): Promise<void> {
-  const {rabbitmq_version: release} = await overview.get(http)
+export async function expectMirrors(client: HttpClient): Promise<void> {
+  const {rabbitmq_version: release} = await overview.get(client)
   if (Number.parseInt(release, 10) < 4) return
   throw new ToolError(
     `RabbitMQ ${release} cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.`,
@@ -57,13 +57,13 @@ export async function expectMirrors(http: Http): Promise<void> {
   )
 }
 
-const startAction = (http: Http, vhost: string, name: string, action: 'sync' | 'cancel_sync') =>
-  http.post(path`/queues/${vhost}/${name}/actions`, {action})
+const startAction = (client: HttpClient, vhost: string, name: string, action: 'sync' | 'cancel_sync') =>
+  client.post(path`/queues/${vhost}/${name}/actions`, {action})
 
 /** Waits until all mirrors are synchronised. A state other than `syncing` may be outdated. */
-async function waitUntilSynchronised(http: Http, vhost: string, name: string): Promise<void> {
+async function waitUntilSynchronised(client: HttpClient, vhost: string, name: string): Promise<void> {
   for (let seen = Date.now(); ; await setTimeout(pollMs)) {
-    const {state, slave_nodes = [], synchronised_slave_nodes: done = []} = await findQueue(http, vhost, name)
+    const {state, slave_nodes = [], synchronised_slave_nodes: done = []} = await findQueue(client, vhost, name)
     if (slave_nodes.every((node) => done.includes(node))) return
     if (state === 'syncing') seen = Date.now()
     else if (Date.now() - seen > patienceMs)
@@ -74,19 +74,19 @@ async function waitUntilSynchronised(http: Http, vhost: string, name: string): P
   }
 }
 
-async function findQueue(http: Http, vhost: string, name: string): Promise<Queue> {
-  const queue = await get(http, vhost, name)
+async function findQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {
+  const queue = await get(client, vhost, name)
   if (queue?.slave_nodes) return queue
-  await expectMirrors(http)
+  await expectMirrors(client)
   if (!queue) throw originalError('not_found')
   if (queue.type !== 'classic') throw originalError(`${queue.type}_queue_not_supported`)
   return queue
 }
 
-async function get(http: Http, vhost: string, name: string): Promise<Queue | undefined> {
+async function get(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
   const columns = 'type,state,slave_nodes,synchronised_slave_nodes'
   try {
-    return await http.get<Queue>(path`/queues/${vhost}/${name}`, {columns})
+    return await client.get<Queue>(path`/queues/${vhost}/${name}`, {columns})
   } catch (error) {
     if (HttpError.is(error, 404)) return undefined
     throw error

@@ -1,5 +1,5 @@
 import {HttpError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {startingWith} from './byte_pattern.js'
 import {withoutStatistics} from './statistics.js'
 import * as vhosts from './vhosts.js'
@@ -76,8 +76,8 @@ const history = {lengths_age: '300', lengths_incr: '20', msg_rates_age: '60', ms
 
 const rates = ['publish', 'deliver_get', 'ack', 'redeliver'].map((name) => `message_stats.${name}_details.rate`).join()
 
-export const getTotals = (http: Http): Promise<Totals> =>
-  http.get<Totals>(
+export const getTotals = (client: HttpClient): Promise<Totals> =>
+  client.get<Totals>(
     '/overview',
     {
       ...history,
@@ -87,8 +87,8 @@ export const getTotals = (http: Http): Promise<Totals> =>
   )
 
 /** Returns none for a user who may not see the nodes. */
-export const listNodes = (http: Http): Promise<MonitoredNode[]> =>
-  http
+export const listNodes = (client: HttpClient): Promise<MonitoredNode[]> =>
+  client
     .list<MonitoredNode>(
       '/nodes',
       {columns: 'name,running,mem_used,mem_limit,mem_alarm,disk_free,disk_free_limit,disk_free_alarm,partitions'},
@@ -113,7 +113,10 @@ export interface Selection {
  * Lists the first queues of a selection with their totals, and says how many it has. Nothing needs statistics.
  * @throws VhostNotFound; ToolError (77) if the virtual host may be hidden from the user
  */
-export async function listQueues(http: Http, selection: Selection): Promise<{items: MonitoredQueue[]; total: number}> {
+export async function listQueues(
+  client: HttpClient,
+  selection: Selection,
+): Promise<{items: MonitoredQueue[]; total: number}> {
   const {vhost, filter, sort, isDescending, count} = selection
   const query = {
     ...{page: '1', page_size: `${count}`, sort, sort_reverse: `${isDescending}`},
@@ -122,24 +125,24 @@ export async function listQueues(http: Http, selection: Selection): Promise<{ite
     columns: 'vhost,name,type,state,messages_ready,messages_unacknowledged',
   }
   try {
-    const {items, filtered_count: total} = await http.get<{items: MonitoredQueue[]; filtered_count: number}>(
+    const {items, filtered_count: total} = await client.get<{items: MonitoredQueue[]; filtered_count: number}>(
       vhost === undefined ? '/queues' : path`/queues/${vhost}`,
       query,
       {items: 'list', filtered_count: 'number'},
     )
     return {items, total}
   } catch (error) {
-    throw vhost !== undefined && HttpError.is(error, 404) ? await vhosts.explainNotFound(http, vhost) : error
+    throw vhost !== undefined && HttpError.is(error, 404) ? await vhosts.explainNotFound(client, vhost) : error
   }
 }
 
 const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rates}`
 
 /** Adds the statistics of one queue. A queue that has just been deleted stays as it is. */
-export async function addStatistics(http: Http, queue: MonitoredQueue): Promise<MonitoredQueue> {
+export async function addStatistics(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
   try {
     const where = path`/queues/${queue.vhost}/${queue.name}`
-    const found = await http.get<Partial<MonitoredQueue>>(where, {...history, columns: queueColumns})
+    const found = await client.get<Partial<MonitoredQueue>>(where, {...history, columns: queueColumns})
     // 3.10 has no totals for a single queue until it has statistics.
     return {...found, ...queue}
   } catch (error) {
@@ -149,8 +152,8 @@ export async function addStatistics(http: Http, queue: MonitoredQueue): Promise<
 }
 
 /** Lists the connections that send or receive most. */
-export async function listConnections(http: Http, count: number): Promise<MonitoredConnection[]> {
-  const {items} = await http.get<{items: MonitoredConnection[]}>(
+export async function listConnections(client: HttpClient, count: number): Promise<MonitoredConnection[]> {
+  const {items} = await client.get<{items: MonitoredConnection[]}>(
     '/connections',
     {
       ...{page: '1', page_size: `${count}`, sort: 'recv_oct_details.rate', sort_reverse: 'true'},

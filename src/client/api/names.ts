@@ -1,4 +1,4 @@
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {startingWith} from './byte_pattern.js'
 import {noStatistics} from './statistics.js'
 
@@ -26,22 +26,22 @@ interface Named {
 export const mostNames = 500
 
 /** Lists the names of objects that start with a prefix, without any statistics. */
-export async function listNames(http: Http, kind: NameKind, vhost: string, prefix: string): Promise<string[]> {
-  const found = await ask(http, kind, vhost, prefix)
+export async function listNames(client: HttpClient, kind: NameKind, vhost: string, prefix: string): Promise<string[]> {
+  const found = await ask(client, kind, vhost, prefix)
   const isWanted = ({name, type}: Named) => name.startsWith(prefix) && (kind !== 'streams' || type === 'stream')
   return found.filter(isWanted).map(({name}) => name)
 }
 
-function ask(http: Http, kind: NameKind, vhost: string, prefix: string): Promise<Named[]> {
-  const list = (where: string) => http.list<Named>(where, {columns: 'name'}, {name: 'string'})
+function ask(client: HttpClient, kind: NameKind, vhost: string, prefix: string): Promise<Named[]> {
+  const list = (where: string) => client.list<Named>(where, {columns: 'name'}, {name: 'string'})
   switch (kind) {
     case 'connections':
-      return askPage(http, '/connections', prefix)
+      return askPage(client, '/connections', prefix)
     case 'exchanges':
-      return askPage(http, path`/exchanges/${vhost}`, prefix)
+      return askPage(client, path`/exchanges/${vhost}`, prefix)
     case 'queues':
     case 'streams':
-      return askPage(http, path`/queues/${vhost}`, prefix)
+      return askPage(client, path`/queues/${vhost}`, prefix)
     case 'policies':
       return list(path`/policies/${vhost}`)
     case 'operator-policies':
@@ -53,8 +53,8 @@ function ask(http: Http, kind: NameKind, vhost: string, prefix: string): Promise
   }
 }
 
-async function askPage(http: Http, where: string, prefix: string): Promise<Named[]> {
-  const {items} = await http.get<{items: Named[]}>(
+async function askPage(client: HttpClient, where: string, prefix: string): Promise<Named[]> {
+  const {items} = await client.get<{items: Named[]}>(
     where,
     {
       page: '1',

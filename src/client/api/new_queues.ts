@@ -1,7 +1,7 @@
 import {setTimeout} from 'node:timers/promises'
 
 import {TimedOut} from '../../lib/errors.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import {now} from '../http/deadline.js'
 import type {Queue} from './queue.js'
 
@@ -33,7 +33,7 @@ export interface Lists {
  * @param count fetches the statistics again
  */
 export async function fillMissing(
-  http: Http,
+  client: HttpClient,
   queues: Queue[],
   lists: Lists,
   isWhole: (queue: Queue) => boolean,
@@ -50,7 +50,7 @@ export async function fillMissing(
     })
   const isAwaited = (queue: Queue) => !isWhole(queue) && isLasting(queue)
   let all = fill(indexByName(lists.counted))
-  if (!all.some(isAwaited) || !(await hasStatistics(http))) return all
+  if (!all.some(isAwaited) || !(await hasStatistics(client))) return all
   const end = now() + patienceMs
   try {
     while (all.some(isAwaited) && now() < end) {
@@ -69,5 +69,5 @@ const getKey = ({vhost, name}: Queue) => JSON.stringify([vhost, name])
 const indexByName = (queues: Queue[]) => new Map(queues.map((queue) => [getKey(queue), queue]))
 
 /** The broker may be configured without statistics, like the plain Docker image. */
-export const hasStatistics = async (http: Http) =>
-  !(await http.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats
+export const hasStatistics = async (client: HttpClient) =>
+  !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats

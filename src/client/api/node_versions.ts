@@ -1,6 +1,6 @@
 import {setTimeout} from 'node:timers/promises'
 
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 
 export interface NodeVersion {
@@ -20,8 +20,8 @@ const pollMs = 500
  *
  * @throws HttpError (77) unless the user has the monitoring tag
  */
-export async function list(http: Http): Promise<NodeVersion[]> {
-  const members = await nodes.list(http, ['name', 'running', 'applications.name', 'applications.version'])
+export async function list(client: HttpClient): Promise<NodeVersion[]> {
+  const members = await nodes.list(client, ['name', 'running', 'applications.name', 'applications.version'])
   return members.map(({name, running, applications}) => ({
     name,
     running,
@@ -33,12 +33,12 @@ export async function list(http: Http): Promise<NodeVersion[]> {
  * Like `list`, but polls for up to 30 seconds while all nodes of a cluster run and one has not reported its version.
  * After that, the version stays undefined.
  */
-export async function listWhenReported(http: Http): Promise<NodeVersion[]> {
+export async function listWhenReported(client: HttpClient): Promise<NodeVersion[]> {
   const deadline = Date.now() + statisticsTimeoutMs
-  let members = await list(http)
+  let members = await list(client)
   while (isAwaitingStatistics(members) && Date.now() < deadline) {
     await setTimeout(pollMs)
-    members = await list(http)
+    members = await list(client)
   }
   return members
 }

@@ -1,5 +1,5 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {NodeNotRunning} from './broker_errors.js'
 import * as overview from './overview.js'
 import {noStatistics} from './statistics.js'
@@ -44,27 +44,27 @@ interface Application {
 /** Members that the broker knows without its statistics. */
 const steady = ['name', 'type', 'running', 'being_drained']
 
-export const list = (http: Http, members: string[]) =>
-  http.list<Node>(
+export const list = (client: HttpClient, members: string[]) =>
+  client.list<Node>(
     '/nodes',
     {columns: members.join(','), ...(members.every((member) => steady.includes(member)) && noStatistics)},
     {name: 'string', partitions: 'list?', applications: 'list?'},
   )
 
 /** @throws NodeNotRunning unless the node answers itself or runs in the same cluster */
-export async function expectRunning(http: Http, name: string): Promise<void> {
-  const {node} = await overview.get(http)
-  if (node === name || (await listRunning(http)).includes(name)) return
-  throw new NodeNotRunning(name, http.url, node)
+export async function expectRunning(client: HttpClient, name: string): Promise<void> {
+  const {node} = await overview.get(client)
+  if (node === name || (await listRunning(client)).includes(name)) return
+  throw new NodeNotRunning(name, client.url, node)
 }
 
 /** Some users may not see the nodes, but the state of each virtual host lists the running ones. */
-async function listRunning(http: Http): Promise<string[]> {
+async function listRunning(client: HttpClient): Promise<string[]> {
   try {
-    return (await list(http, ['name', 'running'])).flatMap(({name, running}) => (running ? [name] : []))
+    return (await list(client, ['name', 'running'])).flatMap(({name, running}) => (running ? [name] : []))
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
-    const all = await vhosts.list(http, ['name', 'cluster_state'])
+    const all = await vhosts.list(client, ['name', 'cluster_state'])
     if (all.length > 0) return all.flatMap(({cluster_state}) => Object.keys(cluster_state ?? {}))
     throw new ToolError(
       'the management API hides the names of its nodes from this user: leave out -n, or give the user the monitoring tag.',
@@ -74,15 +74,15 @@ async function listRunning(http: Http): Promise<string[]> {
 }
 
 /** @throws NodeNotRunning unless the node is a member of the cluster, running or not */
-export async function expectMember(http: Http, name: string): Promise<void> {
-  const nodes = await list(http, ['name'])
+export async function expectMember(client: HttpClient, name: string): Promise<void> {
+  const nodes = await list(client, ['name'])
   if (nodes.some((node) => node.name === name)) return
-  throw new NodeNotRunning(name, http.url, (await overview.get(http)).node)
+  throw new NodeNotRunning(name, client.url, (await overview.get(client)).node)
 }
 
 /** Returns files, and names such as `<stdout>`. */
-export const listLogFiles = async (http: Http, name: string): Promise<string[]> =>
-  (await get(http, name, 'log_files')).log_files ?? []
+export const listLogFiles = async (client: HttpClient, name: string): Promise<string[]> =>
+  (await get(client, name, 'log_files')).log_files ?? []
 
 /** Memory in bytes by category. Use the largest of the totals, not their sum. */
 export interface Memory {
@@ -92,12 +92,12 @@ export interface Memory {
 }
 
 /** @throws ToolError (69) if the node does not answer in time */
-export async function getMemory(http: Http, name: string): Promise<Memory> {
-  const {memory} = await http.get<{memory: Memory | 'not_available'}>(path`/nodes/${name}/memory`)
+export async function getMemory(client: HttpClient, name: string): Promise<Memory> {
+  const {memory} = await client.get<{memory: Memory | 'not_available'}>(path`/nodes/${name}/memory`)
   if (memory === 'not_available')
     throw new ToolError(`node ${name} did not report its memory use in time: try again.`, 'unavailable')
   return memory
 }
 
-const get = (http: Http, name: string, member: string) =>
-  http.get<Partial<Node>>(path`/nodes/${name}`, {columns: member})
+const get = (client: HttpClient, name: string, member: string) =>
+  client.get<Partial<Node>>(path`/nodes/${name}`, {columns: member})

@@ -1,6 +1,6 @@
 import {byBytes} from '../../lib/byte_order.js'
 import {type BrokerError, HttpError, InvalidName, ToolError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {ExchangeNotFound, InvalidRegexp, UserNotFound, VhostNotFound} from './broker_errors.js'
 import * as overview from './overview.js'
 import * as users from './users.js'
@@ -32,58 +32,64 @@ export interface TopicGrant extends TopicPermissions {
 type Resource = 'permissions' | 'topic-permissions'
 
 /** @throws VhostNotFound */
-export const listInVhost = (http: Http, vhost: string) => listGrantsInVhost<Grant>(http, 'permissions', vhost)
+export const listInVhost = (client: HttpClient, vhost: string) => listGrantsInVhost<Grant>(client, 'permissions', vhost)
 
 /** @throws UserNotFound */
-export const listForUser = (http: Http, username: string) => listGrantsForUser<Grant>(http, 'permissions', username)
+export const listForUser = (client: HttpClient, username: string) =>
+  listGrantsForUser<Grant>(client, 'permissions', username)
 
 /** @throws VhostNotFound */
-export const listTopicsInVhost = (http: Http, vhost: string) =>
-  listGrantsInVhost<TopicGrant>(http, 'topic-permissions', vhost)
+export const listTopicsInVhost = (client: HttpClient, vhost: string) =>
+  listGrantsInVhost<TopicGrant>(client, 'topic-permissions', vhost)
 
 /** @throws UserNotFound */
-export const listTopicsForUser = (http: Http, username: string) =>
-  listGrantsForUser<TopicGrant>(http, 'topic-permissions', username)
+export const listTopicsForUser = (client: HttpClient, username: string) =>
+  listGrantsForUser<TopicGrant>(client, 'topic-permissions', username)
 
 async function listGrantsInVhost<G extends {vhost: string}>(
-  http: Http,
+  client: HttpClient,
   resource: Resource,
   vhost: string,
 ): Promise<G[]> {
   try {
-    return await http.list<G>(path`/vhosts/${vhost}/${resource}`)
+    return await client.list<G>(path`/vhosts/${vhost}/${resource}`)
   } catch (error) {
-    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(http, vhost)
+    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
     if (!(error instanceof InvalidName)) throw error
-    if (!(await vhosts.exists(http, vhost))) throw new VhostNotFound(vhost)
-    return (await http.list<G>(`/${resource}`)).filter((grant) => grant.vhost === vhost)
+    if (!(await vhosts.exists(client, vhost))) throw new VhostNotFound(vhost)
+    return (await client.list<G>(`/${resource}`)).filter((grant) => grant.vhost === vhost)
   }
 }
 
 async function listGrantsForUser<G extends {user: string}>(
-  http: Http,
+  client: HttpClient,
   resource: Resource,
   username: string,
 ): Promise<G[]> {
   try {
-    return await http.list<G>(path`/users/${username}/${resource}`)
+    return await client.list<G>(path`/users/${username}/${resource}`)
   } catch (error) {
     if (HttpError.is(error, 404)) throw new UserNotFound(username)
     if (!(error instanceof InvalidName)) throw error
-    if (!(await users.exists(http, username))) throw new UserNotFound(username)
-    return (await http.list<G>(`/${resource}`)).filter((grant) => grant.user === username)
+    if (!(await users.exists(client, username))) throw new UserNotFound(username)
+    return (await client.list<G>(`/${resource}`)).filter((grant) => grant.user === username)
   }
 }
 
 /** @throws UserNotFound, VhostNotFound, InvalidRegexp */
-export async function set(http: Http, vhost: string, username: string, permissions: Permissions): Promise<void> {
-  const refused = ({body: {reason}}: HttpError) => toInvalidRegexp(http, reason)
-  await grant(http, 'permissions', vhost, username, permissions, refused)
+export async function set(
+  client: HttpClient,
+  vhost: string,
+  username: string,
+  permissions: Permissions,
+): Promise<void> {
+  const refused = ({body: {reason}}: HttpError) => toInvalidRegexp(client, reason)
+  await grant(client, 'permissions', vhost, username, permissions, refused)
 }
 
 /** @throws UserNotFound, VhostNotFound, InvalidRegexp, ExchangeNotFound (on 4.3.6; 4.0.5 accepts any name) */
 export async function setTopic(
-  http: Http,
+  client: HttpClient,
   vhost: string,
   username: string,
   permissions: TopicPermissions,
@@ -91,12 +97,12 @@ export async function setTopic(
   const refused = async ({body: {reason}}: HttpError) =>
     Array.isArray(reason) && reason[0] === 'no_such_exchange'
       ? new ExchangeNotFound(reason[1])
-      : toInvalidRegexp(http, reason, (pattern) => quote(pattern, '"'))
-  await grant(http, 'topic-permissions', vhost, username, permissions, refused)
+      : toInvalidRegexp(client, reason, (pattern) => quote(pattern, '"'))
+  await grant(client, 'topic-permissions', vhost, username, permissions, refused)
 }
 
 async function grant(
-  http: Http,
+  client: HttpClient,
   resource: Resource,
   vhost: string,
   username: string,
@@ -104,22 +110,22 @@ async function grant(
   refused: (error: HttpError) => Promise<BrokerError | undefined>,
 ): Promise<void> {
   try {
-    await http.put(path`/${resource}/${vhost}/${username}`, permissions)
+    await client.put(path`/${resource}/${vhost}/${username}`, permissions)
   } catch (error) {
     if (!HttpError.is(error, 400, 404)) throw error
-    throw (await refused(error)) ?? (await findMissing(http, vhost, username)) ?? error
+    throw (await refused(error)) ?? (await findMissing(client, vhost, username)) ?? error
   }
 }
 
 /** Reads a reason such as `["invalid_regexp", pattern, [problem, position]]`. */
 async function toInvalidRegexp(
-  http: Http,
+  client: HttpClient,
   reason: unknown,
   quote?: (pattern: string) => string,
 ): Promise<InvalidRegexp | undefined> {
   const [kind, pattern, [problem, position] = []] = Array.isArray(reason) ? reason : []
   if (kind !== 'invalid_regexp') return undefined
-  const characters = (await overview.majorRelease(http)) < 4 ? oldCharacters : newCharacters
+  const characters = (await overview.majorRelease(client)) < 4 ? oldCharacters : newCharacters
   return new InvalidRegexp((quote ?? charactersOrBytes(characters))(pattern), characters(problem), position)
 }
 
@@ -146,15 +152,15 @@ const charactersOrBytes = (characters: (text: string) => string) => (text: strin
  * Sets the permissions of a user in every virtual host, one by one, because the API has no request for all.
  * @throws the first error if none were set; ToolError (3) if only some were set
  */
-export async function setEverywhere(http: Http, username: string, permissions: Permissions): Promise<void> {
-  const names = (await vhosts.list(http, ['name'])).map(({name}) => name).sort(byBytes)
-  http.changes.expected = names.length
+export async function setEverywhere(client: HttpClient, username: string, permissions: Permissions): Promise<void> {
+  const names = (await vhosts.list(client, ['name'])).map(({name}) => name).sort(byBytes)
+  client.changes.expected = names.length
   const done: string[] = []
   const left: string[] = []
   let trouble: unknown
   for (const [i, name] of names.entries()) {
     try {
-      await set(http, name, username, permissions)
+      await set(client, name, username, permissions)
       done.push(name)
     } catch (error) {
       // The virtual host was deleted in the meantime.
@@ -165,7 +171,7 @@ export async function setEverywhere(http: Http, username: string, permissions: P
       if (!(error instanceof InvalidName)) break
     }
   }
-  if (names.length === 0) await users.get(http, username)
+  if (names.length === 0) await users.get(client, username)
   if (trouble === undefined) return
   if (done.length === 0 || !(trouble instanceof ToolError)) throw trouble
   throw new ToolError(
@@ -178,41 +184,46 @@ export async function setEverywhere(http: Http, username: string, permissions: P
 const joinQuoted = (names: string[]) => names.map((name) => `'${name}'`).join(', ')
 
 /** @throws UserNotFound, VhostNotFound up to 3.x; from 4.0 on there is simply nothing to clear */
-export const clear = (http: Http, vhost: string, username: string) =>
-  revoke(http, path`/permissions/${vhost}/${username}`, vhost, username)
+export const clear = (client: HttpClient, vhost: string, username: string) =>
+  revoke(client, path`/permissions/${vhost}/${username}`, vhost, username)
 
 /**
  * Clears the topic permissions of a user, for one exchange or for all.
  * @throws as `clear` does; InvalidName for the exchange with the empty name, whose path would clear all exchanges
  */
-export async function clearTopics(http: Http, vhost: string, username: string, exchange?: string): Promise<void> {
+export async function clearTopics(
+  client: HttpClient,
+  vhost: string,
+  username: string,
+  exchange?: string,
+): Promise<void> {
   if (exchange !== '') {
     const all = path`/topic-permissions/${vhost}/${username}`
-    return revoke(http, exchange === undefined ? all : all + path`/${exchange}`, vhost, username)
+    return revoke(client, exchange === undefined ? all : all + path`/${exchange}`, vhost, username)
   }
   const isNameless = (grant: TopicGrant) => grant.user === username && grant.vhost === vhost && grant.exchange === ''
-  if ((await http.list<TopicGrant>('/topic-permissions')).some(isNameless)) throw new InvalidName('')
-  await expectNothingToClear(http, vhost, username)
+  if ((await client.list<TopicGrant>('/topic-permissions')).some(isNameless)) throw new InvalidName('')
+  await expectNothingToClear(client, vhost, username)
 }
 
-async function revoke(http: Http, path: string, vhost: string, username: string): Promise<void> {
+async function revoke(client: HttpClient, path: string, vhost: string, username: string): Promise<void> {
   try {
-    await http.delete(path)
+    await client.delete(path)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await expectNothingToClear(http, vhost, username)
+    await expectNothingToClear(client, vhost, username)
   }
 }
 
 /** Up to 3.x it is an error if the user or the virtual host does not exist. */
-async function expectNothingToClear(http: Http, vhost: string, username: string): Promise<void> {
-  if ((await overview.majorRelease(http)) >= 4) return
-  const reason = await findMissing(http, vhost, username)
+async function expectNothingToClear(client: HttpClient, vhost: string, username: string): Promise<void> {
+  if ((await overview.majorRelease(client)) >= 4) return
+  const reason = await findMissing(client, vhost, username)
   if (reason) throw reason
 }
 
 /** Like the original, looks for the user first. */
-async function findMissing(http: Http, vhost: string, username: string) {
-  if (!(await users.exists(http, username))) return new UserNotFound(username)
-  return (await vhosts.exists(http, vhost)) ? undefined : vhosts.explainNotFound(http, vhost)
+async function findMissing(client: HttpClient, vhost: string, username: string) {
+  if (!(await users.exists(client, username))) return new UserNotFound(username)
+  return (await vhosts.exists(client, vhost)) ? undefined : vhosts.explainNotFound(client, vhost)
 }

@@ -1,7 +1,7 @@
 import {setTimeout} from 'node:timers/promises'
 import {byBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {isCore} from './erlang_applications.js'
 import * as overview from './overview.js'
 
@@ -39,9 +39,9 @@ const libraries = new Set(['rabbitmq_amqp_client', 'rabbitmq_aws', 'rabbitmq_str
  *
  * @throws ToolError (69) if the node does not report its plugins
  */
-export async function listActive(http: Http, node: string): Promise<Plugin[]> {
-  const {rabbitmq_version: release} = await overview.get(http)
-  const {enabled_plugins: explicit, applications} = await getStatistics(http, node)
+export async function listActive(client: HttpClient, node: string): Promise<Plugin[]> {
+  const {rabbitmq_version: release} = await overview.get(client)
+  const {enabled_plugins: explicit, applications} = await getStatistics(client, node)
   const running = applications.filter(({name}) => !isCore(name, release))
   const names = new Set([...explicit, ...running.map(({name}) => name)])
   return [...names].sort(byBytes).map((name) => ({
@@ -52,15 +52,15 @@ export async function listActive(http: Http, node: string): Promise<Plugin[]> {
 }
 
 /** @throws as `listActive` does */
-export const listRunning = async (http: Http, node: string): Promise<string[]> =>
-  (await listActive(http, node)).filter(({version}) => version !== undefined).map(({name}) => name)
+export const listRunning = async (client: HttpClient, node: string): Promise<string[]> =>
+  (await listActive(client, node)).filter(({version}) => version !== undefined).map(({name}) => name)
 
 const nodeShape = {enabled_plugins: 'list?', applications: 'list?'} as const
 
-async function getStatistics(http: Http, node: string): Promise<Required<Node>> {
+async function getStatistics(client: HttpClient, node: string): Promise<Required<Node>> {
   const columns = 'running,enabled_plugins,applications'
   for (const end = Date.now() + patienceMs; ; await setTimeout(pollMs)) {
-    const {running, enabled_plugins, applications} = await http.get<Node>(path`/nodes/${node}`, {columns}, nodeShape)
+    const {running, enabled_plugins, applications} = await client.get<Node>(path`/nodes/${node}`, {columns}, nodeShape)
     if (enabled_plugins && applications) return {running, enabled_plugins, applications}
     if (!running || Date.now() > end)
       throw new ToolError(`node ${node} does not report its plugins: check that it is running.`, 'unavailable')

@@ -1,6 +1,6 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {ParameterNotFound, VhostNotFound} from './broker_errors.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
@@ -24,24 +24,24 @@ export interface NamedPolicy extends Policy {
 const policyShape = {name: 'string', pattern: 'string', definition: 'object'} as const
 
 /** Lists the policies of all virtual hosts that the user can see. */
-export const list = (http: Http, kind: Kind) => http.list<NamedPolicy>(`/${kind}`, {}, policyShape)
+export const list = (client: HttpClient, kind: Kind) => client.list<NamedPolicy>(`/${kind}`, {}, policyShape)
 
 /**
  * Lists the policies that mirror classic queues, in all virtual hosts. Only releases before 4.0 have such policies.
  * @throws ToolError (77) unless the user is an administrator
  */
-export async function listMirroring(http: Http, kind: Kind): Promise<NamedPolicy[]> {
-  const all = await list(http, kind)
-  await session.expectAdministrator(http, 'policies')
+export async function listMirroring(client: HttpClient, kind: Kind): Promise<NamedPolicy[]> {
+  const all = await list(client, kind)
+  await session.expectAdministrator(client, 'policies')
   return all.filter(({definition}) => 'ha-mode' in definition)
 }
 
 /** Removes mirroring from every policy, one by one. A policy without other settings is deleted. */
-export async function removeMirroring(http: Http, kind: Kind): Promise<void> {
-  for (const {vhost, name, definition, ...policy} of await listMirroring(http, kind)) {
+export async function removeMirroring(client: HttpClient, kind: Kind): Promise<void> {
+  for (const {vhost, name, definition, ...policy} of await listMirroring(client, kind)) {
     const kept = withoutMirroring(definition)
-    if (kept === undefined) await clear(http, kind, vhost, name)
-    else await set(http, kind, vhost, name, {...policy, definition: kept})
+    if (kept === undefined) await clear(client, kind, vhost, name)
+    else await set(client, kind, vhost, name, {...policy, definition: kept})
   }
 }
 
@@ -61,32 +61,32 @@ const mirrorSettings = new Set([
 ])
 
 /** @throws VhostNotFound; ToolError (77) if the virtual host may be hidden from the user */
-export const listInVhost = (http: Http, kind: Kind, vhost: string) =>
-  vhosts.listContents(http, vhost, kind, (path) => http.list<NamedPolicy>(path, {}, policyShape))
+export const listInVhost = (client: HttpClient, kind: Kind, vhost: string) =>
+  vhosts.listContents(client, vhost, kind, (path) => client.list<NamedPolicy>(path, {}, policyShape))
 
 /**
  * Creates or replaces a policy.
  * @throws VhostNotFound; ToolError (69) with the text of the broker if it refuses it, or if it forbids such changes
  */
-export async function set(http: Http, kind: Kind, vhost: string, name: string, policy: Policy): Promise<void> {
+export async function set(client: HttpClient, kind: Kind, vhost: string, name: string, policy: Policy): Promise<void> {
   try {
-    await http.put(path`/${kind}/${vhost}/${name}`, policy)
+    await client.put(path`/${kind}/${vhost}/${name}`, policy)
   } catch (error) {
     if (HttpError.is(error, 400)) throw new ToolError(error.reason, 'unavailable', {layout: 'block'})
     if (HttpError.is(error, 405)) throw changesForbidden()
-    if (HttpError.is(error, ...vhostMissing)) await listInVhost(http, kind, vhost)
+    if (HttpError.is(error, ...vhostMissing)) await listInVhost(client, kind, vhost)
     throw error
   }
 }
 
 /** @throws ParameterNotFound, also for an unknown virtual host; ToolError (77) if it may be hidden from the user */
-export async function clear(http: Http, kind: Kind, vhost: string, name: string): Promise<void> {
+export async function clear(client: HttpClient, kind: Kind, vhost: string, name: string): Promise<void> {
   try {
-    await http.delete(path`/${kind}/${vhost}/${name}`)
+    await client.delete(path`/${kind}/${vhost}/${name}`)
   } catch (error) {
     if (HttpError.is(error, 405)) throw changesForbidden()
     if (!HttpError.is(error, ...vhostMissing)) throw error
-    const isThere = await listInVhost(http, kind, vhost).catch((reason) => {
+    const isThere = await listInVhost(client, kind, vhost).catch((reason) => {
       if (!(reason instanceof VhostNotFound)) throw reason
     })
     throw isThere && error.status !== 404 ? error : new ParameterNotFound(name)

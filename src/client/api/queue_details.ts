@@ -1,5 +1,5 @@
 import {HttpError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import type {Binding} from './bindings.js'
 import {ifThere} from './broker_errors.js'
 import type {Consumer} from './consumers.js'
@@ -28,16 +28,16 @@ const statistics = [
  * @throws ToolError (65) if there is no such queue, or (77) if it may be hidden from the user; QueueUnavailable before 3.13, which
  *   has neither the details nor the bindings of a queue whose node is down
  */
-export async function getDetails(http: Http, vhost: string, name: string): Promise<QueueDetails> {
-  const queue = await ifThere(queues.find(http, vhost, name, [...definition, ...totals]))
-  if (!queue) throw await queues.missingHere(http, vhost, name)
+export async function getDetails(client: HttpClient, vhost: string, name: string): Promise<QueueDetails> {
+  const queue = await ifThere(queues.find(client, vhost, name, [...definition, ...totals]))
+  if (!queue) throw await queues.missingHere(client, vhost, name)
   const {message_stats: _, ...now} = queue
   const query = {...lastMinute, columns: statistics.join()}
   const [more, bindings] = await Promise.all([
-    http.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(async (error) => {
-      throw HttpError.is(error, 404) ? await queues.explainNotFound(http, vhost, name) : error
+    client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(async (error) => {
+      throw HttpError.is(error, 404) ? await queues.explainNotFound(client, vhost, name) : error
     }),
-    http.list<Binding>(path`/queues/${vhost}/${name}/bindings`),
+    client.list<Binding>(path`/queues/${vhost}/${name}/bindings`),
   ])
   return {...more, ...now, bindings: bindings.filter(({source}) => source !== '')}
 }

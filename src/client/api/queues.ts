@@ -1,6 +1,6 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {agree, listed} from '../../lib/text.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import type {Outcome} from '../http/unknown_outcomes.js'
 import {AmqpError, ifThere, QueueNotFound, VhostNotFound} from './broker_errors.js'
 import * as overview from './overview.js'
@@ -52,23 +52,23 @@ export const needsNoStatistics = (members: readonly string[]): boolean =>
  * @param members the members to ask for
  * @throws ToolError (77) if the virtual host may exist but is hidden from the user
  */
-export const list = (http: Http, vhost: string, members: string[]): Promise<Queue[]> =>
-  vhosts.listContentsIfAny(http, vhost, 'queues', (path, ...more) => listAt(http, path, [...members, ...more]))
+export const list = (client: HttpClient, vhost: string, members: string[]): Promise<Queue[]> =>
+  vhosts.listContentsIfAny(client, vhost, 'queues', (path, ...more) => listAt(client, path, [...members, ...more]))
 
 /**
  * Like `list`, for decisions: each queue also has what `countOf` and `describeOutage` need. The counts of classic queues are current;
  * see `hasOldCounts` for the others.
  */
-export async function listCounted(http: Http, vhost: string, members: string[] = []): Promise<Queue[]> {
-  const all = await vhosts.listContentsIfAny(http, vhost, 'queues', (path, ...more) =>
-    listAt(http, path, ['name', 'type', ...members, 'messages', ...more], availabilityFields),
+export async function listCounted(client: HttpClient, vhost: string, members: string[] = []): Promise<Queue[]> {
+  const all = await vhosts.listContentsIfAny(client, vhost, 'queues', (path, ...more) =>
+    listAt(client, path, ['name', 'type', ...members, 'messages', ...more], availabilityFields),
   )
   return all.map((queue) => ({...queue, vhost}))
 }
 
 /** Lists the queues of all virtual hosts, with what `countOf` and `describeOutage` need. Streams have no count here. */
-export const listEverywhere = (http: Http): Promise<Queue[]> =>
-  listWithTotals(http, '/queues', ['vhost', 'name', 'messages', ...availabilityFields])
+export const listEverywhere = (client: HttpClient): Promise<Queue[]> =>
+  listWithTotals(client, '/queues', ['vhost', 'name', 'messages', ...availabilityFields])
 
 /**
  * Lists queues with the counts that they report themselves: `GET /api/queues?disable_stats=true&enable_queue_totals=true`.
@@ -79,8 +79,8 @@ export const listEverywhere = (http: Http): Promise<Queue[]> =>
  * @param path `/queues`, or that of one virtual host
  * @param columns the fields to request, with `name`, and with `vhost` for `/queues`
  */
-export async function listWithTotals(http: Http, path: string, columns: readonly string[]): Promise<Queue[]> {
-  const [responding, defined] = await listBothWays(http, path, columns)
+export async function listWithTotals(client: HttpClient, path: string, columns: readonly string[]): Promise<Queue[]> {
+  const [responding, defined] = await listBothWays(client, path, columns)
   const keys = new Set(responding.map(keyOf))
   // Clients create and delete temporary queues all the time, so the two responses often differ in those.
   const isOmitted = (queue: Queue) =>
@@ -89,10 +89,14 @@ export async function listWithTotals(http: Http, path: string, columns: readonly
 }
 
 /** Requests what the queues report themselves, and what the metadata store knows of them. */
-export function listBothWays(http: Http, path: string, columns: readonly string[]): Promise<[Queue[], Queue[]]> {
+export function listBothWays(
+  client: HttpClient,
+  path: string,
+  columns: readonly string[],
+): Promise<[Queue[], Queue[]]> {
   const request = (fields: readonly string[], query: Record<string, string>) =>
     // The rows are sorted later, and sorting them takes 3.10.8 up to half of its time.
-    http.list<Queue>(path, {columns: [...new Set(fields)].join(), ...query, sort: ''}, queueShape)
+    client.list<Queue>(path, {columns: [...new Set(fields)].join(), ...query, sort: ''}, queueShape)
   return Promise.all([
     request(columns, withoutStatistics),
     request([...columns, ...availabilityFields, 'exclusive', 'auto_delete'], noStatistics),
@@ -104,7 +108,12 @@ const keyOf = ({vhost, name}: Queue) => `${vhost}\0${name}`
 const queueShape = {name: 'string', vhost: 'string', type: 'string?'} as const
 
 /** @param extra fields that need no statistics, and may be missing */
-async function listAt(http: Http, path: string, members: string[], extra: readonly string[] = []): Promise<Queue[]> {
+async function listAt(
+  client: HttpClient,
+  path: string,
+  members: string[],
+  extra: readonly string[] = [],
+): Promise<Queue[]> {
   const areAll = (known: Set<string>) => members.every((member) => known.has(member))
   const isOfQueues = areAll(liveMembers)
   // A queue has a number of consumers as soon as it has statistics.
@@ -114,9 +123,9 @@ async function listAt(http: Http, path: string, members: string[], extra: readon
   ]
   const columnsWith = (more: string[]) => [...new Set([...members, ...needed, ...extra, ...more])]
   const ask = (query: Record<string, string>, more: string[]) =>
-    http.list<Queue>(path, {columns: columnsWith(more).join(), ...query, sort: ''}, queueShape)
+    client.list<Queue>(path, {columns: columnsWith(more).join(), ...query, sort: ''}, queueShape)
   const statistics = (...more: string[]) => ask({}, more)
-  const live = (...more: string[]) => listWithTotals(http, path, columnsWith(more))
+  const live = (...more: string[]) => listWithTotals(client, path, columnsWith(more))
   if (areAll(definitionMembers)) return ask(noStatistics, [])
   const queues = await (isOfQueues ? live() : statistics())
   const isWhole = (queue: Queue) => needed.every((member) => queue[member] !== undefined)
@@ -124,7 +133,7 @@ async function listAt(http: Http, path: string, members: string[], extra: readon
   const {fillMissing, signs} = await import('./new_queues.js')
   const count = () => statistics(...signs)
   const lists = isOfQueues ? {live: queues, counted: await count()} : {live: await live(...signs), counted: queues}
-  return fillMissing(http, queues, lists, isWhole, count)
+  return fillMissing(client, queues, lists, isWhole, count)
 }
 
 /**
@@ -133,10 +142,10 @@ async function listAt(http: Http, path: string, members: string[], extra: readon
  *
  * @param members those that were asked for
  */
-export async function withLeaders(http: Http, queues: Queue[], members: readonly string[]): Promise<Queue[]> {
+export async function withLeaders(client: HttpClient, queues: Queue[], members: readonly string[]): Promise<Queue[]> {
   const isClassic = ({type}: Queue) => type === 'classic'
   const isAsked = members.includes('leader') || members.includes('members')
-  if (!isAsked || !queues.some(isClassic) || (await overview.majorRelease(http)) < 4) return queues
+  if (!isAsked || !queues.some(isClassic) || (await overview.majorRelease(client)) < 4) return queues
   return queues.map((queue) =>
     isClassic(queue) && queue.node ? {...queue, leader: queue.node, members: [queue.node]} : queue,
   )
@@ -150,19 +159,19 @@ export async function withLeaders(http: Http, queues: Queue[], members: readonly
 export const hasOldCounts = ({type}: Pick<Queue, 'type'>): boolean => type !== 'classic'
 
 /** Deletes only messages that are ready. @throws QueueNotFound; QueueUnavailable; ToolError (69) for a stream */
-export async function purge(http: Http, vhost: string, name: string): Promise<void> {
+export async function purge(client: HttpClient, vhost: string, name: string): Promise<void> {
   session.expectOneLine(name)
   try {
-    await http.delete(path`/queues/${vhost}/${name}/contents`, {
+    await client.delete(path`/queues/${vhost}/${name}/contents`, {
       // Messages in the queue may have arrived after the first request.
-      ifLost: async () => ((await find(http, vhost, name))?.messages_ready === 0 ? 'done' : 'unknown'),
+      ifLost: async () => ((await find(client, vhost, name))?.messages_ready === 0 ? 'done' : 'unknown'),
     })
   } catch (error) {
-    if (HttpError.is(error, 404)) throw await explainNotFound(http, vhost, name)
+    if (HttpError.is(error, 404)) throw await explainNotFound(client, vhost, name)
     if (HttpError.is(error, 400) && /^queue\.purge not supported/.test(error.reason)) {
       throw new ToolError('not_supported', 'unavailable', {layout: 'block'})
     }
-    throw await session.withPermissionHint(http, vhost, error)
+    throw await session.withPermissionHint(client, vhost, error)
   }
 }
 
@@ -173,17 +182,17 @@ export async function purge(http: Http, vhost: string, name: string): Promise<vo
  * @returns QueueNotFound or QueueUnavailable
  * @throws ToolError (77) if the queue may be hidden from the user
  */
-export async function explainNotFound(http: Http, vhost: string, name: string): Promise<ToolError> {
-  const queue = await findCounted(http, vhost, name)
+export async function explainNotFound(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
+  const queue = await findCounted(client, vhost, name)
   return queue && !isAvailable(queue) ? new QueueUnavailable(queue) : new QueueNotFound(name)
 }
 
 /** @throws QueueNotFound; QueueUnavailable on 3.10.8; ToolError (77) if the queue may be hidden from the user */
-export async function get(http: Http, vhost: string, name: string, members: string[]): Promise<Queue> {
+export async function get(client: HttpClient, vhost: string, name: string, members: string[]): Promise<Queue> {
   try {
-    return await http.get<Queue>(path`/queues/${vhost}/${name}`, {columns: members.join(',')})
+    return await client.get<Queue>(path`/queues/${vhost}/${name}`, {columns: members.join(',')})
   } catch (error) {
-    throw HttpError.is(error, 404) ? await explainNotFound(http, vhost, name) : error
+    throw HttpError.is(error, 404) ? await explainNotFound(client, vhost, name) : error
   }
 }
 
@@ -192,8 +201,8 @@ export const missing = (vhost: string, name: string, advice = '.') =>
   new ToolError(`there is no queue '${name}' in vhost '${vhost}'${advice}`, 'dataError')
 
 /** The same, with the virtual hosts that have a queue of this name, or else with a similar name that is there. */
-export async function missingHere(http: Http, vhost: string, name: string): Promise<ToolError> {
-  const all = await listEverywhere(http)
+export async function missingHere(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
+  const all = await listEverywhere(client)
   const others = all.filter((queue) => queue.name === name).map((queue) => `'${queue.vhost}'`)
   if (others.length > 0)
     return missing(vhost, name, `, but there is one in ${agree(others, 'vhost', 'vhosts')} ${listed(others, 3)}.`)
@@ -204,9 +213,9 @@ export async function missingHere(http: Http, vhost: string, name: string): Prom
 }
 
 /** Whether a queue is there. @throws ToolError (77) when it may be hidden from the user */
-export async function exists(http: Http, vhost: string, name: string): Promise<boolean> {
+export async function exists(client: HttpClient, vhost: string, name: string): Promise<boolean> {
   try {
-    await get(http, vhost, name, ['name'])
+    await get(client, vhost, name, ['name'])
     return true
   } catch (error) {
     if (error instanceof QueueNotFound) return false
@@ -219,13 +228,13 @@ export async function exists(http: Http, vhost: string, name: string): Promise<b
 export type Declaration = Pick<Queue, 'durable' | 'auto_delete' | 'arguments' | 'node'>
 
 /** Creates a queue, or does nothing if it exists. @throws AmqpError if it exists with other properties */
-export async function declare(http: Http, vhost: string, name: string, queue: Declaration): Promise<number> {
+export async function declare(client: HttpClient, vhost: string, name: string, queue: Declaration): Promise<number> {
   session.expectOneLine(name)
   try {
-    return await http.put(path`/queues/${vhost}/${name}`, queue)
+    return await client.put(path`/queues/${vhost}/${name}`, queue)
   } catch (error) {
-    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(http, vhost)
-    throw toAmqpError(error) ?? (await session.withPermissionHint(http, vhost, error))
+    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
+    throw toAmqpError(error) ?? (await session.withPermissionHint(client, vhost, error))
   }
 }
 
@@ -236,13 +245,13 @@ export type Condition = 'if-empty' | 'if-unused'
  * Finds the number of ready messages, if the API knows it. The original always reports 0 for a stream.
  * @throws QueueNotFound if the virtual host is missing
  */
-export async function countReady(http: Http, vhost: string, name: string): Promise<number | undefined> {
+export async function countReady(client: HttpClient, vhost: string, name: string): Promise<number | undefined> {
   session.expectOneLine(name)
   try {
-    const {type, messages_ready} = (await find(http, vhost, name)) ?? {}
+    const {type, messages_ready} = (await find(client, vhost, name)) ?? {}
     return type === 'stream' ? 0 : messages_ready
   } catch (error) {
-    throw await session.withPermissionHint(http, vhost, error)
+    throw await session.withPermissionHint(client, vhost, error)
   }
 }
 
@@ -253,17 +262,17 @@ export async function countReady(http: Http, vhost: string, name: string): Promi
  * @throws QueueNotFound; AmqpError if a condition is not met, or not supported by this type of queue; QueueUnavailable if the
  *   conditions cannot be checked
  */
-export async function remove(http: Http, vhost: string, name: string, conditions: Condition[]): Promise<void> {
+export async function remove(client: HttpClient, vhost: string, name: string, conditions: Condition[]): Promise<void> {
   session.expectOneLine(name)
   const queue = path`/queues/${vhost}/${name}`
   const query = conditions.map((condition) => `${condition}=true`).join('&')
   const ifLost = async () => {
-    await assertConditions(http, vhost, name, conditions)
-    return conditions.includes('if-empty') ? 'undone' : findFateOfDeleted(http, vhost, name)
+    await assertConditions(client, vhost, name, conditions)
+    return conditions.includes('if-empty') ? 'undone' : findFateOfDeleted(client, vhost, name)
   }
   try {
-    await assertConditions(http, vhost, name, conditions)
-    await http.delete(query ? `${queue}?${query}` : queue, {ifLost})
+    await assertConditions(client, vhost, name, conditions)
+    await client.delete(query ? `${queue}?${query}` : queue, {ifLost})
   } catch (error) {
     if (HttpError.is(error, 404)) throw new QueueNotFound(name)
     // After `shutdown`, 4.2.5 responds with an Erlang stack trace. rabbitmqctl fails with 69 too.
@@ -272,7 +281,7 @@ export async function remove(http: Http, vhost: string, name: string, conditions
         `RabbitMQ cannot delete queue '${name}' in vhost '${vhost}' until its node is started.`,
         'unavailable',
       )
-    throw toAmqpError(error) ?? (await session.withPermissionHint(http, vhost, error))
+    throw toAmqpError(error) ?? (await session.withPermissionHint(client, vhost, error))
   }
 }
 
@@ -280,8 +289,13 @@ export async function remove(http: Http, vhost: string, name: string, conditions
  * The broker's own check is not enough. It ignores the conditions for a stream, and for a classic queue whose node was stopped with
  * `stop_app` (4.0.5 to 4.3.6). It refuses both for a quorum queue.
  */
-async function assertConditions(http: Http, vhost: string, name: string, conditions: Condition[]): Promise<void> {
-  const queue = conditions.length > 0 ? await findBeforeDeletion(http, vhost, name) : undefined
+async function assertConditions(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  conditions: Condition[],
+): Promise<void> {
+  const queue = conditions.length > 0 ? await findBeforeDeletion(client, vhost, name) : undefined
   if (!queue) return
   const subject = `queue '${name}' in vhost '${vhost}'`
   if (queue.type === 'stream')
@@ -297,21 +311,21 @@ async function assertConditions(http: Http, vhost: string, name: string, conditi
  *
  * @throws QueueUnavailable
  */
-async function findBeforeDeletion(http: Http, vhost: string, name: string): Promise<Queue | undefined> {
+async function findBeforeDeletion(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
   const query = {columns: ['messages_ready', ...availabilityFields].join(), ...withoutStatistics}
-  const alone = await http.get<Queue>(path`/queues/${vhost}/${name}`, query).catch((error) => {
+  const alone = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch((error) => {
     // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
     if (!HttpError.is(error, 404, 500)) throw error
   })
   if (alone && isAvailable(alone)) return alone
-  const listed = await ifThere(findCounted(http, vhost, name))
+  const listed = await ifThere(findCounted(client, vhost, name))
   if (listed && countOf(listed) === 'unknown') throw new QueueUnavailable(listed)
   return listed
 }
 
 /** A queue that still exists may have been declared again, so it is deleted again only if it is empty. */
-export async function findFateOfDeleted(http: Http, vhost: string, name: string): Promise<Outcome> {
-  const queue = await ifThere(find(http, vhost, name, ['name', 'messages']))
+export async function findFateOfDeleted(client: HttpClient, vhost: string, name: string): Promise<Outcome> {
+  const queue = await ifThere(find(client, vhost, name, ['name', 'messages']))
   if (!queue) return 'done'
   return queue.messages === 0 ? 'undone' : 'unknown'
 }
@@ -322,27 +336,27 @@ export async function findFateOfDeleted(http: Http, vhost: string, name: string)
  * @throws QueueNotFound if the virtual host is missing; ToolError (77) if it may be hidden from the user
  */
 export async function find(
-  http: Http,
+  client: HttpClient,
   vhost: string,
   name: string,
   members = ['name', 'type', 'messages_ready'],
 ): Promise<Queue | undefined> {
   return needsNoStatistics(members)
-    ? findWithTotals(http, vhost, name, members)
-    : findIn(http, vhost, name, members, {})
+    ? findWithTotals(client, vhost, name, members)
+    : findIn(client, vhost, name, members, {})
 }
 
 /** Like `find`, with what `countOf` and `describeOutage` need. Streams have no count here. */
-export const findCounted = (http: Http, vhost: string, name: string): Promise<Queue | undefined> =>
-  findWithTotals(http, vhost, name, ['vhost', 'name', ...totals, ...availabilityFields])
+export const findCounted = (client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> =>
+  findWithTotals(client, vhost, name, ['vhost', 'name', ...totals, ...availabilityFields])
 
 /** See `listWithTotals` for the second request. */
-const findWithTotals = async (http: Http, vhost: string, name: string, columns: string[]) =>
-  (await findIn(http, vhost, name, columns, withoutStatistics)) ??
-  findIn(http, vhost, name, [...new Set([...columns, ...availabilityFields])], noStatistics)
+const findWithTotals = async (client: HttpClient, vhost: string, name: string, columns: string[]) =>
+  (await findIn(client, vhost, name, columns, withoutStatistics)) ??
+  findIn(client, vhost, name, [...new Set([...columns, ...availabilityFields])], noStatistics)
 
 async function findIn(
-  http: Http,
+  client: HttpClient,
   vhost: string,
   name: string,
   columns: string[],
@@ -352,11 +366,11 @@ async function findIn(
   // The broker ignores case when it compares names.
   const query = {columns: columns.join(), ...statistics, name: pattern, use_regex: 'true', page: '1', page_size: '500'}
   try {
-    const {items} = await http.get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'})
+    const {items} = await client.get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'})
     return items.find((queue) => queue.name === name)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    const reason = await vhosts.explainNotFound(http, vhost)
+    const reason = await vhosts.explainNotFound(client, vhost)
     throw reason instanceof VhostNotFound ? new QueueNotFound(name) : reason
   }
 }

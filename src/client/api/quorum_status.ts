@@ -1,5 +1,5 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {objectNotFound, QueueNotFound} from './broker_errors.js'
 import {find as findQueue} from './queues.js'
 import {describeWrongType, queueNotFound} from './replicas.js'
@@ -28,22 +28,22 @@ export interface Status {
  *
  * @throws ToolError if the queue is missing (65, up to 3.x 69), hidden from the user (77) or not a quorum queue (69)
  */
-export async function get(http: Http, vhost: string, queue: string): Promise<Status> {
+export async function get(client: HttpClient, vhost: string, queue: string): Promise<Status> {
   try {
-    const replicas = await http.list<Replica>(path`/queues/quorum/${vhost}/${queue}/status`)
+    const replicas = await client.list<Replica>(path`/queues/quorum/${vhost}/${queue}/status`)
     return {replicas, isPartial: false}
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed')
-      throw await toRefusal(http, vhost, queue, error.reason)
+      throw await toRefusal(client, vhost, queue, error.reason)
     // Up to 3.13.6 the web server answers 400 or 404, because it looks for a file of that name.
     if (!HttpError.is(error, 400, 404, 405)) throw error
-    return {replicas: await readFromQueue(http, vhost, queue), isPartial: true}
+    return {replicas: await readFromQueue(client, vhost, queue), isPartial: true}
   }
 }
 
-async function readFromQueue(http: Http, vhost: string, name: string): Promise<Replica[]> {
-  const {type, leader, members = [], online = []} = await find(http, vhost, name)
-  if (type !== 'quorum') throw await toRefusal(http, vhost, name, `${type}_queue_not_supported`)
+async function readFromQueue(client: HttpClient, vhost: string, name: string): Promise<Replica[]> {
+  const {type, leader, members = [], online = []} = await find(client, vhost, name)
+  if (type !== 'quorum') throw await toRefusal(client, vhost, name, `${type}_queue_not_supported`)
   const getState = (node: string) => {
     if (node === leader) return 'leader'
     return online.includes(node) ? 'follower' : null
@@ -59,32 +59,32 @@ async function readFromQueue(http: Http, vhost: string, name: string): Promise<R
   }))
 }
 
-async function find(http: Http, vhost: string, name: string): Promise<Queue> {
+async function find(client: HttpClient, vhost: string, name: string): Promise<Queue> {
   const query = {columns: 'type,leader,members,online', ...withoutStatistics}
   try {
-    return await http.get<Queue>(path`/queues/${vhost}/${name}`, query, {
+    return await client.get<Queue>(path`/queues/${vhost}/${name}`, query, {
       type: 'string',
       members: 'list?',
       online: 'list?',
     })
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await findQueue(http, vhost, name).catch((reason) => {
+    await findQueue(client, vhost, name).catch((reason) => {
       if (!(reason instanceof QueueNotFound)) throw reason
     })
-    throw await queueMissing(http, vhost, name)
+    throw await queueMissing(client, vhost, name)
   }
 }
 
 /** The original's error depends on the release. */
-async function queueMissing(http: Http, vhost: string, name: string): Promise<ToolError> {
-  if (!(await isSince(http, '4'))) return new ToolError('not_found', 'unavailable', {layout: 'block'})
-  return (await isSince(http, '4.3')) ? queueNotFound(vhost, name) : objectNotFound()
+async function queueMissing(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
+  if (!(await isSince(client, '4'))) return new ToolError('not_found', 'unavailable', {layout: 'block'})
+  return (await isSince(client, '4.3')) ? queueNotFound(vhost, name) : objectNotFound()
 }
 
-const toRefusal = async (http: Http, vhost: string, name: string, reason: string) =>
+const toRefusal = async (client: HttpClient, vhost: string, name: string, reason: string) =>
   new ToolError(
-    await describeWrongType(http, vhost, name, reason, 'Cannot get quorum status of a classic queue'),
+    await describeWrongType(client, vhost, name, reason, 'Cannot get quorum status of a classic queue'),
     'unavailable',
     {layout: 'block'},
   )

@@ -1,5 +1,5 @@
 import {canonical, type JsonObject} from '../../lib/json.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 
 /**
  * Changes part of an object that the API can only replace as a whole. The API has no conditional write, so a concurrent
@@ -10,8 +10,12 @@ import type {Http} from '../http/client.js'
  * @returns 204, or 201 if the object was deleted after the read and the PUT has created it again
  * @throws UnknownOutcome if the response was lost and somebody else has changed the object since
  */
-export async function readModifyWrite(http: Http, path: string, buildBody: () => Promise<JsonObject>): Promise<number> {
+export async function readModifyWrite(
+  client: HttpClient,
+  path: string,
+  buildBody: () => Promise<JsonObject>,
+): Promise<number> {
   const body = await buildBody()
   const ifLost = async () => (canonical(await buildBody()) === canonical(body) ? 'undone' : 'unknown')
-  return http.put(path, body, {ifLost})
+  return client.put(path, body, {ifLost})
 }

@@ -1,5 +1,5 @@
 import {HttpError, InvalidName} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import type {Channel} from './channels.js'
 import type {Details} from './monitor.js'
 import type {Queue} from './queue.js'
@@ -18,14 +18,14 @@ const most = 10
  * none. `idle_since` does not tell
  * it: the broker wakes every channel once a minute (3.10.8 to 4.3.6).
  */
-export function addChannelHistories(http: Http, channels: readonly SeenChannel[]): Promise<SeenChannel[]> {
+export function addChannelHistories(client: HttpClient, channels: readonly SeenChannel[]): Promise<SeenChannel[]> {
   const query = {
     ...{msg_rates_age: '600', msg_rates_incr: '10'},
     columns: 'message_stats.ack_details.samples,message_stats.deliver_get_details.samples',
   }
   const held = ({messages_unacknowledged: count = 0, prefetch_count: limit = 0, message_stats: stats}: SeenChannel) =>
     count < limit || Number(stats?.ack_details?.rate ?? 0) > 0 ? 0 : count
-  return addToLargest(http, channels, held, ({name}) => path`/channels/${name}`, query)
+  return addToLargest(client, channels, held, ({name}) => path`/channels/${name}`, query)
 }
 
 /** Asks for average rates of the last 20 seconds. The newest rate can be zero for a moment. */
@@ -35,18 +35,18 @@ export const lastSeconds = {msg_rates_age: '20', msg_rates_incr: '5'}
 export const lastMinute = {lengths_age: '60', lengths_incr: '15', msg_rates_age: '60', msg_rates_incr: '15'}
 
 /** Adds what the last minute was like to the longest queues that have consumers. */
-export function addQueueHistories(http: Http, queues: readonly SeenQueue[]): Promise<SeenQueue[]> {
+export function addQueueHistories(client: HttpClient, queues: readonly SeenQueue[]): Promise<SeenQueue[]> {
   const query = {
     ...lastMinute,
     columns: 'messages_details.samples,message_stats.publish_details.avg_rate',
   }
   const waiting = ({type, consumers, messages_ready: count = 0}: SeenQueue) =>
     type === 'stream' || !consumers ? 0 : count
-  return addToLargest(http, queues, waiting, ({vhost, name}) => path`/queues/${vhost}/${name}`, query)
+  return addToLargest(client, queues, waiting, ({vhost, name}) => path`/queues/${vhost}/${name}`, query)
 }
 
 async function addToLargest<T extends {message_stats?: object}>(
-  http: Http,
+  client: HttpClient,
   all: readonly T[],
   sizeOf: (item: T) => number,
   pathOf: (item: T) => string,
@@ -60,7 +60,7 @@ async function addToLargest<T extends {message_stats?: object}>(
     await Promise.all(
       largest.map(async (item) => {
         try {
-          return [item, await http.get<Partial<T>>(pathOf(item), query)] as const
+          return [item, await client.get<Partial<T>>(pathOf(item), query)] as const
         } catch (error) {
           // It has gone since, or its name cannot be in a path.
           if (HttpError.is(error, 404) || error instanceof InvalidName) return [item, undefined] as const

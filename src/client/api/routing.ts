@@ -1,5 +1,5 @@
 import {groupBy} from '../../lib/text.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import * as bindings from './bindings.js'
 import * as exchanges from './exchanges.js'
 import {listWithHiddenBindings} from './unavailable_queues.js'
@@ -25,11 +25,11 @@ export class Routing {
     this.#bindings = groupBy(all, ({source}) => source)
   }
 
-  static async read(http: Http, vhost: string): Promise<Routing> {
+  static async read(client: HttpClient, vhost: string): Promise<Routing> {
     const [types, all, hidden] = await Promise.all([
-      exchanges.list(http, vhost, ['name', 'type']),
-      bindings.listDeclared(http, vhost, ['source', 'destination', 'destination_type', 'routing_key']),
-      listWithHiddenBindings(http, vhost),
+      exchanges.list(client, vhost, ['name', 'type']),
+      bindings.listDeclared(client, vhost, ['source', 'destination', 'destination_type', 'routing_key']),
+      listWithHiddenBindings(client, vhost),
     ])
     return new Routing(
       types,

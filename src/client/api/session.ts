@@ -1,6 +1,6 @@
 import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
 import {shellWord} from '../../lib/shell_quote.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 
 export interface Whoami {
   name: string
@@ -8,12 +8,12 @@ export interface Whoami {
   tags: string[] | string
 }
 
-const known = new WeakMap<Http, Promise<Whoami>>()
+const known = new WeakMap<HttpClient, Promise<Whoami>>()
 
 /** Sends only one request per client. */
-export function whoami(http: Http): Promise<Whoami> {
-  const answer = known.get(http) ?? http.get<Whoami>('/whoami', {}, {name: 'string'})
-  known.set(http, answer)
+export function whoami(client: HttpClient): Promise<Whoami> {
+  const answer = known.get(client) ?? client.get<Whoami>('/whoami', {}, {name: 'string'})
+  known.set(client, answer)
   return answer
 }
 
@@ -33,8 +33,8 @@ export const isAdministrator = ({tags}: Whoami) => parseTags(tags).includes('adm
  * @param what a noun, such as `queues`
  * @throws ToolError (77) unless the user is an administrator
  */
-export async function expectAdministrator(http: Http, what: string): Promise<void> {
-  const user = await whoami(http)
+export async function expectAdministrator(client: HttpClient, what: string): Promise<void> {
+  const user = await whoami(client)
   if (isAdministrator(user)) return
   throw new ToolError(
     `user '${user.name}' can see only the ${what} of virtual hosts that it has access to: give the user the administrator tag.`,
@@ -54,9 +54,9 @@ export const parseTags = (tags: string[] | string): string[] =>
  * Adds the command that helps to a refusal. For some requests the API acts as an AMQP client, so that even an
  * administrator needs permissions, unlike with the original.
  */
-export async function withPermissionHint(http: Http, vhost: string, error: unknown): Promise<unknown> {
+export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
-  const {name} = await whoami(http)
+  const {name} = await whoami(client)
   const words = ['set_permissions', '-p', shellWord(vhost), shellWord(name), "'.*' '.*' '.*'"].join(' ')
   return new ToolError(
     `${error.message} Even an administrator needs permissions in the virtual host for this: run ${words}`,

@@ -1,6 +1,6 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {PluginDisabled, ShovelNotFound} from './broker_errors.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
@@ -38,9 +38,9 @@ export interface Shovel {
 }
 
 /** Lists the shovels of all nodes. @throws ToolError (69) if the management plugin of shovels is disabled */
-export async function list(http: Http): Promise<Shovel[]> {
+export async function list(client: HttpClient): Promise<Shovel[]> {
   try {
-    return await http.list<Shovel>('/shovels', {}, {name: 'string', vhost: 'string?', node: 'string'})
+    return await client.list<Shovel>('/shovels', {}, {name: 'string', vhost: 'string?', node: 'string'})
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
     throw new PluginDisabled('shovels', 'rabbitmq_shovel_management')
@@ -48,10 +48,10 @@ export async function list(http: Http): Promise<Shovel[]> {
 }
 
 /** Even administrators see only the shovels of virtual hosts that they have permissions in. */
-export async function hiddenVhosts(http: Http): Promise<string[]> {
-  const {name} = await session.whoami(http)
-  const granted = await http.list<{vhost: string}>(path`/users/${name}/permissions`, {}, {vhost: 'string'})
-  const all = await vhosts.list(http, ['name'])
+export async function hiddenVhosts(client: HttpClient): Promise<string[]> {
+  const {name} = await session.whoami(client)
+  const granted = await client.list<{vhost: string}>(path`/users/${name}/permissions`, {}, {vhost: 'string'})
+  const all = await vhosts.list(client, ['name'])
   return all.map((vhost) => vhost.name).filter((vhost) => !granted.some((grant) => grant.vhost === vhost))
 }
 
@@ -65,14 +65,14 @@ export const uriOf = (vhost: string) => `amqp:///${encodeURIComponent(vhost)}`
  * Creates a dynamic shovel. An administrator needs no permissions in the virtual host if the shovel is imported.
  * @throws ToolError (69) if the plugin is disabled; UnknownOutcome if nobody can tell whether the shovel has run
  */
-export async function start(http: Http, vhost: string, name: string, value: Definition): Promise<void> {
+export async function start(client: HttpClient, vhost: string, name: string, value: Definition): Promise<void> {
   const parameter = path`/parameters/shovel/${vhost}/${name}`
   // The shovel may have done its work already, and would do it again.
-  const ifLost = async () => ((await exists(http, parameter)) ? 'done' : 'unknown')
+  const ifLost = async () => ((await exists(client, parameter)) ? 'done' : 'unknown')
   try {
-    if (session.isAdministrator(await session.whoami(http)))
-      await http.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {ifLost})
-    else await http.put(parameter, {value}, {ifLost})
+    if (session.isAdministrator(await session.whoami(client)))
+      await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {ifLost})
+    else await client.put(parameter, {value}, {ifLost})
   } catch (error) {
     if (!HttpError.is(error, 400)) throw error
     throw /component shovel not found/.test(error.reason)
@@ -85,31 +85,31 @@ export async function start(http: Http, vhost: string, name: string, value: Defi
 }
 
 /** Whether a dynamic shovel is there. One with a limit removes itself at its end. */
-export const isDefined = (http: Http, vhost: string, name: string) =>
-  exists(http, path`/parameters/shovel/${vhost}/${name}`)
+export const isDefined = (client: HttpClient, vhost: string, name: string) =>
+  exists(client, path`/parameters/shovel/${vhost}/${name}`)
 
 /** Deletes the runtime parameter of a dynamic shovel, which stops it. @throws ShovelNotFound */
-export async function remove(http: Http, vhost: string, name: string): Promise<void> {
+export async function remove(client: HttpClient, vhost: string, name: string): Promise<void> {
   const parameter = path`/parameters/shovel/${vhost}/${name}`
   // On 4.x `/shovels/vhost/V/N` answers 204 to an unknown name, and restarts a shovel whose name contains `/restart`.
-  if (!(await exists(http, parameter))) throw new ShovelNotFound(name)
+  if (!(await exists(client, parameter))) throw new ShovelNotFound(name)
   try {
-    await http.delete(parameter)
+    await client.delete(parameter)
   } catch (error) {
     // 3.10.8 answers 500 if the shovel removes itself at the same time.
-    if (HttpError.is(error, 404, 500) && !(await exists(http, parameter))) throw new ShovelNotFound(name)
+    if (HttpError.is(error, 404, 500) && !(await exists(client, parameter))) throw new ShovelNotFound(name)
     throw error
   }
 }
 
 /** @throws ShovelNotFound; ToolError (69) if the API does not show the state of the shovel */
-export async function restart(http: Http, vhost: string, name: string): Promise<void> {
+export async function restart(client: HttpClient, vhost: string, name: string): Promise<void> {
   try {
-    await http.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {ifLost: 'unknown'})
+    await client.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {ifLost: 'unknown'})
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    if (!(await exists(http, path`/parameters/shovel/${vhost}/${name}`))) throw new ShovelNotFound(name)
-    const user = await session.whoami(http)
+    if (!(await exists(client, path`/parameters/shovel/${vhost}/${name}`))) throw new ShovelNotFound(name)
+    const user = await session.whoami(client)
     throw new ToolError(
       `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`,
       'unavailable',
@@ -117,9 +117,9 @@ export async function restart(http: Http, vhost: string, name: string): Promise<
   }
 }
 
-async function exists(http: Http, parameter: string): Promise<boolean> {
+async function exists(client: HttpClient, parameter: string): Promise<boolean> {
   try {
-    await http.get(parameter)
+    await client.get(parameter)
     return true
   } catch (error) {
     if (HttpError.is(error, 404)) return false

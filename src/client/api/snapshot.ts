@@ -1,5 +1,5 @@
 import {HttpError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {type Binding, listDeclaredFrom} from './bindings.js'
 import {PluginDisabled} from './broker_errors.js'
 import {clientMembers} from './clients.js'
@@ -85,43 +85,46 @@ export const listIfVisible = async <T>(what: string, list: Promise<T[]>, hidden:
  * Reads a cluster in a dozen requests, and at most twenty small ones, whatever its size.
  * @param vhost undefined for all that the user may see
  */
-export async function takeSnapshot(http: Http, vhost?: string): Promise<Snapshot> {
-  const caller = await session.whoami(http)
+export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<Snapshot> {
+  const caller = await session.whoami(client)
   const hidden: string[] = []
   const ifSeen = <T>(what: string, list: Promise<T[]>) => listIfVisible(what, list, hidden)
   const isHere = (each: {vhost?: string}) => vhost === undefined || (each.vhost ?? vhost) === vhost
   const inAll = async <T extends object>(what: keyof typeof columns): Promise<T[]> =>
     (
-      await ifSeen(what, http.list<T>(`/${what}`, {columns: columns[what], ...(what === 'channels' && lastSeconds)}))
+      await ifSeen(what, client.list<T>(`/${what}`, {columns: columns[what], ...(what === 'channels' && lastSeconds)}))
     ).filter(isHere)
   const inVhost = <T>(what: string, query: Record<string, string> = {}): Promise<T[]> =>
-    ifSeen(what.replace('-', ' '), http.list<T>(vhost === undefined ? `/${what}` : `/${what}${path`/${vhost}`}`, query))
+    ifSeen(
+      what.replace('-', ' '),
+      client.list<T>(vhost === undefined ? `/${what}` : `/${what}${path`/${vhost}`}`, query),
+    )
   const [
     {rabbitmq_version: release},
     ...[consumers, queues, channels, connections, nodes, exchanges, policies, operatorPolicies, alarms]
   ] = await Promise.all([
-    overview.get(http),
+    overview.get(client),
     inVhost<SeenConsumer>('consumers', {columns: columns.consumers}),
-    ifSeen('queues', listQueues(http, vhost === undefined ? '/queues' : path`/queues/${vhost}`, caller)),
+    ifSeen('queues', listQueues(client, vhost === undefined ? '/queues' : path`/queues/${vhost}`, caller)),
     inAll<SeenChannel>('channels'),
     inAll<Connection>('connections'),
     inAll<MonitoredNode>('nodes'),
     inVhost<SeenExchange>('exchanges', {columns: columns.exchanges, ...lastSeconds}),
     inVhost<NamedPolicy>('policies'),
     inVhost<NamedPolicy>('operator-policies'),
-    ifSeen('alarms', health.listAlarms(http)),
+    ifSeen('alarms', health.listAlarms(client)),
   ])
   if (!session.seesAll(caller)) hidden.push('connections of other users')
   const ways = () => inVhost<SeenBinding>('bindings', {columns: columns.bindings})
   const bindings = hasDeadLetters(queues, [...policies, ...operatorPolicies])
-    ? await listDeclaredFrom(http, exchanges, columns.bindings.split(','), ways)
+    ? await listDeclaredFrom(client, exchanges, columns.bindings.split(','), ways)
     : []
   const consumed = session.isAdministrator(caller) ? withConsumers(queues, consumers) : queues
   return {
     ...{release, alarms, nodes, consumers, connections, exchanges, bindings, policies, operatorPolicies},
     hidden: hidden.sort(),
-    queues: await addQueueHistories(http, consumed),
-    channels: await addChannelHistories(http, channels),
+    queues: await addQueueHistories(client, consumed),
+    channels: await addChannelHistories(client, channels),
     // See addLinks.
     shovels: [],
     links: [],
@@ -132,10 +135,10 @@ export async function takeSnapshot(http: Http, vhost?: string): Promise<Snapshot
  * Only administrators surely see all consumers and policies. Others get them from the statistics, which takes ten times as
  * long.
  */
-const listQueues = (http: Http, at: string, caller: session.Whoami): Promise<SeenQueue[]> =>
+const listQueues = (client: HttpClient, at: string, caller: session.Whoami): Promise<SeenQueue[]> =>
   session.isAdministrator(caller)
-    ? listWithTotals(http, at, columns.queues.split(','))
-    : http.list<SeenQueue>(at, {columns: `${columns.queues},consumers,effective_policy_definition`, sort: ''})
+    ? listWithTotals(client, at, columns.queues.split(','))
+    : client.list<SeenQueue>(at, {columns: `${columns.queues},consumers,effective_policy_definition`, sort: ''})
 
 /** Bindings cost the broker as much as queues do, and only dead letters make them interesting. */
 const hasDeadLetters = (queues: readonly SeenQueue[], policies: readonly NamedPolicy[]) =>
@@ -146,11 +149,11 @@ const hasDeadLetters = (queues: readonly SeenQueue[], policies: readonly NamedPo
  * Whether a monitoring user has no permissions in some virtual hosts. It sees how many exchanges there are, and every virtual
  * host has some.
  */
-export async function hasHiddenVhosts(http: Http, {exchanges}: Snapshot): Promise<boolean> {
-  const caller = await session.whoami(http)
+export async function hasHiddenVhosts(client: HttpClient, {exchanges}: Snapshot): Promise<boolean> {
+  const caller = await session.whoami(client)
   if (session.isAdministrator(caller) || !session.seesAll(caller)) return false
   const query = {columns: 'object_totals.exchanges'}
-  const {object_totals: totals} = await http.get<{object_totals?: {exchanges?: number}}>('/overview', query)
+  const {object_totals: totals} = await client.get<{object_totals?: {exchanges?: number}}>('/overview', query)
   return exchanges.length < Number(totals?.exchanges ?? 0)
 }
 

@@ -1,5 +1,5 @@
 import {HttpError, TimedOut, ToolError} from '../../lib/errors.js'
-import type {Http} from '../http/client.js'
+import type {HttpClient} from '../http/client.js'
 import {NodeNotRunning} from './broker_errors.js'
 import * as health from './health.js'
 import * as nodes from './nodes.js'
@@ -20,15 +20,15 @@ const describeBooting = (node = 'The node') => `${node} is still booting`
  * @param node by default the node that answers
  * @throws ToolError if waiting does not help: wrong credentials, a node of another cluster, or the timeout
  */
-export async function findObstacle(http: Http, node: string | undefined): Promise<string | undefined> {
+export async function findObstacle(client: HttpClient, node: string | undefined): Promise<string | undefined> {
   try {
-    const overview = await http.get<Overview>(
+    const overview = await client.get<Overview>(
       '/overview',
       {columns: 'node,listeners.node,listeners.protocol'},
       {listeners: 'list?'},
     )
     const isOther = node !== undefined && overview.node !== node
-    const isUp = isOther ? await isRunning(http, node, overview.node) : await isReady(http, overview)
+    const isUp = isOther ? await isRunning(client, node, overview.node) : await isReady(client, overview)
     return isUp ? undefined : describeBooting(node)
   } catch (error) {
     if (!(error instanceof ToolError) || !isTemporary(error)) throw error
@@ -37,15 +37,15 @@ export async function findObstacle(http: Http, node: string | undefined): Promis
 }
 
 /** @throws NodeNotRunning if the node is not in the cluster */
-async function isRunning(http: Http, node: string, answering: string | undefined): Promise<boolean> {
-  const other = (await nodes.list(http, ['name', 'running'])).find(({name}) => name === node)
-  if (!other) throw new NodeNotRunning(node, http.url, answering)
+async function isRunning(client: HttpClient, node: string, answering: string | undefined): Promise<boolean> {
+  const other = (await nodes.list(client, ['name', 'running'])).find(({name}) => name === node)
+  if (!other) throw new NodeNotRunning(node, client.url, answering)
   return other.running
 }
 
-async function isReady(http: Http, {node, listeners}: Overview): Promise<boolean> {
+async function isReady(client: HttpClient, {node, listeners}: Overview): Promise<boolean> {
   try {
-    return (await health.runCheck(http, '/ready-to-serve-clients')).passed
+    return (await health.runCheck(client, '/ready-to-serve-clients')).passed
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
     return !listeners || listeners.some((each) => each.node === node && !/^(clustering|https?)$/.test(each.protocol))

@@ -1,10 +1,10 @@
 import {HttpError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 
 /** Deletes the statistics that a node keeps for the management plugin. */
-export const reset = (http: Http, node: string) => http.delete(path`/reset/${node}`)
+export const reset = (client: HttpClient, node: string) => client.delete(path`/reset/${node}`)
 
-export const resetAll = (http: Http) => http.delete('/reset')
+export const resetAll = (client: HttpClient) => client.delete('/reset')
 
 /**
  * The query that has the broker leave its statistics alone. That is faster, and works also after they have ended on a node,
@@ -16,9 +16,9 @@ export const noStatistics = {disable_stats: 'true'} as const
 export const withoutStatistics = {...noStatistics, enable_queue_totals: 'true'} as const
 
 /** Whether all nodes collect statistics. The process that does it can end for good while its node works (seen on 3.10.8). */
-export async function areCollected(http: Http): Promise<boolean> {
+export async function areCollected(client: HttpClient): Promise<boolean> {
   try {
-    await http.get('/overview', {columns: 'queue_totals'})
+    await client.get('/overview', {columns: 'queue_totals'})
     return true
   } catch (error) {
     if (HttpError.is(error, 500)) return false

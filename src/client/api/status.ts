@@ -1,4 +1,4 @@
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import type {Listener} from './cluster.js'
 import * as connections from './connections.js'
 import * as environment from './environment.js'
@@ -98,14 +98,14 @@ const nodeMembers = [
   'applications.description',
 ]
 
-export async function get(http: Http, name: string): Promise<Status> {
-  const overview = await http.get<Overview>('/overview', {columns: overviewMembers.join()})
-  const node = await http.get<Node>(path`/nodes/${name}`, {memory: 'true', columns: nodeMembers.join()})
+export async function get(client: HttpClient, name: string): Promise<Status> {
+  const overview = await client.get<Overview>('/overview', {columns: overviewMembers.join()})
+  const node = await client.get<Node>(path`/nodes/${name}`, {memory: 'true', columns: nodeMembers.join()})
   return {
     overview,
     node,
-    connections: await connections.countOnNode(http, name, overview.rabbitmq_version),
-    vhosts: (await vhosts.list(http, ['name'])).length,
-    environment: overview.node === name ? await environment.getTextIfAny(http) : undefined,
+    connections: await connections.countOnNode(client, name, overview.rabbitmq_version),
+    vhosts: (await vhosts.list(client, ['name'])).length,
+    environment: overview.node === name ? await environment.getTextIfAny(client) : undefined,
   }
 }

@@ -1,5 +1,5 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {SuperStreamRefused} from './broker_errors.js'
 import {findFateOfDeleted} from './queues.js'
 import {expectOneLine} from './session.js'
@@ -34,34 +34,34 @@ const order = 'x-stream-partition-order'
  * @throws SuperStreamRefused if one of the names is taken
  */
 export async function create(
-  http: Http,
+  client: HttpClient,
   vhost: string,
   name: string,
   partitions: Partition[],
   options: StreamOptions,
 ): Promise<void> {
   for (const each of [name, ...partitions.map((partition) => partition.name)]) expectOneLine(each)
-  const [isDecimal, isBalanced] = [await releases.isSince(http, '3.13'), await releases.isSince(http, '3.12')]
+  const [isDecimal, isBalanced] = [await releases.isSince(client, '3.13'), await releases.isSince(client, '3.12')]
   const args = streamArguments(options, {isDecimal, isBalanced})
   const exchange = path`/exchanges/${vhost}/${name}`
   const streams = partitions.map((partition) => path`/queues/${vhost}/${partition.name}`)
   const taken = (what: string) =>
     new SuperStreamRefused('reference_already_exists', `there is already ${what}`, !isDecimal)
-  await expectFree(http, exchange, taken(`an exchange named ${name}`))
+  await expectFree(client, exchange, taken(`an exchange named ${name}`))
   // Without the virtual host the exchange does not exist either, so `expectFree` does not notice.
-  if (!(await vhosts.exists(http, vhost))) throw await vhosts.explainNotFound(http, vhost)
+  if (!(await vhosts.exists(client, vhost))) throw await vhosts.explainNotFound(client, vhost)
   for (const [i, stream] of streams.entries())
-    await expectFree(http, stream, taken(`a queue named ${partitions[i]?.name}`))
+    await expectFree(client, stream, taken(`a queue named ${partitions[i]?.name}`))
   const made: string[] = []
   const declare = async (what: string, body: object) => {
-    const ifLost = async () => ((await isThere(http, what)) ? 'done' : 'undone')
-    if ((await http.put(what, body, {ifLost})) === 201) made.unshift(what)
+    const ifLost = async () => ((await isThere(client, what)) ? 'done' : 'undone')
+    if ((await client.put(what, body, {ifLost})) === 201) made.unshift(what)
   }
   try {
     await declare(exchange, {type: 'direct', durable: true, arguments: {'x-super-stream': true}})
     for (const stream of streams) await declare(stream, {durable: true, arguments: args})
     for (const [i, {name: stream, binding_key}] of partitions.entries())
-      await http.post(
+      await client.post(
         path`/bindings/${vhost}/e/${name}/q/${stream}`,
         {
           routing_key: binding_key,
@@ -70,14 +70,14 @@ export async function create(
         {ifLost: 'undone'},
       )
   } catch (error) {
-    await deleteCreated(http, made, error)
+    await deleteCreated(client, made, error)
     throw error
   }
 }
 
-async function deleteCreated(http: Http, made: string[], cause: unknown): Promise<void> {
+async function deleteCreated(client: HttpClient, made: string[], cause: unknown): Promise<void> {
   const left: string[] = []
-  for (const what of made) await http.delete(what).catch(() => left.push(what))
+  for (const what of made) await client.delete(what).catch(() => left.push(what))
   if (left.length === 0) return
   const {message, exit} = cause as ToolError
   throw new ToolError(
@@ -89,13 +89,13 @@ async function deleteCreated(http: Http, made: string[], cause: unknown): Promis
   )
 }
 
-async function expectFree(http: Http, what: string, otherwise: SuperStreamRefused): Promise<void> {
-  if (await isThere(http, what)) throw otherwise
+async function expectFree(client: HttpClient, what: string, otherwise: SuperStreamRefused): Promise<void> {
+  if (await isThere(client, what)) throw otherwise
 }
 
-async function isThere(http: Http, what: string): Promise<boolean> {
+async function isThere(client: HttpClient, what: string): Promise<boolean> {
   try {
-    await http.get(what, {columns: 'name'})
+    await client.get(what, {columns: 'name'})
     return true
   } catch (error) {
     if (HttpError.is(error, 404)) return false
@@ -109,25 +109,25 @@ async function isThere(http: Http, what: string): Promise<boolean> {
  * @returns false if there is no such super stream; any other exchange is left alone
  * @throws ToolError (3) if some streams could not be deleted
  */
-export async function remove(http: Http, vhost: string, name: string): Promise<boolean> {
+export async function remove(client: HttpClient, vhost: string, name: string): Promise<boolean> {
   expectOneLine(name)
   const exchange = path`/exchanges/${vhost}/${name}`
-  if (!(await isSuperStream(http, exchange))) return false
-  const bindings = await http.list<{destination: string; destination_type: string}>(
+  if (!(await isSuperStream(client, exchange))) return false
+  const bindings = await client.list<{destination: string; destination_type: string}>(
     `${exchange}/bindings/source`,
     {},
     {destination: 'string'},
   )
   const queues = bindings.flatMap((each) => (each.destination_type === 'queue' ? [each.destination] : []))
-  await http.delete(exchange)
+  await client.delete(exchange)
   const left: string[] = []
   for (const queue of new Set(queues)) {
     const stream = path`/queues/${vhost}/${queue}`
     try {
-      const {type} = await http.get<{type: string}>(stream, {columns: 'type'})
+      const {type} = await client.get<{type: string}>(stream, {columns: 'type'})
       if (type !== 'stream') continue
       expectOneLine(queue)
-      await http.delete(stream, {ifLost: () => findFateOfDeleted(http, vhost, queue)})
+      await client.delete(stream, {ifLost: () => findFateOfDeleted(client, vhost, queue)})
     } catch (error) {
       if (!HttpError.is(error, 404)) left.push(`'${queue}' (${(error as Error).message})`)
     }
@@ -139,9 +139,9 @@ export async function remove(http: Http, vhost: string, name: string): Promise<b
   )
 }
 
-async function isSuperStream(http: Http, exchange: string): Promise<boolean> {
+async function isSuperStream(client: HttpClient, exchange: string): Promise<boolean> {
   try {
-    const {arguments: args} = await http.get<{arguments: Record<string, unknown>}>(exchange, {columns: 'arguments'})
+    const {arguments: args} = await client.get<{arguments: Record<string, unknown>}>(exchange, {columns: 'arguments'})
     return args['x-super-stream'] === true
   } catch (error) {
     if (HttpError.is(error, 404)) return false

@@ -1,6 +1,6 @@
 import {HttpError, InvalidName, MissingFromApi, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {UserExists, UserNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
 import {parseTags} from './session.js'
@@ -22,30 +22,30 @@ type UserResponse = User & {password_hash?: unknown; hashing_algorithm?: unknown
 /** A password in plain text, or its salted hash in Base64. An empty hash means no password. */
 export type Password = {password: string} | {password_hash: string; hashing_algorithm?: string}
 
-export const list = (http: Http, members: string[]) =>
-  http.list<User>('/users', {columns: members.join(',')}, {name: 'string'})
+export const list = (client: HttpClient, members: string[]) =>
+  client.list<User>('/users', {columns: members.join(',')}, {name: 'string'})
 
 /**
  * Lists all users with their password hashes: `GET /api/users`, and `GET /api/definitions` if that omits a hash.
  * @throws MissingFromApi (69) if the export omits it too
  */
-export async function listWithHashes(http: Http): Promise<UserWithHash[]> {
-  const all = await list(http, ['name', 'password_hash', 'hashing_algorithm', 'has_password', 'tags'])
+export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]> {
+  const all = await list(client, ['name', 'password_hash', 'hashing_algorithm', 'has_password', 'tags'])
   const known = all.map((user) => withKnownHash(user, minHashBytes))
-  return known.every((user) => user !== undefined) ? known : (await listExported(http)).map(assertKnownHash)
+  return known.every((user) => user !== undefined) ? known : (await listExported(client)).map(assertKnownHash)
 }
 
 /** Like `listWithHashes`, for one user. @throws UserNotFound */
-async function getWithHash(http: Http, name: string): Promise<UserWithHash> {
-  const known = withKnownHash(await get(http, name), minHashBytes)
+async function getWithHash(client: HttpClient, name: string): Promise<UserWithHash> {
+  const known = withKnownHash(await get(client, name), minHashBytes)
   if (known) return known
-  const exported = (await listExported(http)).find((user) => user.name === name)
+  const exported = (await listExported(client)).find((user) => user.name === name)
   if (!exported) throw new UserNotFound(name)
   return assertKnownHash(exported)
 }
 
-const listExported = async (http: Http) =>
-  (await http.get<{users: UserResponse[]}>('/definitions', {}, {users: 'list'})).users
+const listExported = async (client: HttpClient) =>
+  (await client.get<{users: UserResponse[]}>('/definitions', {}, {users: 'list'})).users
 
 /** Four bytes of salt and an MD5 digest. A shorter hash may be a placeholder such as `REDACTED`, so the export decides. */
 const minHashBytes = 20
@@ -67,37 +67,37 @@ function assertKnownHash(user: UserResponse): UserWithHash {
 }
 
 /** @throws UserNotFound */
-export async function get(http: Http, name: string): Promise<User> {
+export async function get(client: HttpClient, name: string): Promise<User> {
   try {
-    return await http.get<User>(path`/users/${name}`)
+    return await client.get<User>(path`/users/${name}`)
   } catch (error) {
     throw HttpError.is(error, 404) ? new UserNotFound(name) : error
   }
 }
 
 /** Works for all names, even those that cannot be part of a path. */
-export async function exists(http: Http, name: string): Promise<boolean> {
+export async function exists(client: HttpClient, name: string): Promise<boolean> {
   try {
-    await get(http, name)
+    await get(client, name)
     return true
   } catch (error) {
     if (error instanceof UserNotFound) return false
-    if (error instanceof InvalidName) return (await list(http, ['name'])).some((user) => user.name === name)
+    if (error instanceof InvalidName) return (await list(client, ['name'])).some((user) => user.name === name)
     throw error
   }
 }
 
 /** The API's PUT would overwrite an existing user, so we look first. @throws UserExists */
-export async function create(http: Http, name: string, password: Password): Promise<void> {
+export async function create(client: HttpClient, name: string, password: Password): Promise<void> {
   const user = path`/users/${name}`
-  if (await exists(http, name)) throw new UserExists(name)
-  const status = await http.put(
+  if (await exists(client, name)) throw new UserExists(name)
+  const status = await client.put(
     user,
     {...password, tags: ''},
     {
       ifLost: async () => {
-        if (!(await exists(http, name))) return 'undone'
-        return (await has(http, name, password)) ? 'done' : 'unknown'
+        if (!(await exists(client, name))) return 'undone'
+        return (await has(client, name, password)) ? 'done' : 'unknown'
       },
     },
   )
@@ -110,25 +110,25 @@ export async function create(http: Http, name: string, password: Password): Prom
 }
 
 /** Creates a user or replaces its password and tags; without a password it can no longer log in. */
-export async function put(http: Http, name: string, login: Password, tags: string): Promise<void> {
-  await expectUnchanged(http, 'user', parseTags(tags))
-  await http.put(path`/users/${name}`, {...login, tags})
+export async function put(client: HttpClient, name: string, login: Password, tags: string): Promise<void> {
+  await expectUnchanged(client, 'user', parseTags(tags))
+  await client.put(path`/users/${name}`, {...login, tags})
 }
 
-const has = async (http: Http, name: string, password: Password) =>
+const has = async (client: HttpClient, name: string, password: Password) =>
   'password' in password
-    ? authenticates(http, name, password.password)
-    : (await getWithHash(http, name)).password_hash === password.password_hash
+    ? authenticates(client, name, password.password)
+    : (await getWithHash(client, name)).password_hash === password.password_hash
 
 /**
  * Changes the password and keeps the tags, which `PUT /api/users/{name}` would replace.
  * @throws UserNotFound; ToolError (65) if the API would alter a tag
  */
-export const setPassword = (http: Http, name: string, password: Password): Promise<void> =>
-  update(http, name, async () => {
-    const {tags} = await get(http, name)
+export const setPassword = (client: HttpClient, name: string, password: Password): Promise<void> =>
+  update(client, name, async () => {
+    const {tags} = await get(client, name)
     if (tags === undefined) throw new MissingFromApi(`the management API does not return the tags of user '${name}'`)
-    await expectUnchanged(http, 'user', tags)
+    await expectUnchanged(client, 'user', tags)
     return {...password, tags}
   })
 
@@ -136,17 +136,17 @@ export const setPassword = (http: Http, name: string, password: Password): Promi
  * Changes the tags and keeps the password, which `PUT /api/users/{name}` would clear without its hash.
  * @throws UserNotFound; ToolError (65) if the API would alter a tag; MissingFromApi (69) if it does not return the hash
  */
-export async function setTags(http: Http, name: string, tags: string[]): Promise<void> {
-  await expectUnchanged(http, 'user', tags)
-  await update(http, name, async () => {
-    const {name: _, tags: former, ...hash} = await getWithHash(http, name)
+export async function setTags(client: HttpClient, name: string, tags: string[]): Promise<void> {
+  await expectUnchanged(client, 'user', tags)
+  await update(client, name, async () => {
+    const {name: _, tags: former, ...hash} = await getWithHash(client, name)
     // 3.8 responds with 500 to a list.
     return {...hash, tags: typeof former === 'string' ? tags.join(',') : tags}
   })
 }
 
-async function update(http: Http, name: string, buildBody: () => Promise<JsonObject>): Promise<void> {
-  if ((await readModifyWrite(http, path`/users/${name}`, buildBody)) !== 201) return
+async function update(client: HttpClient, name: string, buildBody: () => Promise<JsonObject>): Promise<void> {
+  if ((await readModifyWrite(client, path`/users/${name}`, buildBody)) !== 201) return
   throw new ToolError(
     `somebody else deleted user '${name}' at the same time: the user exists again, but has no permissions.`,
     'software',
@@ -154,9 +154,9 @@ async function update(http: Http, name: string, buildBody: () => Promise<JsonObj
 }
 
 /** @throws UserNotFound */
-export async function remove(http: Http, name: string): Promise<void> {
+export async function remove(client: HttpClient, name: string): Promise<void> {
   try {
-    await http.delete(path`/users/${name}`)
+    await client.delete(path`/users/${name}`)
   } catch (error) {
     throw HttpError.is(error, 404) ? new UserNotFound(name) : error
   }
@@ -166,9 +166,9 @@ export async function remove(http: Http, name: string): Promise<void> {
  * Checks a password by logging in with it. The broker checks the password first, so a refusal for another reason means
  * that the password is right.
  */
-export async function authenticates(http: Http, username: string, password: string): Promise<boolean> {
+export async function authenticates(client: HttpClient, username: string, password: string): Promise<boolean> {
   try {
-    await http.as({username, password}).get('/whoami')
+    await client.as({username, password}).get('/whoami')
     return true
   } catch (error) {
     if (HttpError.is(error, 401)) return /not management user|localhost/i.test(error.reason)

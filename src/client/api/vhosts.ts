@@ -1,5 +1,5 @@
 import {HttpError, InvalidName, MissingFromApi, ToolError} from '../../lib/errors.js'
-import {type Http, path} from '../http/client.js'
+import {type HttpClient, path} from '../http/client.js'
 import {VhostNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
 import * as session from './session.js'
@@ -28,12 +28,12 @@ interface Metadata {
   default_queue_type?: string
 }
 
-export const list = (http: Http, members: string[]) =>
-  http.list<Vhost>('/vhosts', {columns: members.join(','), ...noStatistics}, {name: 'string'})
+export const list = (client: HttpClient, members: string[]) =>
+  client.list<Vhost>('/vhosts', {columns: members.join(','), ...noStatistics}, {name: 'string'})
 
 /** Lists the virtual hosts that are not running on a node. */
-export async function listDownOn(http: Http, node: string): Promise<string[]> {
-  const all = await list(http, ['name', 'cluster_state'])
+export async function listDownOn(client: HttpClient, node: string): Promise<string[]> {
+  const all = await list(client, ['name', 'cluster_state'])
   return all.filter(({cluster_state}) => cluster_state?.[node] !== 'running').map(({name}) => name)
 }
 
@@ -41,21 +41,22 @@ export async function listDownOn(http: Http, node: string): Promise<string[]> {
  * Whether a virtual host exists, as far as the user can see. Users with only the management tag may list virtual hosts,
  * but a request for a single one answers 401 (3.10.8 to 4.3.6).
  */
-export async function exists(http: Http, name: string): Promise<boolean> {
+export async function exists(client: HttpClient, name: string): Promise<boolean> {
   try {
-    await http.get(path`/vhosts/${name}`, noStatistics)
+    await client.get(path`/vhosts/${name}`, noStatistics)
     return true
   } catch (error) {
     if (HttpError.is(error, 404)) return false
     // A virtual host whose name cannot be part of a path may still exist.
     if (!(error instanceof InvalidName) && !isForAdministrators(error)) throw error
-    return isListed(http, name)
+    return isListed(client, name)
   }
 }
 
 const isForAdministrators = (error: unknown) => HttpError.is(error, 401) && error.reason.startsWith('Not administrator')
 
-const isListed = async (http: Http, name: string) => (await list(http, ['name'])).some((vhost) => vhost.name === name)
+const isListed = async (client: HttpClient, name: string) =>
+  (await list(client, ['name'])).some((vhost) => vhost.name === name)
 
 /**
  * Creates a virtual host, unless it exists. It uses `POST /api/definitions`, which the broker finishes even if the client
@@ -64,17 +65,17 @@ const isListed = async (http: Http, name: string) => (await list(http, ['name'])
  *
  * @throws ToolError (65) if the API would alter a tag or the broker refuses; CreatorPermissionsLeft (3)
  */
-export async function create(http: Http, name: string, metadata: Metadata): Promise<void> {
+export async function create(client: HttpClient, name: string, metadata: Metadata): Promise<void> {
   const vhost = path`/vhosts/${name}`
-  if (await exists(http, name)) return
+  if (await exists(client, name)) return
   const {description = '', tags = [], default_queue_type: type} = metadata
-  await expectUnchanged(http, 'vhost', tags)
+  await expectUnchanged(client, 'vhost', tags)
   // 4.2.5 stores tags inside `metadata` unparsed, and all versions read the queue type only from there.
   const definition = {name, description, tags, metadata: {default_queue_type: type}}
   // Most commands load this module, and few need the parser for Erlang terms.
   const {withoutCreatorPermissions} = await import('./creator_permissions.js')
-  await withoutCreatorPermissions(http, [name], async (ifLost) => {
-    const refusal = await http.post('/definitions', {vhosts: [definition]}, {ifLost}).then(
+  await withoutCreatorPermissions(client, [name], async (ifLost) => {
+    const refusal = await client.post('/definitions', {vhosts: [definition]}, {ifLost}).then(
       () => undefined,
       (error: unknown) => {
         if (error instanceof HttpError) return error
@@ -82,11 +83,11 @@ export async function create(http: Http, name: string, metadata: Metadata): Prom
       },
     )
     // A failed check is no reason to report the creation as failed.
-    const isCreated = http.isRehearsal || (await exists(http, name).catch(() => !refusal))
+    const isCreated = client.isRehearsal || (await exists(client, name).catch(() => !refusal))
     if (isCreated && refusal) throw refusal
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
     if (!isCreated)
-      await http.put(vhost, {description, tags, default_queue_type: type, defaultqueuetype: type}, {ifLost})
+      await client.put(vhost, {description, tags, default_queue_type: type, defaultqueuetype: type}, {ifLost})
   })
 }
 
@@ -102,15 +103,15 @@ export interface VhostChange extends Metadata {
  * @throws VhostNotFound; ToolError (65) if the API would alter a tag, (69) if the release cannot change the default
  * queue type or the API does not return the metadata
  */
-export async function update(http: Http, name: string, change: VhostChange): Promise<void> {
+export async function update(client: HttpClient, name: string, change: VhostChange): Promise<void> {
   const vhost = path`/vhosts/${name}`
-  await expectUnchanged(http, 'vhost', change.tags ?? [])
-  if (change.default_queue_type !== undefined && !(await releases.isSince(http, '3.11.17'))) {
-    throw await releases.missingFeature(http, 'a default queue type that can be changed', '3.11.17')
+  await expectUnchanged(client, 'vhost', change.tags ?? [])
+  if (change.default_queue_type !== undefined && !(await releases.isSince(client, '3.11.17'))) {
+    throw await releases.missingFeature(client, 'a default queue type that can be changed', '3.11.17')
   }
-  const status = await readModifyWrite(http, vhost, async () => {
-    const whole = {...(await getMetadata(http, name)), ...change}
-    await expectUnchanged(http, 'vhost', whole.tags)
+  const status = await readModifyWrite(client, vhost, async () => {
+    const whole = {...(await getMetadata(client, name)), ...change}
+    await expectUnchanged(client, 'vhost', whole.tags)
     return whole
   })
   if (status === 201) {
@@ -122,12 +123,12 @@ export async function update(http: Http, name: string, change: VhostChange): Pro
 }
 
 /** Reads what a PUT has to send back. Before 3.8, virtual hosts have no metadata. */
-async function getMetadata(http: Http, name: string) {
-  const {metadata, ...beside} = await get(http, name, ['metadata', 'description', 'tags'])
+async function getMetadata(client: HttpClient, name: string) {
+  const {metadata, ...beside} = await get(client, name, ['metadata', 'description', 'tags'])
   if (
     !metadata &&
     (beside.description === undefined || beside.tags === undefined) &&
-    (await releases.isSince(http, '3.8'))
+    (await releases.isSince(client, '3.8'))
   )
     throw new MissingFromApi(`the management API does not return the metadata of virtual host '${name}'`)
   const {description = '', tags = [], default_queue_type: type}: Omit<Vhost, 'name' | 'tracing'> = metadata ?? beside
@@ -141,15 +142,15 @@ async function getMetadata(http: Http, name: string) {
  * @throws as `update` and `protect` do; ToolError (3) if only the protection was changed
  */
 export async function updateMetadata(
-  http: Http,
+  client: HttpClient,
   name: string,
   change: VhostChange,
   isProtected?: boolean,
 ): Promise<void> {
-  if (isProtected !== undefined) await protect(http, name, isProtected)
+  if (isProtected !== undefined) await protect(client, name, isProtected)
   if (Object.keys(change).length === 0) return
   try {
-    await update(http, name, change)
+    await update(client, name, change)
   } catch (cause) {
     if (isProtected === undefined || !(cause instanceof ToolError)) throw cause
     throw new ToolError(
@@ -161,14 +162,14 @@ export async function updateMetadata(
 }
 
 /** @throws VhostNotFound; ToolError (69) if the release does not support it */
-export async function protect(http: Http, name: string, isProtected: boolean): Promise<void> {
+export async function protect(client: HttpClient, name: string, isProtected: boolean): Promise<void> {
   const protection = path`/vhosts/${name}/deletion/protection`
   try {
-    await (isProtected ? http.post(protection, {}, {ifLost: 'undone'}) : http.delete(protection))
+    await (isProtected ? client.post(protection, {}, {ifLost: 'undone'}) : client.delete(protection))
   } catch (error) {
-    if (HttpError.is(error, 404)) throw await explainNotFound(http, name)
+    if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
     if (HttpError.is(error, 405))
-      throw await releases.missingFeature(http, 'deletion protection of virtual hosts', '4.0.6')
+      throw await releases.missingFeature(client, 'deletion protection of virtual hosts', '4.0.6')
     throw error
   }
 }
@@ -179,27 +180,27 @@ export async function protect(http: Http, name: string, isProtected: boolean): P
  * @returns false if it was already running
  * @throws VhostNotFound; HttpError (400) whose reason says why it does not start
  */
-export async function start(http: Http, name: string, node: string): Promise<boolean> {
-  const {cluster_state: states} = await get(http, name, ['cluster_state'])
+export async function start(client: HttpClient, name: string, node: string): Promise<boolean> {
+  const {cluster_state: states} = await get(client, name, ['cluster_state'])
   if (states?.[node] === 'running') return false
-  await http.post(path`/vhosts/${name}/start/${node}`, {})
+  await client.post(path`/vhosts/${name}/start/${node}`, {})
   return true
 }
 
-async function get(http: Http, name: string, members: string[]): Promise<Vhost> {
+async function get(client: HttpClient, name: string, members: string[]): Promise<Vhost> {
   try {
-    return await http.get<Vhost>(path`/vhosts/${name}`, {columns: members.join(','), ...noStatistics})
+    return await client.get<Vhost>(path`/vhosts/${name}`, {columns: members.join(','), ...noStatistics})
   } catch (error) {
-    throw HttpError.is(error, 404) ? await explainNotFound(http, name) : error
+    throw HttpError.is(error, 404) ? await explainNotFound(client, name) : error
   }
 }
 
 /** @throws VhostNotFound; ToolError if it is protected from deletion (from 4.0.6 on) */
-export async function remove(http: Http, name: string): Promise<void> {
+export async function remove(client: HttpClient, name: string): Promise<void> {
   try {
-    await http.delete(path`/vhosts/${name}`)
+    await client.delete(path`/vhosts/${name}`)
   } catch (error) {
-    if (HttpError.is(error, 404)) throw await explainNotFound(http, name)
+    if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
     if (HttpError.is(error, 412)) throw new ToolError(error.reason, 'dataError', {layout: 'block'})
     throw error
   }
@@ -213,7 +214,7 @@ export async function remove(http: Http, name: string): Promise<void> {
  * @throws VhostNotFound; ToolError (77) if the virtual host may exist but is hidden from the user
  */
 export async function listContents<T>(
-  http: Http,
+  client: HttpClient,
   name: string,
   resource: string,
   fetch: (path: string, ...members: string[]) => Promise<T[]>,
@@ -222,10 +223,10 @@ export async function listContents<T>(
   try {
     return await fetch(path`/${resource}/${name}`)
   } catch (error) {
-    if (HttpError.is(error, 404)) throw await explainNotFound(http, name)
+    if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
     if (!(error instanceof InvalidName)) throw error
     const own = (await fetch(`/${resource}`, 'vhost')).filter((item) => vhostOf(item) === name)
-    if (own.length === 0 && !(await exists(http, name))) throw await explainNotFound(http, name)
+    if (own.length === 0 && !(await exists(client, name))) throw await explainNotFound(client, name)
     return own
   }
 }
@@ -241,9 +242,9 @@ export async function listContentsIfAny<T>(...args: Parameters<typeof listConten
 }
 
 /** Adds a similar name, if there is one, to an error that says that a virtual host does not exist. */
-export async function withSimilarName(http: Http, name: string, error: ToolError): Promise<ToolError> {
+export async function withSimilarName(client: HttpClient, name: string, error: ToolError): Promise<ToolError> {
   const {suggestion} = await import('../../lib/suggestion.js')
-  const all = await list(http, ['name']).catch(() => [])
+  const all = await list(client, ['name']).catch(() => [])
   const near = suggestion(
     name,
     all.map((vhost) => vhost.name),
@@ -257,11 +258,11 @@ export async function withSimilarName(http: Http, name: string, error: ToolError
  * Finds out what a 404 means. The API also answers 404 if the user has no access (4.3.6), so only some users can be
  * told for certain that a virtual host does not exist.
  */
-export async function explainNotFound(http: Http, name: string): Promise<ToolError> {
-  const user = await session.whoami(http)
+export async function explainNotFound(client: HttpClient, name: string): Promise<ToolError> {
+  const user = await session.whoami(client)
   if (session.isAdministrator(user)) return new VhostNotFound(name)
   if (session.seesAll(user)) {
-    if (!(await isListed(http, name))) return new VhostNotFound(name)
+    if (!(await isListed(client, name))) return new VhostNotFound(name)
     return new ToolError(`user '${user.name}' has no access to virtual host '${name}'.`, 'noPermission')
   }
   return new ToolError(

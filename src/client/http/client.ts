@@ -48,7 +48,7 @@ interface Terms {
  * The management API of one cluster, used as one user. Every method throws HttpError for an error that the broker reports,
  * TimedOut when it is late, and another ToolError when the connection fails or the server is not a management API.
  */
-export class Http {
+export class HttpClient {
   readonly #endpoints: Endpoints
   readonly #terms: Terms
 
@@ -58,9 +58,9 @@ export class Http {
   }
 
   /** A client with connections of its own, which it opens for the first request. */
-  static connect(settings: ClientSettings, limits?: Partial<Limits>): Http {
+  static connect(settings: ClientSettings, limits?: Partial<Limits>): HttpClient {
     limitNameLookups(settings.timeout)
-    return new Http(Endpoints.connect(settings, limits))
+    return new HttpClient(Endpoints.connect(settings, limits))
   }
 
   /** Changes made so far, and those still in flight. */
@@ -160,24 +160,24 @@ export class Http {
   }
 
   /** A client for another user, with the same connections and the same deadline. */
-  as(login: Login): Http {
-    return new Http(this.#endpoints, {...this.#terms, login})
+  as(login: Login): HttpClient {
+    return new HttpClient(this.#endpoints, {...this.#terms, login})
   }
 
   /** A client that changes nothing once a function throws, with the same connections and the same deadline. */
-  guardedBy(guard: () => Promise<void>): Http {
-    return new Http(this.#endpoints, {...this.#terms, guard})
+  guardedBy(guard: () => Promise<void>): HttpClient {
+    return new HttpClient(this.#endpoints, {...this.#terms, guard})
   }
 
   /** A client for another command, with the same connections and a deadline of its own. */
-  share(settings: ClientSettings): Http {
-    return new Http(this.#endpoints.share(settings), this.#terms)
+  share(settings: ClientSettings): HttpClient {
+    return new HttpClient(this.#endpoints.share(settings), this.#terms)
   }
 
   /** A client with the same connections, whose requests end with TimedOut so many seconds after the first one. */
-  within(timeout: number): Http {
+  within(timeout: number): HttpClient {
     const {retries, recorder} = this.#endpoints
-    return new Http(this.#endpoints.share({timeout, retries, recorder}), this.#terms)
+    return new HttpClient(this.#endpoints.share({timeout, retries, recorder}), this.#terms)
   }
 
   /** Closes the connections, also for clients made with `as`. Safe to call twice, or before any request. */

@@ -17,7 +17,7 @@ export default class Alarms extends ShowCommand<typeof Alarms> {
 
   protected override async answer() {
     const {node = ''} = this.flags
-    const alarms = await health.listAlarms(this.http)
+    const alarms = await health.listAlarms(this.client)
     if (alarms.length > 0) return {message: alarmLines(alarms), object: {result: 'ok', ...alarmsObject(alarms, node)}}
     const message = `Node ${node} reported no alarms, local or clusterwide`
     return {message, object: {result: 'ok', node, alarms: []}}

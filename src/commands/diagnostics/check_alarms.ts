@@ -17,7 +17,7 @@ export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
 
   protected override async probe() {
     const {node} = this.flags
-    const alarms = await health.listAlarms(this.http)
+    const alarms = await health.listAlarms(this.client)
     if (alarms.length === 0) return {passed: true, message: `Node ${node} reported no alarms, local or clusterwide`}
     return {passed: false, message: alarmLines(alarms), object: {result: 'error', ...alarmsObject(alarms, node)}}
   }

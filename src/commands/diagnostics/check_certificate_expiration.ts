@@ -33,7 +33,7 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
 
   protected override async prepare() {
     await super.prepare()
-    if (await isSince(this.http, '4.1')) this.scope = ' for all certificates'
+    if (await isSince(this.client, '4.1')) this.scope = ' for all certificates'
   }
 
   protected override banner() {
@@ -43,7 +43,7 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
   protected override async probe() {
     await this.expectAnswering('the certificates that expire')
     const {unit, within} = this.flags
-    const {passed, expired} = await health.checkCertificates(this.http, within, unit)
+    const {passed, expired} = await health.checkCertificates(this.client, within, unit)
     const period = within === 1 ? unit.slice(0, -1) : unit
     const message = passed ? `No certificates are expiring within ${within} ${period}.` : certificateLines(expired)
     const object = passed ? {result: 'ok'} : {result: 'error', expired: expired.map(certificateMap)}

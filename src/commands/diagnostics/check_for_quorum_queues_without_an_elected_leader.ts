@@ -32,7 +32,7 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
   /** The result is the same whichever node is asked. With -q this check prints nothing, like the original. */
   protected override async probe() {
     const {node, vhost, 'across-all-vhosts': isForAll} = this.flags
-    const {passed, queues} = await health.checkLeaders(this.http, this.args.pattern, isForAll ? undefined : vhost)
+    const {passed, queues} = await health.checkLeaders(this.client, this.args.pattern, isForAll ? undefined : vhost)
     // "all quorum queue" is a typo of the original.
     const message = passed
       ? `Node ${node} reported all quorum queue as having responsive leader replicas`

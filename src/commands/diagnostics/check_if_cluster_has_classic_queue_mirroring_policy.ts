@@ -21,8 +21,8 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
   }
 
   protected override async probe() {
-    const plain = await policies.listMirroring(this.http, 'policies')
-    const operators = await policies.listMirroring(this.http, 'operator-policies')
+    const plain = await policies.listMirroring(this.client, 'policies')
+    const operators = await policies.listMirroring(this.client, 'operator-policies')
     if (plain.length + operators.length === 0) {
       return {passed: true, message: 'Cluster reported no policies that enable classic queue mirroring'}
     }

@@ -19,7 +19,7 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends CheckComm
 
   protected override async probe() {
     await this.expectAnswering('the state of the metadata store')
-    const {passed} = await health.checkMetadataStoreWithData(this.http)
+    const {passed} = await health.checkMetadataStoreWithData(this.client)
     return metadataStoreVerdict(`${this.flags.node}`, passed)
   }
 }

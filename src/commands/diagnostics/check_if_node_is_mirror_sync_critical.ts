@@ -19,7 +19,7 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await isSince(this.http, '4.0')
+    this.isNoOp = await isSince(this.client, '4.0')
   }
 
   protected override banner() {
@@ -31,7 +31,7 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
     if (this.isNoOp) return {passed: true, message: 'ok', silent: 'ok'}
     await this.expectAnswering('the synchronised mirrors')
     const {node = ''} = this.flags
-    const {passed, queues, reason} = await health.checkMirrors(this.http)
+    const {passed, queues, reason} = await health.checkMirrors(this.client)
     if (passed && reason) return singleNodeVerdict(node)
     const what = 'classic mirrored queues without online synchronised mirrors'
     if (passed) return {passed, message: `Node ${node} reported no ${what}`}

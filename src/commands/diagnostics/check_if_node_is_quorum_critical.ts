@@ -18,7 +18,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
 
   protected override async prepare() {
     await super.prepare()
-    this.hasStreams = await isSince(this.http, '3.12')
+    this.hasStreams = await isSince(this.client, '3.12')
   }
 
   protected override banner() {
@@ -29,7 +29,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   protected override async probe() {
     await this.expectAnswering('the queues with a minimum quorum')
     const {node = ''} = this.flags
-    const {passed, queues, reason} = await health.checkQuorum(this.http)
+    const {passed, queues, reason} = await health.checkQuorum(this.client)
     if (passed && reason) return singleNodeVerdict(node)
     const what = this.hasStreams ? 'queues/streams' : 'quorum queues'
     if (passed) return {passed, message: `Node ${node} reported no ${what} with minimum quorum`}

@@ -18,7 +18,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await isSince(this.http, '4.3')
+    this.isNoOp = await isSince(this.client, '4.3')
   }
 
   protected override banner() {
@@ -37,7 +37,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
 
   private async alarms() {
     const {node} = this.flags
-    if (await this.isAnswering()) return health.listLocalAlarms(this.http, node)
-    return (await health.listAlarms(this.http)).filter((alarm) => alarm.node === node)
+    if (await this.isAnswering()) return health.listLocalAlarms(this.client, node)
+    return (await health.listAlarms(this.client)).filter((alarm) => alarm.node === node)
   }
 }

@@ -32,7 +32,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
 
   protected override async prepare() {
     await super.prepare()
-    this.isTerse = !this.flags.address && !(await isSince(this.http, '3.12'))
+    this.isTerse = !this.flags.address && !(await isSince(this.client, '3.12'))
   }
 
   protected override banner() {
@@ -44,7 +44,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   protected override async probe() {
     const {node = '', address, timeout = 30} = this.flags
     const host = address ?? node.slice(node.indexOf('@') + 1)
-    const listeners = sortListeners(await cluster.listListeners(this.http, node))
+    const listeners = sortListeners(await cluster.listListeners(this.client, node))
     const failures = await findUnreachable(host, listeners, timeout * 1000, (line) => this.tell(line))
     if (failures.length > 0) return unreachedVerdict(node, failures)
     const how = address ? `using ${address} for target IP address` : 'using node hostname resolution'

@@ -26,7 +26,7 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
   protected override async probe() {
     const {node = ''} = this.flags
     const {port} = this.args
-    const listeners = sortListeners(await cluster.listListeners(this.http, node))
+    const listeners = sortListeners(await cluster.listListeners(this.client, node))
     if (listeners.some((listener) => `${listener.port}` === port)) {
       const message = `A listener for port ${port} is running on node ${node}.`
       return {passed: true, message, silent: message, object: {result: 'ok', node, port}}

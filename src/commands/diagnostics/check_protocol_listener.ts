@@ -24,7 +24,7 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
   protected override async probe() {
     const {node = ''} = this.flags
     const protocol = findProtocol(this.args.protocol)
-    const listeners = sortListeners(await cluster.listListeners(this.http, node))
+    const listeners = sortListeners(await cluster.listListeners(this.client, node))
     const protocols = listeners.map((listener) => listener.protocol)
     if (protocols.includes(protocol)) {
       const message = `A listener for protocol ${protocol} is running on node ${node}.`

@@ -14,7 +14,7 @@ export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
   static override flags = timeout
 
   protected override expectNode(node: string) {
-    return nodes.expectMember(this.http, node)
+    return nodes.expectMember(this.client, node)
   }
 
   protected override banner() {
@@ -23,7 +23,7 @@ export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
 
   protected override async probe() {
     const {node = ''} = this.flags
-    const passed = (await cluster.getBootState(this.http, node)) === 'booted'
+    const passed = (await cluster.getBootState(this.client, node)) === 'booted'
     const message = runningText(node, passed)
     const said = passed ? message : `Error:\n${message}`
     return {passed, message: said, silent: said, object: {message}}

@@ -18,8 +18,8 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
   protected override async probe() {
     const node = `${this.flags.node}`
     const down = await ((await this.isAnswering())
-      ? health.listDownVhosts(this.http, node)
-      : vhosts.listDownOn(this.http, node))
+      ? health.listDownVhosts(this.client, node)
+      : vhosts.listDownOn(this.client, node))
     // With the erlang formatter, the original prints nothing when all virtual hosts are running.
     const fine = this.formatterName === 'erlang' ? '' : `Node ${node} reported all vhosts as running`
     if (down.length === 0) return {passed: true, message: fine}

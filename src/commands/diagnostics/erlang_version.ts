@@ -35,7 +35,7 @@ export default class ErlangVersion extends ShowCommand<typeof ErlangVersion> {
         'leave out --offline',
       )
     await this.expectAnswering('the version of Erlang/OTP')
-    const {erlang_version, erlang_full_version} = await overview.getRuntime(this.http)
+    const {erlang_version, erlang_full_version} = await overview.getRuntime(this.client)
     return {message: this.flags.details ? erlang_full_version : `Erlang/OTP ${erlang_version}`}
   }
 }

@@ -14,7 +14,7 @@ export default class IsBooting extends ShowCommand<typeof IsBooting> {
   static override flags = timeout
 
   protected override expectNode(node: string) {
-    return nodes.expectMember(this.http, node)
+    return nodes.expectMember(this.client, node)
   }
 
   protected override banner() {
@@ -23,7 +23,7 @@ export default class IsBooting extends ShowCommand<typeof IsBooting> {
 
   protected override async answer() {
     const {node = ''} = this.flags
-    const result = (await cluster.getBootState(this.http, node)) === 'booting'
+    const result = (await cluster.getBootState(this.client, node)) === 'booting'
     const message = result
       ? `RabbitMQ on node ${node} is booting`
       : `RabbitMQ on node ${node} is fully booted (check with is_running), stopped or has not started booting yet`

@@ -14,7 +14,7 @@ export default class IsRunning extends ShowCommand<typeof IsRunning> {
   static override flags = timeout
 
   protected override expectNode(node: string) {
-    return nodes.expectMember(this.http, node)
+    return nodes.expectMember(this.client, node)
   }
 
   protected override banner() {
@@ -23,7 +23,7 @@ export default class IsRunning extends ShowCommand<typeof IsRunning> {
 
   protected override async answer() {
     const {node = ''} = this.flags
-    const result = (await cluster.getBootState(this.http, node)) === 'booted'
+    const result = (await cluster.getBootState(this.client, node)) === 'booted'
     const message = runningText(node, result)
     return {message, object: {result, message}}
   }

@@ -24,6 +24,6 @@ export default class ListOperatorPoliciesWithClassicQueueMirroring extends ListC
   }
 
   protected override items() {
-    return policies.listMirroring(this.http, 'operator-policies')
+    return policies.listMirroring(this.client, 'operator-policies')
   }
 }

@@ -52,8 +52,8 @@ export default class ListPoliciesThatMatch extends BrokerCommand<typeof ListPoli
 
   private policies() {
     const {vhost, 'object-type': type} = this.flags
-    if (type === 'queue') return matching.listForQueue(this.http, vhost, this.args.name)
-    if (type === 'exchange') return matching.listForExchange(this.http, vhost, this.args.name)
+    if (type === 'queue') return matching.listForQueue(this.client, vhost, this.args.name)
+    if (type === 'exchange') return matching.listForExchange(this.client, vhost, this.args.name)
     throw new ToolError(
       `policies apply to queues and exchanges, not to '${type}': use --object-type queue or exchange.`,
       'software',

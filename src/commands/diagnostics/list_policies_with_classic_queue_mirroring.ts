@@ -24,6 +24,6 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   }
 
   protected override items() {
-    return policies.listMirroring(this.http, 'policies')
+    return policies.listMirroring(this.client, 'policies')
   }
 }

@@ -22,7 +22,7 @@ export default class LogLocation extends ShowCommand<typeof LogLocation> {
 
   protected override async answer() {
     const {node = '', all} = this.flags
-    const logs = await nodes.listLogFiles(this.http, node)
+    const logs = await nodes.listLogFiles(this.client, node)
     const main = logs.find((log) => !log.startsWith('<')) ?? logs[0]
     if (main === undefined) throw new ToolError('No log files configured on the node', 'unavailable', {layout: 'block'})
     const paths = all ? logs : [main]

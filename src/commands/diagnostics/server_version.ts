@@ -16,6 +16,6 @@ export default class ServerVersion extends ShowCommand<typeof ServerVersion> {
 
   protected override async answer() {
     await this.expectAnswering('the version of RabbitMQ')
-    return {message: (await overview.get(this.http)).rabbitmq_version}
+    return {message: (await overview.get(this.client)).rabbitmq_version}
   }
 }

@@ -24,17 +24,17 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   }
 
   protected override async work() {
-    await expectPartner(this.old, this.http)
-    const {old, http, askedVhost} = this
-    const links = (await listLinks(http)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
-    const both = {old: old.http, new: http}
+    await expectPartner(this.old, this.client)
+    const {old, client, askedVhost} = this
+    const links = (await listLinks(client)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
+    const both = {old: old.client, new: client}
     const staying = links.find(({home}) => home === 'old')
     if (staying)
       throw refusal(
         `the home of '${staying.name}' in vhost '${staying.vhost}' is still ${old.name}: run migrate switch`,
       )
     await this.expectNobody()
-    const left = await findFull(old.http, askedVhost)
+    const left = await findFull(old.client, askedVhost)
     if (left) {
       const messages = countOf(left)
       throw refusal(
@@ -46,8 +46,8 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     // Counting takes seconds, in which somebody may have connected.
     await this.expectNobody()
     await removeLinks(both, askedVhost)
-    if ((await listLinks(http)).length === 0) await forgetPartner(old, http)
-    const late = await findFull(old.http, askedVhost)
+    if ((await listLinks(client)).length === 0) await forgetPartner(old, client)
+    const late = await findFull(old.client, askedVhost)
     if (late)
       throw new ToolError(
         `somebody has published to '${late.name}' in vhost '${late.vhost}' on ${old.name} in the meantime: run migrate start, switch and finish once more.`,
@@ -62,7 +62,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   }
 
   private async expectNobody() {
-    const [client] = await listPeople(this.old.http, this.askedVhost)
+    const [client] = await listPeople(this.old.client, this.askedVhost)
     if (client) throw refusal(`${clientText(client)} is still connected to ${this.old.name}`)
   }
 }

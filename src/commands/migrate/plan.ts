@@ -18,7 +18,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
 
   protected override async work() {
     await this.preview()
-    for (const {application, queues} of await listUse(this.old.http, this.askedVhost)) {
+    for (const {application, queues} of await listUse(this.old.client, this.askedVhost)) {
       const places = groupsOf(queues, ({vhost}) => vhost).map((own) =>
         subjectText(own.map((queue) => ({kind: 'queue', ...queue}))),
       )

@@ -40,8 +40,8 @@ export default class Start extends MigrationCommand<typeof Start> {
 
   /** What the new cluster refuses does not keep the rest from being connected. */
   protected override async work() {
-    await expectTwo(this.old, this.http)
-    await expectPartner(this.old, this.http)
+    await expectTwo(this.old, this.client)
+    await expectPartner(this.old, this.client)
     const failure: unknown = await super.work().then(
       () => undefined,
       (error) => error,
@@ -52,8 +52,8 @@ export default class Start extends MigrationCommand<typeof Start> {
   }
 
   private async connectQueues() {
-    const {old, http} = this
-    const links = await listLinks(http)
+    const {old, client} = this
+    const links = await listLinks(client)
     const linked = new Set(links.map(keyOf))
     const queues: Twins[] = []
     const refusals: string[] = []
@@ -66,12 +66,12 @@ export default class Start extends MigrationCommand<typeof Start> {
       else queues.push(queue)
     }
     if (queues.length > 0) {
-      const user = await notePartner(old, http, this.flags['make-user'])
+      const user = await notePartner(old, client, this.flags['make-user'])
       const homes = new Set(queues.map(({vhost}) => vhost))
-      const login = user === undefined ? undefined : await makeShovelUser(old.http, user, homes, links)
-      await makeLinks({old: old.http, new: http}, queues, await old.findUris(this.flags['from-amqp'], login))
+      const login = user === undefined ? undefined : await makeShovelUser(old.client, user, homes, links)
+      await makeLinks({old: old.client, new: client}, queues, await old.findUris(this.flags['from-amqp'], login))
     }
-    const [stuck] = await findStuck(http, await listLinks(http))
+    const [stuck] = await findStuck(client, await listLinks(client))
     if (stuck)
       throw new ToolError(
         `the new cluster cannot carry messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
@@ -84,12 +84,12 @@ export default class Start extends MigrationCommand<typeof Start> {
   }
 
   private async listQueues(): Promise<Twins[]> {
-    const {old, http, askedVhost} = this
+    const {old, client, askedVhost} = this
     const known =
-      askedVhost === undefined ? (await vhosts.list(old.http, ['name'])).map(({name}) => name) : [askedVhost]
-    const there = new Set((await vhosts.list(http, ['name'])).map(({name}) => name))
+      askedVhost === undefined ? (await vhosts.list(old.client, ['name'])).map(({name}) => name) : [askedVhost]
+    const there = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
     const shared = known.filter((name) => there.has(name))
-    return (await Promise.all(shared.map((name) => listTwins({old: old.http, new: http}, name)))).flat()
+    return (await Promise.all(shared.map((name) => listTwins({old: old.client, new: client}, name)))).flat()
   }
 
   private whyRefused(queue: Twins): string | undefined {

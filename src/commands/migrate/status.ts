@@ -21,10 +21,10 @@ export default class Status extends MigrationCommand<typeof Status> {
   static override defaultFormatter = 'table' as const
 
   protected override async work() {
-    await expectPartner(this.old, this.http)
-    const {old, http, askedVhost} = this
-    const links = (await listLinks(http)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
-    const all = await countBoth({old: old.http, new: http}, links)
+    await expectPartner(this.old, this.client)
+    const {old, client, askedVhost} = this
+    const links = (await listLinks(client)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
+    const all = await countBoth({old: old.client, new: client}, links)
     const isForPeople = this.formatterName === 'aligned'
     // A queue needs a look while it is missing, or has messages where its consumers are not.
     const left = all.filter((each) => each[each.home] === null || each[each.home === 'new' ? 'old' : 'new'] !== 0)
@@ -37,7 +37,7 @@ export default class Status extends MigrationCommand<typeof Status> {
     const lacking = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (lacking.length > 0)
       remark(`The new cluster lacks ${counted(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
-    const people = await listPeople(old.http, askedVhost)
+    const people = await listPeople(old.client, askedVhost)
     for (const client of people.slice(0, shown)) remark(`Still on ${old.name}: ${clientText(client)}`)
     if (people.length > shown) remark(`… and ${people.length - shown} more applications`)
   }

@@ -50,20 +50,20 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   protected override async work() {
-    await expectPartner(this.old, this.http)
-    const {http, flags} = this
+    await expectPartner(this.old, this.client)
+    const {client, flags} = this
     const home = flags.back ? 'old' : 'new'
-    const chosen = this.choose((await listLinks(http)).filter(({vhost}) => vhost === flags.vhost))
+    const chosen = this.choose((await listLinks(client)).filter(({vhost}) => vhost === flags.vhost))
     if (chosen.length === 0) return this.printEnd('No queues match.')
     const isGentle = ({value}: Link) => value['src-consumer-args'] !== undefined
-    const isStarted = await findStarted(http)
+    const isStarted = await findStarted(client)
     const open = chosen.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
     const turned = open.filter((link) => link.home !== home)
-    const {http: old} = this.old
-    if (open.length > 0) await awaitAll([old, http].map((cluster) => keepReturned(cluster, [flags.vhost])))
+    const {client: old} = this.old
+    if (open.length > 0) await awaitAll([old, client].map((cluster) => keepReturned(cluster, [flags.vhost])))
     if (turned.length > 0 && !flags['allow-data-loss']) await this.expectNoLoss(turned)
-    if (open.length > 0) await turn(http, open, home, flags.gently)
-    const [stuck] = await findStuck(http, chosen)
+    if (open.length > 0) await turn(client, open, home, flags.gently)
+    const [stuck] = await findStuck(client, chosen)
     if (stuck)
       throw new ToolError(
         `the messages of '${stuck.link.name}' do not move: ${stuck.reason}. Nothing is lost.`,
@@ -76,7 +76,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
   private async expectNoLoss(links: readonly Link[]) {
     const {vhost, back, gently} = this.flags
-    const all = await listTwins({old: this.old.http, new: this.http}, vhost)
+    const all = await listTwins({old: this.old.client, new: this.client}, vhost)
     const to = back ? 'old' : 'new'
     for (const {name, home} of links) {
       const twins = all.find((each) => each.name === name)

@@ -36,7 +36,7 @@ export default class IsEnabled extends NodeCommand<typeof IsEnabled> {
   protected override async work() {
     await this.preferNodeTool(delay)
     const {node} = this.flags
-    const active = await plugins.listRunning(this.http, `${node}`)
+    const active = await plugins.listRunning(this.client, `${node}`)
     const missing = this.args.plugin.filter((name) => !active.includes(name))
     if (missing.length === 0)
       return this.say(capitalize(`${describePlugins(this.args.plugin)} enabled on node ${node}`))

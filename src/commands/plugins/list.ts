@@ -48,7 +48,7 @@ export default class List extends NodeCommand<typeof List> {
     if (!enabled && !implicitly) await this.warnOfGap('does not list disabled plugins', '; only enabled ones are shown')
     if (verbose) await this.warnOfGap('does not list the dependencies of plugins', '; they are left empty')
     const detail = verbose ? 'verbose' : minimal ? 'minimal' : 'normal'
-    const active = await plugins.listActive(this.http, `${node}`)
+    const active = await plugins.listActive(this.client, `${node}`)
     const shown = active.filter(
       (plugin) => plugins.isPlugin(plugin) && isMatch(plugin.name) && (plugin.isExplicit || !enabled),
     )

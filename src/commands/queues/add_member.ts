@@ -27,8 +27,8 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
 
   protected override async prepare() {
     await super.prepare()
-    await replicas.expectMember(this.http, this.args.node)
-    this.isGeneral = await replicas.supportsAllTypes(this.http)
+    await replicas.expectMember(this.client, this.args.node)
+    this.isGeneral = await replicas.supportsAllTypes(this.client)
   }
 
   protected override banner() {
@@ -38,6 +38,6 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
 
   protected override perform() {
     const {queue, node} = this.args
-    return replicas.add(this.http, this.flags.vhost, queue, node, this.flags.membership)
+    return replicas.add(this.client, this.flags.vhost, queue, node, this.flags.membership)
   }
 }

@@ -21,6 +21,6 @@ export default class DeleteMember extends ActionCommand<typeof DeleteMember> {
   }
 
   protected override perform() {
-    return replicas.remove(this.http, this.flags.vhost, this.args.queue, this.args.node)
+    return replicas.remove(this.client, this.flags.vhost, this.args.queue, this.args.node)
   }
 }

@@ -41,8 +41,8 @@ export default class Grow extends ListCommand<typeof Grow, replicas.Change> {
 
   protected override async prepare() {
     await super.prepare()
-    await replicas.expectMember(this.http, this.args.node)
-    this.isGeneral = await replicas.supportsAllTypes(this.http)
+    await replicas.expectMember(this.client, this.args.node)
+    this.isGeneral = await replicas.supportsAllTypes(this.client)
   }
 
   protected override banner() {
@@ -56,7 +56,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.Change> {
     const isMatch = (vhost: string, queue: string) =>
       compileBytePattern(ofVhost)(vhost) && compileBytePattern(ofQueue)(queue)
     const strategy = this.args.strategy as replicas.Growth['strategy']
-    const changes = await replicas.grow(this.http, this.args.node, {strategy, isMatch, membership})
+    const changes = await replicas.grow(this.client, this.args.node, {strategy, isMatch, membership})
     return this.flags['errors-only'] ? failedOnly(changes) : changes
   }
 }

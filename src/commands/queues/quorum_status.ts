@@ -24,7 +24,7 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
 
   protected override async prepare() {
     await super.prepare()
-    this.isGeneral = await supportsAllTypes(this.http)
+    this.isGeneral = await supportsAllTypes(this.client)
   }
 
   protected override banner() {
@@ -33,9 +33,9 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
   }
 
   protected override async rows() {
-    const {replicas, isPartial} = await status.get(this.http, this.flags.vhost, this.args.queue)
+    const {replicas, isPartial} = await status.get(this.client, this.flags.vhost, this.args.queue)
     if (isPartial) {
-      const {rabbitmq_version: release} = await overview.get(this.http)
+      const {rabbitmq_version: release} = await overview.get(this.client)
       await this.warnOfGap(
         `of RabbitMQ ${release} shows only which replicas are online and which one leads`,
         '; the other columns are empty',

@@ -35,7 +35,7 @@ export default class Rebalance extends SummaryCommand<typeof Rebalance> {
   protected override async prepare() {
     await super.prepare()
     const {type} = this.args
-    const types = ['all', ...(await leaders.listTypes(this.http)).sort()]
+    const types = ['all', ...(await leaders.listTypes(this.client)).sort()]
     if (types.includes(type)) return
     const words = `type ${type} is not supported. Try one of ${types.join(', ')}.`
     throw new ToolError(words, 'unavailable', {layout: 'block'})
@@ -46,12 +46,12 @@ export default class Rebalance extends SummaryCommand<typeof Rebalance> {
   }
 
   protected override async rows() {
-    return leaderRows(await leaders.rebalance(this.http, this.args.type))
+    return leaderRows(await leaders.rebalance(this.client, this.args.type))
   }
 
   protected override async work() {
     if (!this.wantsObject) return super.work()
-    const {rabbitmq_version: release} = await overview.get(this.http)
+    const {rabbitmq_version: release} = await overview.get(this.client)
     await this.printValue(await this.withNode(leaderTerms(await this.rows(), release)))
   }
 }

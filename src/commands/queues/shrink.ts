@@ -28,7 +28,7 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.Change> 
 
   protected override async prepare() {
     await super.prepare()
-    this.isGeneral = await replicas.supportsAllTypes(this.http)
+    this.isGeneral = await replicas.supportsAllTypes(this.client)
   }
 
   protected override banner() {
@@ -37,9 +37,9 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.Change> 
 
   protected override async items() {
     const {node} = this.args
-    if (this.isGeneral && !(await replicas.isRunning(this.http, node)))
+    if (this.isGeneral && !(await replicas.isRunning(this.client, node)))
       throw new ToolError(`{:node_not_running, ${inspect(atom(node))}}`, 'unavailable', {layout: 'block'})
-    const changes = await replicas.shrink(this.http, node)
+    const changes = await replicas.shrink(this.client, node)
     return this.flags['errors-only'] ? failedOnly(changes) : changes
   }
 }

@@ -46,7 +46,7 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
 
   protected override async prepare() {
     await super.prepare()
-    this.isExperimental = !(await releases.isSince(this.http, '3.11'))
+    this.isExperimental = !(await releases.isSince(this.client, '3.11'))
   }
 
   protected override banner() {
@@ -58,9 +58,9 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
     const partitions = superStreams.namePartitions(
       name,
       getBindingKeys(this.flags),
-      !(await releases.isSince(this.http, '3.13')),
+      !(await releases.isSince(this.client, '3.13')),
     )
-    await superStreams.create(this.http, this.flags.vhost, name, partitions, this.flags)
+    await superStreams.create(this.client, this.flags.vhost, name, partitions, this.flags)
     return `Super stream ${name} has been created`
   }
 }

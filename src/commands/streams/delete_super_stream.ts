@@ -21,7 +21,7 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
 
   protected override async prepare() {
     await super.prepare()
-    this.isExperimental = !(await releases.isSince(this.http, '3.11'))
+    this.isExperimental = !(await releases.isSince(this.client, '3.11'))
   }
 
   protected override banner() {
@@ -30,7 +30,7 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
 
   protected override async perform() {
     const {name} = this.args
-    if (await superStreams.remove(this.http, this.flags.vhost, name)) return `Super stream ${name} has been deleted`
+    if (await superStreams.remove(this.client, this.flags.vhost, name)) return `Super stream ${name} has been deleted`
     throw new ToolError('stream_not_found', 'software', {layout: 'block'})
   }
 }

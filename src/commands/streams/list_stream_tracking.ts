@@ -39,7 +39,7 @@ export default class ListStreamTracking extends BrokerCommand<typeof ListStreamT
 
   protected override async work() {
     const type = types.find((each) => this.flags[each]) ?? 'all'
-    const {offsets, writers} = await streams.getTracking(this.http, this.flags.vhost, this.args.stream, type)
+    const {offsets, writers} = await streams.getTracking(this.client, this.flags.vhost, this.args.stream, type)
     const all = [...rows('writer', writers), ...rows('offset', offsets)]
     if (all.length > 0 || this.formatterName === 'aligned') await this.printRows(all)
   }

@@ -45,9 +45,9 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
 
   private async retention() {
     try {
-      return await streams.getRetention(this.http, this.flags.vhost, this.args.name)
+      return await streams.getRetention(this.client, this.flags.vhost, this.args.name)
     } catch (error) {
-      if (!(error instanceof QueueNotFound) || (await overview.majorRelease(this.http)) < 4) throw error
+      if (!(error instanceof QueueNotFound) || (await overview.majorRelease(this.client)) < 4) throw error
       throw objectNotFound()
     }
   }

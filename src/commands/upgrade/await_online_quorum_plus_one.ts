@@ -17,7 +17,7 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
 
   protected override async prepare() {
     await super.prepare()
-    this.isOld = !(await isSince(this.http, '3.11'))
+    this.isOld = !(await isSince(this.client, '3.11'))
   }
 
   protected override banner() {
@@ -31,13 +31,13 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
   }
 
   protected override async work() {
-    if ((await nodes.list(this.http, ['name'])).length === 1) return this.printDoesNotApply()
+    if ((await nodes.list(this.client, ['name'])).length === 1) return this.printDoesNotApply()
     await this.expectAnswering('the outcome of this health check')
     await super.work()
   }
 
   protected override async findObstacle() {
-    const {passed, reason} = await health.checkQuorum(this.http)
+    const {passed, reason} = await health.checkQuorum(this.client)
     return passed ? undefined : `${reason}`
   }
 }

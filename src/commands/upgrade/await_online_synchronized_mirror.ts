@@ -22,14 +22,14 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
   }
 
   protected override async work() {
-    await mirrors.expectMirrors(this.http)
-    if ((await nodes.list(this.http, ['name'])).length === 1) return this.printDoesNotApply()
+    await mirrors.expectMirrors(this.client)
+    if ((await nodes.list(this.client, ['name'])).length === 1) return this.printDoesNotApply()
     await this.expectAnswering('the outcome of this health check')
     await super.work()
   }
 
   protected override async findObstacle() {
-    const {passed, reason} = await health.checkMirrors(this.http)
+    const {passed, reason} = await health.checkMirrors(this.client)
     return passed ? undefined : `${reason}`
   }
 }

@@ -20,12 +20,12 @@ export default class PostUpgrade extends SummaryCommand<typeof PostUpgrade> {
   }
 
   protected override async rows() {
-    return leaderRows(await leaders.rebalance(this.http, 'all'))
+    return leaderRows(await leaders.rebalance(this.client, 'all'))
   }
 
   protected override async work() {
     if (!this.wantsObject) return super.work()
-    const {rabbitmq_version: release} = await overview.get(this.http)
+    const {rabbitmq_version: release} = await overview.get(this.client)
     await this.printValue(await this.withNode(leaderTerms(await this.rows(), release)))
   }
 }

@@ -9,7 +9,7 @@ import * as parameters from '../../client/api/parameters.js'
 import * as users from '../../client/api/users.js'
 import {isAtLeast} from '../../client/api/versions.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import {Http} from '../../client/http/client.js'
+import {HttpClient} from '../../client/http/client.js'
 import type {Recorder} from '../../client/http/recorder.js'
 import {resolveCluster} from '../../config/clusters.js'
 import type {Login} from '../../config/credentials.js'
@@ -25,7 +25,7 @@ export type UriMaker = (vhost: string, before?: string) => string
 /** The cluster that people leave, and how the new one reaches it. */
 export class OldCluster {
   private constructor(
-    readonly http: Http,
+    readonly client: HttpClient,
     /** Such as `blue`. */
     readonly name: string,
     private readonly settings: Settings,
@@ -37,8 +37,8 @@ export class OldCluster {
    */
   static async connect(name: string, flags: ConnectionFlags, recorder?: Recorder): Promise<OldCluster> {
     const settings = {...(await resolveCluster(name, flags, process.env)), ...(recorder && {recorder})}
-    const http = Http.connect(settings, {idleMs: 0})
-    return new OldCluster(http, settings.profile ?? http.url, settings)
+    const client = HttpClient.connect(settings, {idleMs: 0})
+    return new OldCluster(client, settings.profile ?? client.url, settings)
   }
 
   /**
@@ -65,8 +65,8 @@ export class OldCluster {
   }
 
   private async findAddress(): Promise<string> {
-    const listeners = (await findListeners(this.http)) ?? []
-    const {protocol, hostname} = new URL(this.http.url)
+    const listeners = (await findListeners(this.client)) ?? []
+    const {protocol, hostname} = new URL(this.client.url)
     const wanted = protocol === 'https:' ? ['amqp/ssl', 'amqp'] : ['amqp', 'amqp/ssl']
     const found = wanted.flatMap((name) => listeners.find((each) => each.protocol === name) ?? [])[0]
     if (!found) throw new ToolError(`${this.name} does not tell its AMQP port: add --from-amqp.`, 'unavailable')
@@ -80,10 +80,10 @@ interface Identity {
 }
 
 /** Definitions that were imported bring the id of their cluster along, so that it is not enough. */
-async function identify(http: Http): Promise<Identity> {
+async function identify(client: HttpClient): Promise<Identity> {
   const [all, members] = await Promise.all([
-    parameters.listGlobal(http),
-    nodes.list(http, ['name', 'os_pid', 'uptime']),
+    parameters.listGlobal(client),
+    nodes.list(client, ['name', 'os_pid', 'uptime']),
   ])
   return {id: all.find(({name}) => name === 'internal_cluster_id')?.value ?? null, nodes: members}
 }
@@ -95,8 +95,8 @@ const toleranceMs = 60_000
  * Shovels between a cluster and itself would carry the same messages round for ever.
  * @throws ToolError (64) if both names lead to the same cluster
  */
-export async function expectTwo(old: OldCluster, now: Http): Promise<void> {
-  const [one, other] = (await Promise.all([old.http, now].map(identify))) as [Identity, Identity]
+export async function expectTwo(old: OldCluster, now: HttpClient): Promise<void> {
+  const [one, other] = (await Promise.all([old.client, now].map(identify))) as [Identity, Identity]
   const isSame = one.nodes.some(({name, os_pid, uptime = 0}) =>
     other.nodes.some(
       (node) => node.name === name && node.os_pid === os_pid && Math.abs((node.uptime ?? 0) - uptime) < toleranceMs,
@@ -116,11 +116,11 @@ interface Partner {
   user?: string
 }
 
-const findPartner = async (now: Http) =>
+const findPartner = async (now: HttpClient) =>
   (await parameters.listGlobal(now)).find(({name}) => name === partner)?.value as Partner | undefined
 
 /** Any policymaker of the new cluster can change the note, so the name of a real user does not count. */
-async function findShovelUser(now: Http): Promise<string | undefined> {
+async function findShovelUser(now: HttpClient): Promise<string | undefined> {
   const user = (await findPartner(now))?.user
   return user?.startsWith(migrationPrefix) ? user : undefined
 }
@@ -131,20 +131,20 @@ async function findShovelUser(now: Http): Promise<string | undefined> {
  *
  * @returns the name of the user for the shovels, if this command or an earlier one wants such a user
  */
-export async function notePartner(old: OldCluster, now: Http, wantsUser: boolean): Promise<string | undefined> {
-  const {id, nodes} = await identify(old.http)
+export async function notePartner(old: OldCluster, now: HttpClient, wantsUser: boolean): Promise<string | undefined> {
+  const {id, nodes} = await identify(old.client)
   // Otherwise a policymaker could delete the note, and the next start would put an administrator's password into the shovels.
-  const hadUser = (await users.list(old.http, ['name'])).some(({name}) => name.startsWith(migrationPrefix))
+  const hadUser = (await users.list(old.client, ['name'])).some(({name}) => name.startsWith(migrationPrefix))
   const user = (await findShovelUser(now)) ?? (wantsUser || hadUser ? temporaryName('migrate') : undefined)
   await parameters.setGlobal(now, {name: partner, value: {id, nodes: nodes.map(({name}) => name), ...(user && {user})}})
   return user
 }
 
 /** @throws ToolError (64) if the new cluster is connected with another one */
-export async function expectPartner(old: OldCluster, now: Http): Promise<void> {
+export async function expectPartner(old: OldCluster, now: HttpClient): Promise<void> {
   const noted = await findPartner(now)
   if (!noted) return
-  const {id, nodes} = await identify(old.http)
+  const {id, nodes} = await identify(old.client)
   if (noted.id === id && nodes.some(({name}) => noted.nodes.includes(name))) return
   throw new ToolError(
     `the new cluster is connected with ${noted.nodes.join(', ')}, and not with ${old.name}: name the right one with --from, or finish that migration first.`,
@@ -153,20 +153,20 @@ export async function expectPartner(old: OldCluster, now: Http): Promise<void> {
 }
 
 /** Forgets it at the end, and deletes the user of the shovels. */
-export async function forgetPartner(old: OldCluster, now: Http): Promise<void> {
+export async function forgetPartner(old: OldCluster, now: HttpClient): Promise<void> {
   const user = await findShovelUser(now)
-  if (user) await ifThere(users.remove(old.http, user))
+  if (user) await ifThere(users.remove(old.client, user))
   await ifThere(parameters.clearGlobal(now, partner))
 }
 
 /** Finds out what the new cluster accepts. */
-export async function describeTarget(http: Http, queueType?: string): Promise<Target> {
-  const {rabbitmq_version: release} = await overview.get(http)
+export async function describeTarget(client: HttpClient, queueType?: string): Promise<Target> {
+  const {rabbitmq_version: release} = await overview.get(client)
   const [types, allUsers, allVhosts, deprecated] = await Promise.all([
-    exchanges.listTypes(http),
-    users.listWithHashes(http),
-    vhosts.list(http, ['name', 'default_queue_type']),
-    isAtLeast(release, '4.1') ? features.listDeprecated(http, 'all') : [],
+    exchanges.listTypes(client),
+    users.listWithHashes(client),
+    vhosts.list(client, ['name', 'default_queue_type']),
+    isAtLeast(release, '4.1') ? features.listDeprecated(client, 'all') : [],
   ])
   return {
     release,

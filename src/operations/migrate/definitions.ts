@@ -3,7 +3,7 @@ import type {Queue} from '../../client/api/queue.js'
 import {listRefusedArguments} from '../../client/api/queue_arguments.js'
 import {Retention} from '../../client/api/retention.js'
 import {isAtLeast} from '../../client/api/versions.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
 import {groupsOf, listed} from '../../lib/text.js'
 import {asExport} from '../definitions/apply/undo.js'
@@ -41,7 +41,7 @@ export interface Translation {
  * Makes definitions for a new cluster out of what the old one has.
  * @param chosen a single virtual host; all if it is missing
  */
-export async function translate(old: Http, target: Target, chosen?: string): Promise<Translation> {
+export async function translate(old: HttpClient, target: Target, chosen?: string): Promise<Translation> {
   const notes: string[] = []
   const all = await readAll(old, chosen)
   const permitted = new Set(all.map(({item}) => item.user))

@@ -7,7 +7,7 @@ import * as exchanges from '../../client/api/exchanges.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as shovels from '../../client/api/shovels.js'
 import {keyOf} from '../../client/api/snapshot.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {canonical, isObject, type JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import type {Place} from '../messages/move/counts.js'
@@ -42,8 +42,8 @@ export function nameFor(queue: string): string {
 }
 
 /** Lists the links that the new cluster has. Their shovels hold the address of the old one. */
-export async function listLinks(http: Http): Promise<Link[]> {
-  return (await parameters.list(http)).flatMap(({vhost, component, name: shovel, value}) => {
+export async function listLinks(client: HttpClient): Promise<Link[]> {
+  return (await parameters.list(client)).flatMap(({vhost, component, name: shovel, value}) => {
     if (component !== 'shovel' || !shovel.startsWith(migrationPrefix) || !isObject(value)) return []
     const home = value['dest-uri'] === shovels.uriOf(vhost) ? 'new' : 'old'
     return [{vhost, name: String(value['src-queue']), home, shovel, value}]
@@ -55,7 +55,7 @@ export async function listLinks(http: Http): Promise<Link[]> {
  * address and login of the old cluster, and whatever they have lost.
  */
 export async function makeLinks(
-  clusters: {old: Http; new: Http},
+  clusters: {old: HttpClient; new: HttpClient},
   queues: readonly Place[],
   uriOf: UriMaker,
 ): Promise<void> {
@@ -69,11 +69,11 @@ export async function makeLinks(
     ...{routing_key: '', arguments: {}},
   }))
   await awaitAll(
-    [clusters.old, clusters.new].map(async (http) => {
-      await keepReturned(http, new Set(queues.map(({vhost}) => vhost)))
-      await bulk.createTogether(http, {exchanges, bindings})
+    [clusters.old, clusters.new].map(async (client) => {
+      await keepReturned(client, new Set(queues.map(({vhost}) => vhost)))
+      await bulk.createTogether(client, {exchanges, bindings})
       // A shovel would lose what it publishes to an exchange without bindings.
-      await bulk.expectMade(http, 'bindings', bindings)
+      await bulk.expectMade(client, 'bindings', bindings)
     }),
   )
   const known = new Map((await listLinks(clusters.new)).map((link) => [keyOf(link), link]))
@@ -105,8 +105,8 @@ export async function makeLinks(
  * Finds out which shovels the broker has started as their links say. If a command was killed during its request, the broker may
  * only have noted the new value: then no shovel runs, or the one in the other direction.
  */
-export async function findStarted(http: Http): Promise<(link: Link) => boolean> {
-  const stateOf = await readStates(http)
+export async function findStarted(client: HttpClient): Promise<(link: Link) => boolean> {
+  const stateOf = await readStates(client)
   return (link) => {
     const state = stateOf(link)
     if (state?.dest_uri === undefined) return state !== undefined
@@ -115,8 +115,8 @@ export async function findStarted(http: Http): Promise<(link: Link) => boolean> 
   }
 }
 
-async function readStates(http: Http): Promise<(link: Link) => shovels.Shovel | undefined> {
-  const all = new Map((await shovels.list(http)).map((each) => [keyOf({vhost: '', ...each}), each]))
+async function readStates(client: HttpClient): Promise<(link: Link) => shovels.Shovel | undefined> {
+  const all = new Map((await shovels.list(client)).map((each) => [keyOf({vhost: '', ...each}), each]))
   return ({vhost, shovel}) => all.get(keyOf({vhost, name: shovel}))
 }
 
@@ -132,20 +132,20 @@ const startedAnew = (value: JsonObject): JsonObject => ({
  *
  * @param isGentle whether the shovels take only what the consumers on the old cluster leave
  */
-export async function turn(http: Http, links: readonly Link[], home: Home, isGentle: boolean): Promise<void> {
+export async function turn(client: HttpClient, links: readonly Link[], home: Home, isGentle: boolean): Promise<void> {
   const turned = links.map(({vhost, shovel: name, value, home: before}) => {
     const {'src-uri': from, 'dest-uri': to, 'src-consumer-args': _, ...rest} = value
     const ends = before === home ? {'src-uri': from, 'dest-uri': to} : {'src-uri': to, 'dest-uri': from}
     const gently = isGentle ? {'src-consumer-args': {'x-priority': -5}} : {}
     return {vhost, component: 'shovel', name, value: startedAnew({...rest, ...gently, ...ends} as JsonObject)}
   })
-  await bulk.create(http, 'parameters', turned)
+  await bulk.create(client, 'parameters', turned)
 }
 
 /** Waits until all shovels run. @returns those that do not, with the reason of the broker */
-export async function findStuck(http: Http, links: readonly Link[]): Promise<{link: Link; reason: string}[]> {
+export async function findStuck(client: HttpClient, links: readonly Link[]): Promise<{link: Link; reason: string}[]> {
   for (const end = Date.now() + patienceMs; ; await setTimeout(500)) {
-    const stateOf = await readStates(http)
+    const stateOf = await readStates(client)
     const stuck = links.flatMap((link) => {
       const {state = 'not started', reason = ''} = stateOf(link) ?? {}
       return ['running', 'blocked', 'flow'].includes(state) ? [] : [{link, reason: reason || state}]
@@ -161,15 +161,15 @@ const patienceMs = 10_000
  * stay.
  * @param vhost undefined for all
  */
-export async function removeLinks(clusters: {old: Http; new: Http}, vhost?: string): Promise<void> {
+export async function removeLinks(clusters: {old: HttpClient; new: HttpClient}, vhost?: string): Promise<void> {
   const isMeant = (each: {vhost: string}) => vhost === undefined || each.vhost === vhost
   const isOwn = (each: Place) => each.name.startsWith(migrationPrefix) && isMeant(each)
   for (const link of (await listLinks(clusters.new)).filter(isMeant))
     await removeShovel(clusters.new, {vhost: link.vhost, name: link.shovel})
-  for (const http of [clusters.old, clusters.new]) {
-    await dropReturned(http, isMeant)
-    for (const each of (await exchanges.listEverywhere(http)).filter(isOwn))
-      await ifThere(exchanges.remove(http, each.vhost, each.name))
-    await deletionMarks.clear(http, isOwn)
+  for (const client of [clusters.old, clusters.new]) {
+    await dropReturned(client, isMeant)
+    for (const each of (await exchanges.listEverywhere(client)).filter(isOwn))
+      await ifThere(exchanges.remove(client, each.vhost, each.name))
+    await deletionMarks.clear(client, isOwn)
   }
 }

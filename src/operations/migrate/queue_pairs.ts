@@ -3,7 +3,7 @@ import {countByQueue} from '../../client/api/consumers.js'
 import {countOf, describeOutage, isAvailable} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import {Routing} from '../../client/api/routing.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {deadLetterQueues, findKeepers, type Keeper} from '../messages/move/capacity.js'
 import type {Place} from '../messages/move/counts.js'
 import {isOwn} from '../messages/move/temporary.js'
@@ -24,17 +24,17 @@ interface Twin extends Keeper {
 }
 
 /** Reads the queues of a virtual host by their names, without those that end with their clients. */
-async function readTwins(http: Http, vhost: string): Promise<Map<string, Twin>> {
+async function readTwins(client: HttpClient, vhost: string): Promise<Map<string, Twin>> {
   const [all, consuming, consumers] = await Promise.all([
-    queues.listCounted(http, vhost, ['arguments', 'auto_delete', 'exclusive']),
-    listConsuming(http, vhost),
-    countByQueue(http, vhost),
+    queues.listCounted(client, vhost, ['arguments', 'auto_delete', 'exclusive']),
+    listConsuming(client, vhost),
+    countByQueue(client, vhost),
   ])
   const lasting = all.filter(({auto_delete, exclusive}) => !auto_delete && !exclusive)
   const names = new Set(lasting.map(({name}) => name))
-  const keepers = await findKeepers(http, vhost, lasting)
+  const keepers = await findKeepers(client, vhost, lasting)
   const hasLetters = keepers.some(({keeps}) => keeps.get('dead-letter-exchange') !== undefined)
-  const routing = hasLetters ? await Routing.read(http, vhost) : undefined
+  const routing = hasLetters ? await Routing.read(client, vhost) : undefined
   // Nothing is known about the bindings of these, so they are not compared.
   for (const name of routing?.hidden ?? []) names.delete(name)
   return new Map(
@@ -60,7 +60,7 @@ export interface Twins extends Place {
 }
 
 /** Lists the queues that both clusters have and that can be connected. Streams keep their messages where they are. */
-export async function listTwins(clusters: {old: Http; new: Http}, vhost: string): Promise<Twins[]> {
+export async function listTwins(clusters: {old: HttpClient; new: HttpClient}, vhost: string): Promise<Twins[]> {
   const [before, after] = await Promise.all([readTwins(clusters.old, vhost), readTwins(clusters.new, vhost)])
   return [...before].flatMap(([name, old]) => {
     const now = after.get(name)

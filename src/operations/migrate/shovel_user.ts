@@ -2,7 +2,7 @@ import {randomBytes} from 'node:crypto'
 
 import * as permissions from '../../client/api/permissions.js'
 import * as users from '../../client/api/users.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import type {Login} from '../../config/credentials.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import {type Link, oldUriOf} from './links.js'
@@ -12,7 +12,7 @@ import {type Link, oldUriOf} from './links.js'
  * keeps the password that the links have.
  */
 export async function makeShovelUser(
-  old: Http,
+  old: HttpClient,
   username: string,
   vhosts: Iterable<string>,
   links: readonly Link[],

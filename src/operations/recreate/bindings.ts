@@ -1,5 +1,5 @@
 import * as bindings from '../../client/api/bindings.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {isTemporary} from '../messages/move/temporary.js'
 
 /** One end of bindings. */
@@ -16,8 +16,8 @@ interface Copy {
 }
 
 /** Makes the bindings that an object needs to take the place of another one, without those of temporary exchanges. */
-export async function bindingsFor(http: Http, from: End, to: string): Promise<Copy[]> {
-  const all = (await bindings.listAt(http, from)).filter(({source}) => source === from.name || !isTemporary(source))
+export async function bindingsFor(client: HttpClient, from: End, to: string): Promise<Copy[]> {
+  const all = (await bindings.listAt(client, from)).filter(({source}) => source === from.name || !isTemporary(source))
   return all.map((old) => {
     const isSource = from.kind === 'exchange' && old.source === from.name
     const isDestination = old.destination_type === from.kind && old.destination === from.name
@@ -26,17 +26,17 @@ export async function bindingsFor(http: Http, from: End, to: string): Promise<Co
 }
 
 /** Binds an object in the same way as another one. An exchange also gets the bindings of which it is the source. */
-export async function copyBindings(http: Http, from: End, to: string): Promise<void> {
-  for (const {new: copy} of await bindingsFor(http, from, to)) await bindings.create(http, copy)
+export async function copyBindings(client: HttpClient, from: End, to: string): Promise<void> {
+  for (const {new: copy} of await bindingsFor(client, from, to)) await bindings.create(client, copy)
 }
 
 /**
  * Binds another queue in place of one. At any time at least one of them has each binding, so that no message is dropped. What is
  * published while both have it comes to both.
  */
-export async function passBindings(http: Http, from: End, to: string): Promise<void> {
-  for (const {old, new: copy} of await bindingsFor(http, from, to)) {
-    await bindings.create(http, copy)
-    await bindings.remove(http, old)
+export async function passBindings(client: HttpClient, from: End, to: string): Promise<void> {
+  for (const {old, new: copy} of await bindingsFor(client, from, to)) {
+    await bindings.create(client, copy)
+    await bindings.remove(client, old)
   }
 }

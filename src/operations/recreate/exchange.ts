@@ -5,7 +5,7 @@ import * as exchanges from '../../client/api/exchanges.js'
 import * as permissions from '../../client/api/permissions.js'
 import {QueueUnavailable} from '../../client/api/queue_counts.js'
 import {listWithHiddenBindings} from '../../client/api/unavailable_queues.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {canonical, type JsonObject} from '../../lib/json.js'
 import {bindingsFor, copyBindings} from './bindings.js'
 import {type Definition, holderOf, type Item} from './item.js'
@@ -18,19 +18,19 @@ import {replaceOrUndo} from './rollback.js'
  * @throws ToolError if the broker refuses the new exchange, or one of its bindings: then everything is as before;
  * Unfinished if the broker is away
  */
-export async function replaceExchange(http: Http, item: Item): Promise<void> {
+export async function replaceExchange(client: HttpClient, item: Item): Promise<void> {
   const holder = {...item, name: holderOf(item)}
-  const find = () => exchanges.find(http, item.vhost, item.name)
+  const find = () => exchanges.find(client, item.vhost, item.name)
   await replaceOrUndo(item, {
-    undo: () => bringBack(http, item, holder, item.from),
+    undo: () => bringBack(client, item, holder, item.from),
     async isReplaced() {
       const exchange = await find()
       return exchange !== undefined && isLike(exchange, item.to)
     },
     async replace() {
       const exchange = await find()
-      if (exchange && !isLike(exchange, item.to)) await takeAway(http, item, holder)
-      await bringBack(http, item, holder, item.to)
+      if (exchange && !isLike(exchange, item.to)) await takeAway(client, item, holder)
+      await bringBack(client, item, holder, item.to)
     },
   })
 }
@@ -38,62 +38,62 @@ export async function replaceExchange(http: Http, item: Item): Promise<void> {
 const isLike = ({type, durable, auto_delete, internal, arguments: own}: exchanges.Exchange, wanted: Definition) =>
   canonical({type, durable, auto_delete, internal, arguments: own}) === canonical(wanted)
 
-async function takeAway(http: Http, item: Item, holder: Item): Promise<void> {
+async function takeAway(client: HttpClient, item: Item, holder: Item): Promise<void> {
   // It already has the new type, so that the broker refuses a binding before anything is deleted.
-  await exchanges.declare(http, item.vhost, holder.name, {...(item.to as exchanges.Declaration), auto_delete: false})
-  await copyBindings(http, item, holder.name)
-  await copyPermissions(http, item, holder.name)
+  await exchanges.declare(client, item.vhost, holder.name, {...(item.to as exchanges.Declaration), auto_delete: false})
+  await copyBindings(client, item, holder.name)
+  await copyPermissions(client, item, holder.name)
   // Somebody may have bound it since.
-  await copyBindings(http, item, holder.name)
-  await assertBindingsVisible(http, item.vhost)
-  await remove(http, item)
+  await copyBindings(client, item, holder.name)
+  await assertBindingsVisible(client, item.vhost)
+  await remove(client, item)
 }
 
 /** Deleting an exchange also deletes its hidden bindings, which were not copied. @throws QueueUnavailable */
-async function assertBindingsVisible(http: Http, vhost: string): Promise<void> {
-  const [hidden] = await listWithHiddenBindings(http, vhost)
+async function assertBindingsVisible(client: HttpClient, vhost: string): Promise<void> {
+  const [hidden] = await listWithHiddenBindings(client, vhost)
   if (hidden) throw new QueueUnavailable(hidden)
 }
 
-async function bringBack(http: Http, item: Item, holder: Item, definition: Definition): Promise<void> {
+async function bringBack(client: HttpClient, item: Item, holder: Item, definition: Definition): Promise<void> {
   const {vhost, name} = item
-  if (!(await exchanges.find(http, vhost, holder.name))) {
-    if (!(await exchanges.find(http, vhost, name))) await create(http, item, definition)
+  if (!(await exchanges.find(client, vhost, holder.name))) {
+    if (!(await exchanges.find(client, vhost, name))) await create(client, item, definition)
     return
   }
   // Without its topic permissions, users could publish with every routing key.
-  const grants = (await grantsOf(http, holder)).map((grant) => ({...grant, exchange: name}))
+  const grants = (await grantsOf(client, holder)).map((grant) => ({...grant, exchange: name}))
   // Until it has its bindings, the exchange drops what is published.
-  const copies = (await bindingsFor(http, holder, name)).map(({new: copy}) => copy)
-  await create(http, item, definition, grants, copies)
+  const copies = (await bindingsFor(client, holder, name)).map(({new: copy}) => copy)
+  await create(client, item, definition, grants, copies)
   // Somebody may have bound the holder since, and the broker may have left out some.
-  await copyBindings(http, holder, name)
-  await assertBindingsVisible(http, vhost)
-  for (const {user} of grants) await permissions.clearTopics(http, vhost, user, holder.name)
-  await remove(http, holder)
+  await copyBindings(client, holder, name)
+  await assertBindingsVisible(client, vhost)
+  for (const {user} of grants) await permissions.clearTopics(client, vhost, user, holder.name)
+  await remove(client, holder)
 }
 
 const create = (
-  http: Http,
+  client: HttpClient,
   {vhost, name}: Item,
   definition: Definition,
   grants: readonly permissions.TopicGrant[] = [],
   copies: readonly Identity[] = [],
 ): Promise<unknown> =>
-  bulk.createTogether(http, {
+  bulk.createTogether(client, {
     exchanges: [{vhost, name, ...definition} as JsonObject],
     topic_permissions: grants as unknown as JsonObject[],
     bindings: copies as unknown as JsonObject[],
   })
 
-const grantsOf = async (http: Http, {vhost, name}: Item): Promise<permissions.TopicGrant[]> =>
-  (await permissions.listTopicsInVhost(http, vhost)).filter(({exchange}) => exchange === name)
+const grantsOf = async (client: HttpClient, {vhost, name}: Item): Promise<permissions.TopicGrant[]> =>
+  (await permissions.listTopicsInVhost(client, vhost)).filter(({exchange}) => exchange === name)
 
-async function copyPermissions(http: Http, item: Item, to: string): Promise<void> {
-  for (const {user, write, read} of await grantsOf(http, item))
-    await permissions.setTopic(http, item.vhost, user, {exchange: to, write, read})
+async function copyPermissions(client: HttpClient, item: Item, to: string): Promise<void> {
+  for (const {user, write, read} of await grantsOf(client, item))
+    await permissions.setTopic(client, item.vhost, user, {exchange: to, write, read})
 }
 
-async function remove(http: Http, {vhost, name}: Item): Promise<void> {
-  await ifThere(exchanges.remove(http, vhost, name))
+async function remove(client: HttpClient, {vhost, name}: Item): Promise<void> {
+  await ifThere(exchanges.remove(client, vhost, name))
 }

@@ -1,7 +1,7 @@
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import {expectOneLine} from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import {type Http, path} from '../../client/http/client.js'
+import {type HttpClient, path} from '../../client/http/client.js'
 import {InvalidName, ToolError} from '../../lib/errors.js'
 import {inParallel} from '../../lib/parallel.js'
 import {remark} from '../../output/streams.js'
@@ -31,15 +31,15 @@ export interface Wishes {
  * @returns whether all were replaced
  * @throws ToolError if the broker is away, (75) if another program replaces something for long
  */
-export async function replaceAll(http: Http, all: readonly Item[], wishes: Wishes = {}): Promise<boolean> {
+export async function replaceAll(client: HttpClient, all: readonly Item[], wishes: Wishes = {}): Promise<boolean> {
   const items = all.filter((item) => isAddressable(item, wishes))
   const [first] = items
   if (!first) return false
-  await expectMayStop(http, items)
+  await expectMayStop(client, items)
   const keptOut = (wishes.keepOut ?? []).map((user) => ({user}))
   const {defaultType} = items.length === all.length ? wishes : {}
   const notes = {vhost: first.vhost, items, shovels: [], keptOut, defaultType}
-  const job = await Job.start(http, notes, finish)
+  const job = await Job.start(client, notes, finish)
   return job.whileOpen(() => work(job, wishes))
 }
 
@@ -60,9 +60,9 @@ function isAddressable(item: Item, {done = () => {}}: Wishes): boolean {
  * @returns whether there was anything
  * @throws Surplus at the end, if a new queue has no room for all messages
  */
-export async function finishLeft(http: Http): Promise<boolean> {
+export async function finishLeft(client: HttpClient): Promise<boolean> {
   let surplus: Surplus | undefined
-  const isFound = await Job.finishLeft(http, async (left) => {
+  const isFound = await Job.finishLeft(client, async (left) => {
     surplus ??= await finish(left)
   })
   if (surplus) throw surplus
@@ -79,13 +79,13 @@ async function finish(left: Job): Promise<Surplus | undefined> {
     else if (error && !(error instanceof Unfinished)) remark(`Warning: '${name}' stays as it was: ${error.message}`)
   }
   await work(left, {done})
-  await deletionMarks.clear(left.http, ({vhost, name}) => vhost === left.notes.vhost && isTemporary(name))
+  await deletionMarks.clear(left.client, ({vhost, name}) => vhost === left.notes.vhost && isTemporary(name))
   return surplus
 }
 
 async function work(job: Job, {isOver = () => false, done = () => {}}: Wishes): Promise<boolean> {
-  const {http} = job
-  await sendAway(http, job.notes, job.write)
+  const {client} = job
+  await sendAway(client, job.notes, job.write)
   // Two exchanges may be bound to each other, so they are replaced one after the other.
   const exchanges = job.notes.items.filter(({kind}) => kind === 'exchange')
   const left = job.notes.items.filter(({kind}) => kind === 'queue')
@@ -94,7 +94,9 @@ async function work(job: Job, {isOver = () => false, done = () => {}}: Wishes): 
   const goesOn = () => unfinished === undefined && !isOver()
   const replace = async (item: Item): Promise<void> => {
     try {
-      await (item.kind === 'queue' ? replaceQueue(http, item, {isOver, note: job.write}) : replaceExchange(http, item))
+      await (item.kind === 'queue'
+        ? replaceQueue(client, item, {isOver, note: job.write})
+        : replaceExchange(client, item))
       open--
       done(item)
     } catch (error) {
@@ -108,7 +110,7 @@ async function work(job: Job, {isOver = () => false, done = () => {}}: Wishes): 
   if (unfinished !== undefined) throw unfinished
   const {vhost, defaultType} = job.notes
   // With another default, clients that name no type could not declare the new queues.
-  if (open === 0 && defaultType !== undefined) await vhosts.update(http, vhost, {default_queue_type: defaultType})
-  await letBack(http, job.notes)
+  if (open === 0 && defaultType !== undefined) await vhosts.update(client, vhost, {default_queue_type: defaultType})
+  await letBack(client, job.notes)
   return open === 0
 }

@@ -5,7 +5,7 @@ import * as queues from '../../client/api/queues.js'
 import type {SeenQueue} from '../../client/api/recent.js'
 import * as session from '../../client/api/session.js'
 import {keyOf, listIfVisible, type Snapshot} from '../../client/api/snapshot.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import {listed} from '../../lib/text.js'
 import {type Finding, findAll, inVhost, type Rule} from '../diagnostics/finding.js'
@@ -60,42 +60,42 @@ const halfDeleted: Rule<readonly deletionMarks.Mark[]> = {
  * Finds runs and deletions that were cut off and that nobody is finishing, for `doctor`.
  * @param vhost undefined for all
  */
-export async function findInterrupted(http: Http, now: Snapshot, vhost?: string): Promise<Finding[]> {
+export async function findInterrupted(client: HttpClient, now: Snapshot, vhost?: string): Promise<Finding[]> {
   const dead: Notes[] = []
-  const runs = await listRuns(http)
+  const runs = await listRuns(client)
   for (const {name, notes} of runs)
-    if ((vhost ?? notes.vhost) === notes.vhost && !(await mayLive(http, notes.vhost, name))) dead.push(notes)
+    if ((vhost ?? notes.vhost) === notes.vhost && !(await mayLive(client, notes.vhost, name))) dead.push(notes)
   return [
     ...findAll([interrupted], dead),
-    ...findAll([leftBehind], runs.length === 0 ? await listRests(http, now) : []),
-    ...findAll([halfDeleted], await listLastingMarks(http, vhost)),
+    ...findAll([leftBehind], runs.length === 0 ? await listRests(client, now) : []),
+    ...findAll([halfDeleted], await listLastingMarks(client, vhost)),
   ]
 }
 
 /** Only administrators surely know that no run is at work. One may also have ended since the snapshot. */
-async function listRests(http: Http, now: Snapshot): Promise<Rest[]> {
+async function listRests(client: HttpClient, now: Snapshot): Promise<Rest[]> {
   const rests: Rest[] = []
   for (const holder of now.queues.filter(({name, messages}) => messages && isTemporary(name))) {
     const queue = now.queues.find(
       ({vhost, name}) => vhost === holder.vhost && holderOf({kind: 'queue', name}) === holder.name,
     )
-    if (queue && (await queues.exists(http, holder.vhost, holder.name))) rests.push({queue, holder})
+    if (queue && (await queues.exists(client, holder.vhost, holder.name))) rests.push({queue, holder})
   }
-  return rests.length > 0 && session.isAdministrator(await session.whoami(http)) ? rests : []
+  return rests.length > 0 && session.isAdministrator(await session.whoami(client)) ? rests : []
 }
 
 /** Looks twice, since each deletion has a mark for a moment. rmqctl itself clears those of its own exchanges. */
-async function listLastingMarks(http: Http, vhost?: string): Promise<deletionMarks.Mark[]> {
-  const all = await listIfVisible('parameters', deletionMarks.list(http), [])
+async function listLastingMarks(client: HttpClient, vhost?: string): Promise<deletionMarks.Mark[]> {
+  const all = await listIfVisible('parameters', deletionMarks.list(client), [])
   const first = all.filter((mark) => (vhost ?? mark.vhost) === mark.vhost && !isOwn(mark.name)).map(keyOf)
   if (first.length === 0) return []
   await setTimeout(1000)
-  return (await deletionMarks.list(http)).filter((mark) => first.includes(keyOf(mark)))
+  return (await deletionMarks.list(client)).filter((mark) => first.includes(keyOf(mark)))
 }
 
 /** The lease of a run may be hidden from the user. */
-const mayLive = (http: Http, vhost: string, name: string): Promise<boolean> =>
-  queues.exists(http, vhost, name).catch((error) => {
+const mayLive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
+  queues.exists(client, vhost, name).catch((error) => {
     if (error instanceof ToolError && error.exit === 'noPermission') return true
     throw error
   })

@@ -2,7 +2,7 @@ import {setTimeout} from 'node:timers/promises'
 
 import * as parameters from '../../client/api/parameters.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {byBytes} from '../../lib/byte_order.js'
 import {HttpError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
@@ -37,17 +37,17 @@ const jobPrefix = `rmqctl-${purpose}-`
 /** The notes of one run, which others can finish once its lease has ended. */
 export class Job {
   /** The client for all work of the run. Its changes fail with Overtaken once another run has taken over. */
-  readonly http: Http
+  readonly client: HttpClient
   #written: Promise<unknown> = Promise.resolve()
   #isWriteWaiting = false
 
   private constructor(
-    http: Http,
+    client: HttpClient,
     private readonly name: string,
     private readonly lease: Lease,
     readonly notes: Notes,
   ) {
-    this.http = http.guardedBy(lease.expectHeld)
+    this.client = client.guardedBy(lease.expectHeld)
   }
 
   /**
@@ -55,21 +55,21 @@ export class Job {
    * @param finish called before, for each run that was killed
    * @throws ToolError (75) if another run goes on for long
    */
-  static async start(http: Http, notes: Notes, finish: (left: Job) => Promise<unknown>): Promise<Job> {
-    await Job.finishLeft(http, finish)
+  static async start(client: HttpClient, notes: Notes, finish: (left: Job) => Promise<unknown>): Promise<Job> {
+    await Job.finishLeft(client, finish)
     const name = temporaryName(purpose)
-    const job = new Job(http, name, await takeLease(http, notes.vhost, name), notes)
+    const job = new Job(client, name, await takeLease(client, notes.vhost, name), notes)
     if (await job.#isAlone()) return job
     await job.whileOpen(async () => {})
     await setTimeout(1000 * Math.random())
-    return Job.start(http, notes, finish)
+    return Job.start(client, notes, finish)
   }
 
   /** Of two runs that begin at the same time, at least one sees the other, and has to try again later. */
   async #isAlone(): Promise<boolean> {
     try {
       await this.write()
-      return (await listRuns(this.http)).every(({name}) => name === this.name)
+      return (await listRuns(this.client)).every(({name}) => name === this.name)
     } catch (error) {
       await this.lease.end()
       throw error
@@ -80,26 +80,30 @@ export class Job {
    * Calls a function for each run that was killed, once it is sure that the run is dead.
    * @returns whether there were any
    */
-  static async finishLeft(http: Http, finish: (left: Job) => Promise<unknown>): Promise<boolean> {
-    const all = await listRuns(http)
-    for (const run of all) while (!(await Job.#finishOne(http, run, finish)));
+  static async finishLeft(client: HttpClient, finish: (left: Job) => Promise<unknown>): Promise<boolean> {
+    const all = await listRuns(client)
+    for (const run of all) while (!(await Job.#finishOne(client, run, finish)));
     return all.length > 0
   }
 
   /** @returns whether nothing is left of the run. Otherwise yet another one is finishing it. */
-  static async #finishOne(http: Http, {name, notes}: Run, finish: (left: Job) => Promise<unknown>): Promise<boolean> {
-    const {vhost} = await withoutMissingVhosts(http, notes)
-    await waitForEnd(http, {vhost, name})
-    const lease = await takeLease(http, vhost, name).catch((error) => {
+  static async #finishOne(
+    client: HttpClient,
+    {name, notes}: Run,
+    finish: (left: Job) => Promise<unknown>,
+  ): Promise<boolean> {
+    const {vhost} = await withoutMissingVhosts(client, notes)
+    await waitForEnd(client, {vhost, name})
+    const lease = await takeLease(client, vhost, name).catch((error) => {
       if (HttpError.is(error, 400)) return undefined
       throw error
     })
     if (!lease) return false
     try {
       // The run may have gone on in the meantime, and ended as it should.
-      const last = await findNotes(http, name)
+      const last = await findNotes(client, name)
       if (!last) return true
-      const job = new Job(http, name, lease, await withoutMissingVhosts(http, last))
+      const job = new Job(client, name, lease, await withoutMissingVhosts(client, last))
       await job.whileOpen(() => finish(job))
       return true
     } finally {
@@ -112,7 +116,7 @@ export class Job {
     this.notes.owner = this.lease.owner
     const write = () => {
       this.#isWriteWaiting = false
-      return parameters.setGlobal(this.http, {name: this.name, value: this.notes as unknown as Json})
+      return parameters.setGlobal(this.client, {name: this.name, value: this.notes as unknown as Json})
     }
     if (!this.#isWriteWaiting) this.#written = this.#written.then(write, write)
     this.#isWriteWaiting = true
@@ -123,7 +127,7 @@ export class Job {
   async whileOpen<T>(work: () => Promise<T>): Promise<T> {
     try {
       const result = await work()
-      await parameters.clearGlobal(this.http, this.name)
+      await parameters.clearGlobal(this.client, this.name)
       return result
     } finally {
       await this.lease.end()
@@ -131,22 +135,23 @@ export class Job {
   }
 }
 
-const takeLease = (http: Http, vhost: string, name: string): Promise<Lease> =>
-  Lease.take(http, {vhost, name}, async () => (await findNotes(http, name))?.owner)
+const takeLease = (client: HttpClient, vhost: string, name: string): Promise<Lease> =>
+  Lease.take(client, {vhost, name}, async () => (await findNotes(client, name))?.owner)
 
-const findNotes = async (http: Http, name: string) => (await listRuns(http)).find((each) => each.name === name)?.notes
+const findNotes = async (client: HttpClient, name: string) =>
+  (await listRuns(client)).find((each) => each.name === name)?.notes
 
 /** A virtual host that somebody has deleted took everything with it. */
-async function withoutMissingVhosts(http: Http, notes: Notes): Promise<Notes> {
-  const names = (await vhosts.list(http, ['name'])).map(({name}) => name)
+async function withoutMissingVhosts(client: HttpClient, notes: Notes): Promise<Notes> {
+  const names = (await vhosts.list(client, ['name'])).map(({name}) => name)
   const {vhost, shovels, keptOut} = notes
   if (names.includes(vhost)) return {...notes, shovels: shovels.filter((each) => names.includes(each.vhost))}
   return {vhost: names[0] ?? vhost, items: [], shovels: shovels.filter((each) => names.includes(each.vhost)), keptOut}
 }
 
 /** Lists the runs that are at work or were killed. Users who may not see notes get none, and cannot write any either. */
-export async function listRuns(http: Http): Promise<Run[]> {
-  const all = await parameters.listGlobal(http).catch((error) => {
+export async function listRuns(client: HttpClient): Promise<Run[]> {
+  const all = await parameters.listGlobal(client).catch((error) => {
     if (HttpError.is(error, 401, 403)) return []
     throw error
   })
@@ -157,4 +162,5 @@ export async function listRuns(http: Http): Promise<Run[]> {
 }
 
 /** What is left of runs that were killed, or of those that are still at work. */
-export const listLeft = async (http: Http): Promise<Item[]> => (await listRuns(http)).flatMap(({notes}) => notes.items)
+export const listLeft = async (client: HttpClient): Promise<Item[]> =>
+  (await listRuns(client)).flatMap(({notes}) => notes.items)

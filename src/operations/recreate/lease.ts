@@ -2,7 +2,7 @@ import {randomInt} from 'node:crypto'
 import {setTimeout} from 'node:timers/promises'
 
 import * as queues from '../../client/api/queues.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {withProgress} from '../../output/streams.js'
 import type {Place} from '../messages/move/counts.js'
@@ -25,14 +25,14 @@ export class Lease {
   #timer: NodeJS.Timeout | undefined
 
   private constructor(
-    private readonly http: Http,
+    private readonly client: HttpClient,
     private readonly place: Place,
     private readonly findOwner: FindOwner,
   ) {}
 
   /** @throws HttpError (400) if another run has it */
-  static async take(http: Http, place: Place, findOwner: FindOwner): Promise<Lease> {
-    const lease = new Lease(http, place, findOwner)
+  static async take(client: HttpClient, place: Place, findOwner: FindOwner): Promise<Lease> {
+    const lease = new Lease(client, place, findOwner)
     await lease.#declare()
     lease.#timer = setInterval(() => void lease.#renew().catch(() => {}), leaseMs / 4)
     return lease
@@ -70,7 +70,7 @@ export class Lease {
   }
 
   #declare = (): Promise<number> =>
-    queues.declare(this.http, this.place.vhost, this.place.name, {
+    queues.declare(this.client, this.place.vhost, this.place.name, {
       durable: true,
       auto_delete: false,
       arguments: {'x-queue-type': 'classic', 'x-expires': leaseMs, 'x-max-length': this.owner},
@@ -84,7 +84,7 @@ export class Lease {
     try {
       await this.#renewal
       await this.expectHeld()
-      await queues.remove(this.http, this.place.vhost, this.place.name, [])
+      await queues.remove(this.client, this.place.vhost, this.place.name, [])
     } catch {
       // The queue belongs to another run, or the broker deletes it soon.
     }
@@ -92,10 +92,10 @@ export class Lease {
 }
 
 /** Waits until nobody has a lease. @throws ToolError (75) if that takes long */
-export async function waitForEnd(http: Http, {vhost, name}: Place): Promise<void> {
+export async function waitForEnd(client: HttpClient, {vhost, name}: Place): Promise<void> {
   const end = Date.now() + 1.5 * leaseMs
   await withProgress({kind: 'work', describe: () => 'Waiting for another rmqctl that replaces queues'}, async () => {
-    while (await queues.exists(http, vhost, name)) {
+    while (await queues.exists(client, vhost, name)) {
       if (Date.now() > end)
         throw new ToolError('another rmqctl is replacing queues or exchanges: wait until it has finished.', 'temporary')
       await setTimeout(500)

@@ -8,7 +8,7 @@ import type {Queue} from '../../client/api/queue.js'
 import {isAvailable, isElecting} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import {assertAvailable} from '../../client/api/unavailable_queues.js'
-import type {Http} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import {canonical} from '../../lib/json.js'
 import {shellWord} from '../../lib/shell_quote.js'
@@ -25,7 +25,7 @@ import {prepareHolder} from './temporary_queue.js'
 
 /** What the steps share. */
 interface Work {
-  http: Http
+  client: HttpClient
   item: Item
   /** The queue that holds messages and bindings. */
   holder: Place
@@ -48,23 +48,23 @@ const youngMs = 1300
  * @throws ToolError if the queue cannot be taken away, or the broker refuses the new one: then everything is as before;
  * Unfinished if the broker is away
  */
-export async function replaceQueue(http: Http, item: Item, more: Pick<Work, 'isOver' | 'note'>): Promise<void> {
-  const work = {http, item, holder: {vhost: item.vhost, name: holderOf(item)}, ...more}
+export async function replaceQueue(client: HttpClient, item: Item, more: Pick<Work, 'isOver' | 'note'>): Promise<void> {
+  const work = {client: client, item, holder: {vhost: item.vhost, name: holderOf(item)}, ...more}
   const isReplaced = async () => {
-    const queue = await find(http, item)
+    const queue = await find(client, item)
     return queue !== undefined && isLike(queue, item.to)
   }
   await replaceOrUndo(item, {
     isReplaced,
     async undo() {
       // A shovel that still runs would put messages into the holder after it was found empty.
-      await endMoves(http, [item])
+      await endMoves(client, [item])
       await endPending(work)
       await bringBack(work, item.from)
     },
     async replace() {
       await endPending(work)
-      const queue = await find(http, item)
+      const queue = await find(client, item)
       if (queue && !isLike(queue, item.to) && !(await discardIfUnavailable(work))) await takeAway(work, queue)
       if (!item.allowsLoss && !(await isReplaced())) await expectRoom(work)
       await bringBack(work, item.to)
@@ -72,8 +72,8 @@ export async function replaceQueue(http: Http, item: Item, more: Pick<Work, 'isO
   })
 }
 
-const find = (http: Http, {vhost, name}: Place): Promise<Queue | undefined> =>
-  queues.get(http, vhost, name, ['name', 'type', 'durable', 'auto_delete', 'arguments']).catch((error) => {
+const find = (client: HttpClient, {vhost, name}: Place): Promise<Queue | undefined> =>
+  queues.get(client, vhost, name, ['name', 'type', 'durable', 'auto_delete', 'arguments']).catch((error) => {
     if (error instanceof QueueNotFound) return undefined
     throw error
   })
@@ -90,69 +90,69 @@ function isLike(queue: Queue, wanted: Definition): boolean {
  * Deletes a queue whose messages cannot be moved, if that is allowed. The journal keeps its bindings.
  * @returns whether it was deleted
  */
-async function discardIfUnavailable({http, item, note}: Work): Promise<boolean> {
-  const queue = item.discardsIfUnavailable ? await queues.findCounted(http, item.vhost, item.name) : undefined
+async function discardIfUnavailable({client, item, note}: Work): Promise<boolean> {
+  const queue = item.discardsIfUnavailable ? await queues.findCounted(client, item.vhost, item.name) : undefined
   if (!queue || isAvailable(queue) || isElecting(queue)) return false
-  item.bindings = (await bindingsFor(http, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
+  item.bindings = (await bindingsFor(client, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
   await note()
-  await queues.remove(http, item.vhost, item.name, [])
+  await queues.remove(client, item.vhost, item.name, [])
   return true
 }
 
 /** Moves everything to the holder, and deletes the queue once it is empty and nobody uses it. */
 async function takeAway(work: Work, queue: Queue): Promise<void> {
-  const {http, item, holder} = work
-  if (!(await find(http, holder)))
-    await create(work, holder.name, await prepareHolder(http, holder, {...queue, vhost: item.vhost}))
-  const route = await Route.toQueue(http, item, holder, `${holder.name}-out`)
+  const {client, item, holder} = work
+  if (!(await find(client, holder)))
+    await create(work, holder.name, await prepareHolder(client, holder, {...queue, vhost: item.vhost}))
+  const route = await Route.toQueue(client, item, holder, `${holder.name}-out`)
   await through(route, async () => {
     await pass(work, queue, route)
     for (let end = Date.now() + patienceMs; ; await setTimeout(250)) {
       // Somebody may have bound the queue in the meantime.
-      await passBindings(http, {...item, kind: 'queue'}, holder.name)
+      await passBindings(client, {...item, kind: 'queue'}, holder.name)
       if (await pass(work, queue, route)) end = Date.now() + patienceMs
       if (await removeUnused(work, queue.type)) return
-      if (Date.now() > end) throw await inUseError(http, item)
+      if (Date.now() > end) throw await inUseError(client, item)
     }
   })
 }
 
 /** Looks again before the new queue is created: messages may have come since the plan, above all after an interruption. */
-async function expectRoom({http, item, holder}: Work): Promise<void> {
+async function expectRoom({client, item, holder}: Work): Promise<void> {
   const both = [item.from, item.to].map(({arguments: own}) => {
     return {name: item.name, type: String(own['x-queue-type'] ?? 'classic'), arguments: own}
   })
-  const [before, after] = (await findKeepers(http, item.vhost, both)) as [Keeper, Keeper]
-  if (after.keeps.listLosingLimits(before.keeps).length === 0 || !(await find(http, holder))) return
-  const messages = await countReady(http, holder)
-  const reason = messages > 0 && (await whyDropped(after, {messages, bytes: () => countBytes(http, holder)}, noLoad))
+  const [before, after] = (await findKeepers(client, item.vhost, both)) as [Keeper, Keeper]
+  if (after.keeps.listLosingLimits(before.keeps).length === 0 || !(await find(client, holder))) return
+  const messages = await countReady(client, holder)
+  const reason = messages > 0 && (await whyDropped(after, {messages, bytes: () => countBytes(client, holder)}, noLoad))
   if (reason) throw new ToolError(`the new ${reason}. To replace it all the same, add --allow-data-loss.`, 'differs')
 }
 
 /** Creates the queue if it is missing, and gives it what the holder has. Old messages come first, so that they keep their order. */
 async function bringBack(work: Work, definition: Definition): Promise<void> {
-  const {http, item, holder} = work
+  const {client, item, holder} = work
   const {vhost, name} = item
-  if (!(await find(http, item))) await create(work, name, definition)
-  for (const binding of item.bindings ?? []) await bindings.create(http, binding)
-  if (await find(http, holder)) {
-    await assertAvailable(http, vhost, [name, holder.name])
-    const route = await Route.toQueue(http, holder, item, `${holder.name}-back`)
+  if (!(await find(client, item))) await create(work, name, definition)
+  for (const binding of item.bindings ?? []) await bindings.create(client, binding)
+  if (await find(client, holder)) {
+    await assertAvailable(client, vhost, [name, holder.name])
+    const route = await Route.toQueue(client, holder, item, `${holder.name}-back`)
     await through(route, async () => {
       await pass(work, {name: holder.name, type: 'quorum'}, route)
-      await passBindings(http, {...holder, kind: 'queue'}, name)
+      await passBindings(client, {...holder, kind: 'queue'}, name)
       await passRest(work, route)
     })
     await removeEmpty(work, holder.name, [])
   }
-  await ifThere(policies.clear(http, 'policies', vhost, holder.name))
+  await ifThere(policies.clear(client, 'policies', vhost, holder.name))
 }
 
 /** Moves what came into the holder last. @throws Surplus if the queue refuses it */
 async function passRest(work: Work, route: Route): Promise<void> {
-  const {http, item, holder} = work
+  const {client, item, holder} = work
   for (let last = Number.POSITIVE_INFINITY; ; ) {
-    const left = await countReady(http, holder)
+    const left = await countReady(client, holder)
     if (left === 0) return
     if (left >= last) throw surplusError(item, holder, left)
     last = left
@@ -170,38 +170,38 @@ function surplusError({vhost, name}: Place, holder: Place, left: number): Surplu
 
 /** Moves the messages that a queue has now. @returns whether the broker was away or stuck */
 async function pass(
-  {http, item, isOver}: Work,
+  {client, item, isOver}: Work,
   {name, type}: Pick<Queue, 'name' | 'type'>,
   route: Route,
 ): Promise<boolean> {
   if (type === 'stream') return false
   const source = {vhost: item.vhost, name}
-  const before = await count(http, source)
+  const before = await count(client, source)
   // Quorum queues tell their numbers some seconds late.
   if (type === 'classic' && before.messages_ready === 0) return false
-  const end = await movePortion(http, {source, route, size: 'queue-length', before, watch: () => {}, isOver})
+  const end = await movePortion(client, {source, route, size: 'queue-length', before, watch: () => {}, isOver})
   return end.wasLost
 }
 
 /** Asks a quorum queue how many messages are ready. If there are any, that counts as a delivery of the first one. */
-async function countReady(http: Http, place: Place): Promise<number> {
-  const [first] = await messages.get(http, place, {count: 1, fate: 'keep', truncate: 1})
+async function countReady(client: HttpClient, place: Place): Promise<number> {
+  const [first] = await messages.get(client, place, {count: 1, fate: 'keep', truncate: 1})
   return first ? first.message_count + 1 : 0
 }
 
 /** Deletes the old queue if it is empty and has no consumers. The broker checks that only for classic queues. */
 async function removeUnused(work: Work, type: string): Promise<boolean> {
-  const {http, item} = work
+  const {client, item} = work
   const {vhost, name} = item
   // The broker would delete messages that a client holds.
-  if (type !== 'stream' && (await countNow(http, item, ({messages: now}) => now > 0)).messages > 0) return false
+  if (type !== 'stream' && (await countNow(client, item, ({messages: now}) => now > 0)).messages > 0) return false
   try {
     if (
       type !== 'classic' &&
-      (await consumers.list(http, vhost, ['queue.name'])).some(({queue}) => queue.name === name)
+      (await consumers.list(client, vhost, ['queue.name'])).some(({queue}) => queue.name === name)
     )
       return false
-    if (type === 'quorum' && (await countReady(http, item)) > 0) return false
+    if (type === 'quorum' && (await countReady(client, item)) > 0) return false
     await removeEmpty(work, name, type === 'classic' ? ['if-empty', 'if-unused'] : [])
     return true
   } catch (error) {
@@ -211,32 +211,32 @@ async function removeUnused(work: Work, type: string): Promise<boolean> {
 }
 
 /** Creates a queue, and waits until messages are safe in it. */
-async function create({http, item, note}: Work, name: string, declaration: queues.Declaration): Promise<void> {
+async function create({client, item, note}: Work, name: string, declaration: queues.Declaration): Promise<void> {
   item.pending = {action: 'create', queue: name}
   await note()
-  await queues.declare(http, item.vhost, name, declaration)
+  await queues.declare(client, item.vhost, name, declaration)
   delete item.pending
   await Promise.all([note(), setTimeout(youngMs)])
 }
 
 /** Cleans up after a request that was cut off. That has to come before any message is moved. */
-async function endPending({http, item, note}: Work): Promise<void> {
+async function endPending({client, item, note}: Work): Promise<void> {
   if (!item.pending) return
-  await removeRemains(http, item.vhost, item.pending)
+  await removeRemains(client, item.vhost, item.pending)
   delete item.pending
   await note()
 }
 
 /** Notes that a queue is empty, and deletes it. */
-async function removeEmpty({http, item, note}: Work, name: string, conditions: queues.Condition[]): Promise<void> {
+async function removeEmpty({client, item, note}: Work, name: string, conditions: queues.Condition[]): Promise<void> {
   item.pending = {action: 'delete', queue: name}
   await note()
-  await ifThere(queues.remove(http, item.vhost, name, conditions))
+  await ifThere(queues.remove(client, item.vhost, name, conditions))
 }
 
 /** Names the clients, if the API tells them. */
-async function inUseError(http: Http, {vhost, name}: Place): Promise<ToolError> {
-  const all = await consumers.list(http, vhost, ['queue.name', 'channel_details.name'])
+async function inUseError(client: HttpClient, {vhost, name}: Place): Promise<ToolError> {
+  const all = await consumers.list(client, vhost, ['queue.name', 'channel_details.name'])
   const own = all.flatMap(({queue, channel_details: channel}) => (queue.name === name ? [channel.name] : []))
   const who = own.length > 0 ? `: ${own.slice(0, 5).join(', ')}` : ''
   return new ToolError(

@@ -5,7 +5,7 @@ import {listening, overview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'listeners']
-const http = {interface: '127.0.0.1', node: 'rabbit@one', port: 15672, protocol: 'http', purpose: 'HTTP API'}
+const client = {interface: '127.0.0.1', node: 'rabbit@one', port: 15672, protocol: 'http', purpose: 'HTTP API'}
 const clustering = {
   ...{interface: '[::]', node: 'rabbit@one', port: 25672, protocol: 'clustering'},
   purpose: 'inter-node and CLI tool communication',
@@ -22,7 +22,7 @@ describe('listeners', () => {
       'Interface: [::], port: 25672, protocol: clustering, purpose: inter-node and CLI tool communication',
       'Interface: [::], port: 5672, protocol: amqp, purpose: AMQP 0-9-1 and AMQP 1.0',
     ].join('\n'),
-    object: {listeners: [http, clustering, amqp], node: 'rabbit@one', result: 'ok'},
+    object: {listeners: [client, clustering, amqp], node: 'rabbit@one', result: 'ok'},
   })
 
   const outputs = {

@@ -27,7 +27,7 @@ describe('a start of list_queues', () => {
   beforeAll(async () => {
     const file = join(folder, 'recorder.cjs')
     writeFileSync(file, recorder)
-    const port = await servers.http((_request, response) => {
+    const port = await servers.client((_request, response) => {
       response.writeHead(200, json).end('[{"name":"orders","messages":1}]')
     })
     const LOADED = join(folder, 'loaded.json')

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {Http} from '../../../src/client/http/client.js'
+import {HttpClient} from '../../../src/client/http/client.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {json} from '../../helpers/connections.js'
 import {findUnusedPort, Servers} from '../../helpers/servers.js'
@@ -16,7 +16,7 @@ writeFileSync(join(folder, 'secret'), 's3cret\n')
 const servers = new Servers()
 let sent: Array<[name: string, authorization: string]> = []
 const startRecorder = (name: string) =>
-  servers.http(({headers}, response) => {
+  servers.client(({headers}, response) => {
     sent.push([name, headers.authorization ?? ''])
     response.writeHead(200, json).end('{}')
   })
@@ -54,8 +54,8 @@ async function sendRequest(said: Partial<Record<LayerName, Values>>): Promise<vo
     {config, ...others, ...(url && {url: [url].flat()}), ...(said['--profile'] && {profile: ['upper']})},
     {...Object.fromEntries(env), ...(said.RMQCTL_PROFILE && {RMQCTL_PROFILE: 'lower'})},
   )
-  const http = Http.connect({...settings, retries: 0})
-  await http.get('/overview').finally(() => http.close())
+  const client = HttpClient.connect({...settings, retries: 0})
+  await client.get('/overview').finally(() => client.close())
 }
 
 const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`

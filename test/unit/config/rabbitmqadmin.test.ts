@@ -4,7 +4,7 @@ import {join, resolve} from 'node:path'
 
 import {afterAll, afterEach, describe, expect, it, vi} from 'vitest'
 import type {ConnectionFlags} from '../../../src/cli/parser/flags.js'
-import {Http} from '../../../src/client/http/client.js'
+import {HttpClient} from '../../../src/client/http/client.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {Authority, contents} from '../../helpers/certificates.js'
 import {json} from '../../helpers/connections.js'
@@ -101,8 +101,8 @@ describe('a profile of rabbitmqadmin 1', () => {
     const text = `[x]\nhostname=127.0.0.1\nport=${port}\nssl=True\nssl_ca_cert_file=${ca.cert}\n`
     const ask = async (more: string) => {
       const {targets, ...settings} = await resolved(text + more)
-      const http = Http.connect({...settings, retries: 0, targets})
-      return http.get('/overview').finally(() => http.close())
+      const client = HttpClient.connect({...settings, retries: 0, targets})
+      return client.get('/overview').finally(() => client.close())
     }
     expect(await ask('ssl_disable_hostname_verification=True')).toEqual({})
     await expect(ask('')).rejects.toThrow(/is not for 127\.0\.0\.1 but for DNS:other/)
@@ -160,14 +160,14 @@ describe('a profile of rabbitmqadmin 2', () => {
 
   it('puts its path prefix in place of /api', async () => {
     const asked: string[] = []
-    const port = await servers.http(({url = ''}, response) => {
+    const port = await servers.client(({url = ''}, response) => {
       asked.push(url)
       response.writeHead(200, json).end('{}')
     })
     for (const prefix of ['/mq/v1', '/mq/api', '/']) {
       const {targets, ...settings} = await resolved(`[x]\nhostname="127.0.0.1"\nport=${port}\npath_prefix="${prefix}"`)
-      const http = Http.connect({...settings, targets})
-      await http.get('/queues/%2F').finally(() => http.close())
+      const client = HttpClient.connect({...settings, targets})
+      await client.get('/queues/%2F').finally(() => client.close())
     }
     expect(asked).toEqual(['/mq/v1/queues/%2F', '/mq/api/queues/%2F', '/queues/%2F'])
   })

@@ -82,7 +82,7 @@ describe('src', () => {
   })
 
   it('sends requests only from client/api/, and from the rabbitmqadmin emulation', () => {
-    const senders = findSources(/\b(http|client)\.(get|list|put|post|delete)[<(]/)
+    const senders = findSources(/\bclient\.(get|list|put|post|delete)[<(]/)
     expect(senders.filter((file) => !/^(client\/api|cli\/rabbitmqadmin)\//.test(file))).toEqual([])
   })
 })

@@ -1,4 +1,4 @@
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {Settings} from '../../../config/resolve.js'
 import {ToolError} from '../../../lib/errors.js'
 import {Capture, captured} from '../../../output/capture.js'
@@ -20,7 +20,7 @@ import type {Line} from './lines.js'
 export interface Batch {
   invocation: Invocation
   settings: Settings
-  http: Http
+  client: HttpClient
   quiet: boolean
   silent: boolean
   /** Set under `explain` and `--print-curl`. */
@@ -83,7 +83,7 @@ export async function prepareJob({number, words}: Line, batch: Batch): Promise<J
     throw new ToolError("a batch cannot run commands that need the node's own tool", 'usage')
   const create = () => {
     const created = createCommand(Class, invocation)
-    if (created instanceof BrokerCommand) created.adopt(batch.settings, batch.http)
+    if (created instanceof BrokerCommand) created.adopt(batch.settings, batch.client)
     if (batch.rehearsal && created instanceof BaseCommand) created.rehearsal = {recorder: batch.rehearsal.recorder}
     return created
   }

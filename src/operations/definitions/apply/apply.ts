@@ -2,7 +2,7 @@ import pRetry from 'p-retry'
 
 import {isGone} from '../../../client/api/broker_errors.js'
 import * as bulk from '../../../client/api/bulk.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {inParallel} from '../../../lib/parallel.js'
@@ -35,15 +35,15 @@ const importMs = 2000
  * Makes the changes of a plan, stage by stage, and writes the result into each. When a change fails, the others of its stage
  * are still made, and no stage after it is begun.
  */
-export async function carryOut(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
+export async function carryOut(client: HttpClient, changes: readonly Change[], caller: Caller): Promise<void> {
   for (const stage of stagesOf(changes, caller)) {
-    await stage(http)
+    await stage(client)
     if (changes.some(({result}) => result === 'failed') || !caller.goesOn()) break
   }
   for (const change of changes) change.result ??= 'skipped'
 }
 
-type Stage = (http: Http) => Promise<void>
+type Stage = (client: HttpClient) => Promise<void>
 
 /**
  * Creations and changes in the order of the kinds, then deletions in the reverse order, and the caller's own user at last. Old
@@ -70,9 +70,9 @@ function stagesOf(changes: readonly Change[], caller: Caller): Stage[] {
   const isGrantInNewVhost = ({kind, item}: Change) => kind === permission && newVhosts.has(item.vhost)
   const stage =
     (own: readonly Change[]): Stage =>
-    (http) =>
+    (client) =>
       makeAll(
-        http,
+        client,
         own,
         caller,
         own.filter((change) => !isGrantInNewVhost(change)),
@@ -80,13 +80,13 @@ function stagesOf(changes: readonly Change[], caller: Caller): Stage[] {
   const isOfPolicies = (kind: Kind) => kind === policy || kind === operatorPolicy
   const [first, ...rest] = kinds.map((kind) =>
     isOfPolicies(kind)
-      ? (http: Http) => changePolicies(http, [...of(kind, false), ...of(kind, true)], caller)
+      ? (client: HttpClient) => changePolicies(client, [...of(kind, false), ...of(kind, true)], caller)
       : stage(of(kind, false)),
   )
   return [
     first as Stage,
     stage(changes.filter(isEarly)),
-    (http) => raiseLimits(http, of(vhostLimits, false)),
+    (client) => raiseLimits(client, of(vhostLimits, false)),
     ...rest,
     ...kinds
       .filter((kind) => !isOfPolicies(kind))
@@ -104,44 +104,45 @@ const comesWithQueues = ({kind, action, item, differences}: Change, all: readonl
   all.some((other) => other.kind === queue && other.action === 'replace' && other.item.vhost === item.name)
 
 /** Lifts limits before the queues that they would refuse; the stage of the limits then sets those that are lowered. */
-async function raiseLimits(http: Http, changes: readonly Change[]): Promise<void> {
+async function raiseLimits(client: HttpClient, changes: readonly Change[]): Promise<void> {
   const raised = changes.flatMap((change) => {
     const limits = change.live && loosened(change.item, change.live)
     return limits ? [{change, limits}] : []
   })
   await checkAgain(
-    http,
+    client,
     raised.map(({change}) => change),
   )
   for (const {change, limits} of raised) {
-    if (change.result !== undefined || !(await attempt(change, () => vhostLimits.create(http, limits), false))) continue
+    if (change.result !== undefined || !(await attempt(change, () => vhostLimits.create(client, limits), false)))
+      continue
     change.hasBegun = true
     change.live = limits
   }
 }
 
 /** Marks the changes whose objects are not what the plan shows. */
-async function checkAgain(http: Http, changes: readonly Change[]): Promise<void> {
-  if (http.isRehearsal || changes.length === 0) return
-  await lookAgain(http, changes).catch((error) => {
+async function checkAgain(client: HttpClient, changes: readonly Change[]): Promise<void> {
+  if (client.isRehearsal || changes.length === 0) return
+  await lookAgain(client, changes).catch((error) => {
     for (const change of changes) noteFailure(change, error)
   })
 }
 
 /** Marks the changes by which queues would lose more than the plan shows. */
-async function checkQueues(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
-  if (http.isRehearsal || caller.allowsLoss || changes.length === 0) return
-  await lookAtQueues(http, changes).catch((error) => {
+async function checkQueues(client: HttpClient, changes: readonly Change[], caller: Caller): Promise<void> {
+  if (client.isRehearsal || caller.allowsLoss || changes.length === 0) return
+  await lookAtQueues(client, changes).catch((error) => {
     for (const change of changes) noteFailure(change, error)
   })
 }
 
 /** Once a step fails, the rest stays as it was: each queue still has its old policy or its new one. */
-async function changePolicies(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
-  await checkQueues(http, changes, caller)
+async function changePolicies(client: HttpClient, changes: readonly Change[], caller: Caller): Promise<void> {
+  await checkQueues(client, changes, caller)
   const {steps, standIns} = inSafeOrder(changes.filter(({result}) => result === undefined))
   for (const step of steps) {
-    await makeAll(http, step, caller)
+    await makeAll(client, step, caller)
     if (step.some(({result}) => result !== 'done')) break
   }
   for (const {of, creation, removal} of standIns) {
@@ -153,9 +154,14 @@ async function changePolicies(http: Http, changes: readonly Change[], caller: Ca
   }
 }
 
-async function makeAll(http: Http, changes: readonly Change[], caller: Caller, toCheck = changes): Promise<void> {
+async function makeAll(
+  client: HttpClient,
+  changes: readonly Change[],
+  caller: Caller,
+  toCheck = changes,
+): Promise<void> {
   const {isAdministrator, goesOn} = caller
-  await checkAgain(http, toCheck)
+  await checkAgain(client, toCheck)
   const isReplaced = (change: Change) => change.action === 'replace' || comesWithQueues(change, changes)
   const isImported = (change: Change) =>
     isAdministrator && change.kind.isImported && change.action !== 'delete' && !isReplaced(change)
@@ -163,44 +169,44 @@ async function makeAll(http: Http, changes: readonly Change[], caller: Caller, t
   let size = firstSize
   while (imported.length > 0 && goesOn()) {
     const began = Date.now()
-    await importAll(http, imported.splice(0, size))
+    await importAll(client, imported.splice(0, size))
     size = Math.min(largestSize, Math.ceil((size * importMs) / Math.max(1, Date.now() - began)))
   }
   const replaced = changes.filter((change) => change.result === undefined && isReplaced(change))
   await checkQueues(
-    http,
+    client,
     replaced.filter(({kind}) => kind === queue),
     caller,
   )
   await replaceObjects(
-    http,
+    client,
     replaced.filter(({result}) => result === undefined),
     caller,
   )
   const left = changes.filter((change) => change.result === undefined && !isReplaced(change))
   let isCutOff = false
   const makeOne = async (change: Change) => {
-    if (!(await attempt(change, () => make(http, change, isAdministrator)))) isCutOff = true
+    if (!(await attempt(change, () => make(client, change, isAdministrator)))) isCutOff = true
   }
   await inParallel(left, makeOne, () => !isCutOff && goesOn())
 }
 
 /** What the broker refuses stays without a result, so that it is tried by itself, for the reason. */
-async function importAll(http: Http, changes: readonly Change[]): Promise<void> {
+async function importAll(client: HttpClient, changes: readonly Change[]): Promise<void> {
   const [{kind}] = changes as [Change, ...Change[]]
   for (const change of changes) change.isUnderWay = true
   try {
     const items = changes.map(({item}) => definitionOf(kind, item))
     const send = async () => {
-      await bulk.create(http, kind.category, items)
-      await bulk.expectMade(http, kind.category, items)
+      await bulk.create(client, kind.category, items)
+      await bulk.expectMade(client, kind.category, items)
     }
     await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.mayBeTooEarly(error)})
     for (const change of changes) change.result = 'done'
   } catch (error) {
     const vhosts = [...new Set(changes.map(({item}) => String(item.vhost)))]
     const isRefusal = error instanceof ToolError && error.exit === 'dataError'
-    const there = isRefusal ? await kind.list(http, vhosts).catch(() => undefined) : undefined
+    const there = isRefusal ? await kind.list(client, vhosts).catch(() => undefined) : undefined
     if (!there) for (const change of changes) noteFailure(change, error)
     const keys = new Set(there?.map((item) => keyOf(kind, item)))
     for (const change of changes)
@@ -226,17 +232,17 @@ async function attempt(change: Change, act: () => Promise<unknown>, isLast = tru
   }
 }
 
-async function make(http: Http, change: Change, isAdministrator: boolean): Promise<unknown> {
+async function make(client: HttpClient, change: Change, isAdministrator: boolean): Promise<unknown> {
   const {kind, action, item, live, needs} = change
   const isLossAllowed = needs.includes('allow-data-loss')
-  if (kind === vhost && action === 'delete' && !isLossAllowed) await assertVhostUnused(http, String(item.name))
-  if (action === 'create') return create(http, kind, item, isAdministrator)
-  if (action === 'delete') return kind.remove(http, item, isLossAllowed)
-  return (kind.update as NonNullable<Kind['update']>)(http, item, live as JsonObject)
+  if (kind === vhost && action === 'delete' && !isLossAllowed) await assertVhostUnused(client, String(item.name))
+  if (action === 'create') return create(client, kind, item, isAdministrator)
+  if (action === 'delete') return kind.remove(client, item, isLossAllowed)
+  return (kind.update as NonNullable<Kind['update']>)(client, item, live as JsonObject)
 }
 
 /** Creates one object. An administrator needs no permissions in the virtual host for an import. */
-const create = (http: Http, kind: Kind, item: JsonObject, isAdministrator: boolean): Promise<unknown> =>
+const create = (client: HttpClient, kind: Kind, item: JsonObject, isAdministrator: boolean): Promise<unknown> =>
   isAdministrator && kind.isImported
-    ? bulk.create(http, kind.category, [definitionOf(kind, item)])
-    : kind.create(http, item)
+    ? bulk.create(client, kind.category, [definitionOf(kind, item)])
+    : kind.create(client, item)

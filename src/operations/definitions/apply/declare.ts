@@ -1,4 +1,4 @@
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {canonical, type JsonObject} from '../../../lib/json.js'
 import type {FindableKind} from '../kinds/kind.js'
@@ -11,11 +11,11 @@ import {compare} from '../kinds/values.js'
  * @returns whether it was created
  * @throws ToolError (65) with each property that differs
  */
-export async function declare(http: Http, kind: FindableKind, wanted: JsonObject): Promise<boolean> {
-  const before = await kind.find(http, wanted)
-  if (!before) await kind.create(http, wanted)
+export async function declare(client: HttpClient, kind: FindableKind, wanted: JsonObject): Promise<boolean> {
+  const before = await kind.find(client, wanted)
+  if (!before) await kind.create(client, wanted)
   // A failed check is no reason to report the declaration as failed.
-  const live = before ?? (await kind.find(http, wanted).catch(() => undefined))
+  const live = before ?? (await kind.find(client, wanted).catch(() => undefined))
   const differences = live ? compare(wanted, live) : []
   if (differences.length === 0) return !before
   const text = (value: unknown) => (value === undefined ? 'none' : canonical(value as never))

@@ -1,4 +1,4 @@
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
 import {replaceAll} from '../../recreate/index.js'
@@ -17,19 +17,19 @@ interface Caller {
  * Replaces queues and exchanges, one virtual host after the other, and writes the result into each change. A new default queue
  * type comes with the queues, since clients that name no type could declare neither old nor new ones otherwise.
  */
-export async function replaceObjects(http: Http, changes: readonly Change[], caller: Caller): Promise<void> {
+export async function replaceObjects(client: HttpClient, changes: readonly Change[], caller: Caller): Promise<void> {
   const homeOf = ({kind, item}: Change) => String(kind === vhost ? item.name : item.vhost)
-  for (const own of groupBy(changes, homeOf).values()) if (caller.goesOn()) await replaceIn(http, own, caller)
+  for (const own of groupBy(changes, homeOf).values()) if (caller.goesOn()) await replaceIn(client, own, caller)
 }
 
-async function replaceIn(http: Http, changes: readonly Change[], {goesOn, allowsLoss}: Caller): Promise<void> {
+async function replaceIn(client: HttpClient, changes: readonly Change[], {goesOn, allowsLoss}: Caller): Promise<void> {
   const home = changes.find(({kind}) => kind === vhost)
   const replaced = changes.filter(({kind}) => kind !== vhost)
   const byItem = new Map<Item, Change>(replaced.map((change) => [{...replacementFor(change), allowsLoss}, change]))
   const users = new Set(replaced.flatMap(({keepOut = []}) => keepOut))
   for (const change of replaced) change.isUnderWay = true
   try {
-    const isWhole = await replaceAll(http, [...byItem.keys()], {
+    const isWhole = await replaceAll(client, [...byItem.keys()], {
       keepOut: [...users],
       defaultType: home?.item.default_queue_type as string | undefined,
       isOver: () => !goesOn(),

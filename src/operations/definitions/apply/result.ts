@@ -1,5 +1,5 @@
 import {withoutSecrets} from '../../../cli/parser/masking.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {redactor} from '../../../output/streams.js'
@@ -9,10 +9,10 @@ import type {Comparison} from '../plan/comparison.js'
 import type {Change} from '../plan/plan.js'
 
 /** Looks whether the broker is as it was told to be, and notes where it is not. */
-export async function verify(http: Http, comparison: Comparison, login: string): Promise<void> {
+export async function verify(client: HttpClient, comparison: Comparison, login: string): Promise<void> {
   const {changes} = comparison.plan
   const own = changes.find(({kind, item, result}) => kind === user && item.name === login && result === 'done')
-  const left = await comparison.repeat(own ? asNewSelf(http, own.item) : http).catch((error) => {
+  const left = await comparison.repeat(own ? asNewSelf(client, own.item) : client).catch((error) => {
     if (error instanceof ToolError) return undefined
     throw error
   })
@@ -26,8 +26,8 @@ export async function verify(http: Http, comparison: Comparison, login: string):
 }
 
 /** The same client after its own password has changed. */
-const asNewSelf = (http: Http, {name, password}: JsonObject) =>
-  password === undefined ? http : http.as({username: String(name), password: String(password)})
+const asNewSelf = (client: HttpClient, {name, password}: JsonObject) =>
+  password === undefined ? client : client.as({username: String(name), password: String(password)})
 
 /** Hides secrets in errors: brokers quote what they refuse, sometimes in a notation that cannot be searched. */
 export function hideSecrets(changes: readonly Change[], secrets: ReadonlySet<string>): void {

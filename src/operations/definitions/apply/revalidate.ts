@@ -1,4 +1,4 @@
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {canonical, type JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
@@ -14,10 +14,10 @@ import {contentsOf, isLoss, type Usage, usageOf} from '../plan/usage.js'
  * Looks at objects again right before they are changed. A change fails if its object is no longer what the plan shows, or holds
  * more. It counts as done if somebody else has made it.
  */
-export async function lookAgain(http: Http, changes: readonly Change[]): Promise<void> {
+export async function lookAgain(client: HttpClient, changes: readonly Change[]): Promise<void> {
   for (const [kind, own] of groupBy(changes.filter(overwrites), (change) => change.kind)) {
     const vhosts = [...new Set(own.map(({item}) => String(item.vhost)))]
-    const there = new Map((await kind.list(http, vhosts)).map((item) => [keyOf(kind, item), item]))
+    const there = new Map((await kind.list(client, vhosts)).map((item) => [keyOf(kind, item), item]))
     for (const change of own) {
       const now = there.get(keyOf(kind, change.item))
       if (canonical(now) === canonical(change.live)) continue
@@ -26,8 +26,8 @@ export async function lookAgain(http: Http, changes: readonly Change[]): Promise
     }
   }
   const removed = changes.filter(({action, result}) => action === 'delete' && result === undefined)
-  await lookIntoQueues(http, removed)
-  await lookIntoVhosts(http, removed)
+  await lookIntoQueues(client, removed)
+  await lookIntoVhosts(client, removed)
 }
 
 /** The broker refuses to create a queue, an exchange or a binding that is there. */
@@ -38,10 +38,10 @@ function isMade({kind, action, item}: Change, now: JsonObject | undefined): bool
   return compare(kind.align?.(item, now) ?? item, now).length === 0
 }
 
-async function lookIntoQueues(http: Http, removed: readonly Change[]): Promise<void> {
+async function lookIntoQueues(client: HttpClient, removed: readonly Change[]): Promise<void> {
   const empty = removed.filter(({kind, needs}) => kind === queue && !needs.includes('allow-data-loss'))
   for (const [name, own] of groupBy(empty, ({item}) => String(item.vhost))) {
-    const usage = await usageOf(http, name)
+    const usage = await usageOf(client, name)
     for (const change of own) {
       const now = usage.get(String(change.item.name))
       if (now && isLoss(now)) refuse(change, whyLoss(now, 'it is in use since the plan was made'))
@@ -49,11 +49,11 @@ async function lookIntoQueues(http: Http, removed: readonly Change[]): Promise<v
   }
 }
 
-async function lookIntoVhosts(http: Http, removed: readonly Change[]): Promise<void> {
+async function lookIntoVhosts(client: HttpClient, removed: readonly Change[]): Promise<void> {
   for (const change of removed.filter(({kind}) => kind === vhost)) {
     const {item, contents} = change
     const name = String(item.name)
-    const added = (await contentsOf(http, name)).find(([kind, each]) => !contents?.has(keyOf(kind, each)))
+    const added = (await contentsOf(client, name)).find(([kind, each]) => !contents?.has(keyOf(kind, each)))
     if (added) refuse(change, `it holds the ${nameIn({kind: added[0], item: added[1]})} since the plan was made`)
   }
 }
@@ -62,8 +62,8 @@ async function lookIntoVhosts(http: Http, removed: readonly Change[]): Promise<v
  * Counts the messages of a virtual host right before it is deleted. The broker has no condition for that.
  * @throws ToolError (2) if a queue may hold messages, or has consumers
  */
-export async function assertVhostUnused(http: Http, name: string): Promise<void> {
-  const used = [...(await usageOf(http, name)).values()].find(isLoss)
+export async function assertVhostUnused(client: HttpClient, name: string): Promise<void> {
+  const used = [...(await usageOf(client, name)).values()].find(isLoss)
   if (used)
     throw new ToolError(
       `${whyLoss(used, 'its queues are in use since the plan was made')}. Run apply again.`,
@@ -78,9 +78,9 @@ const whyLoss = ({outage}: Pick<Usage, 'outage'>, otherwise: string): string =>
  * Looks at queues again right before their policies change, or before they are replaced. Messages that have come since the plan was
  * made are not lost.
  */
-export async function lookAtQueues(http: Http, changes: readonly Change[]): Promise<void> {
+export async function lookAtQueues(client: HttpClient, changes: readonly Change[]): Promise<void> {
   for (const [name, own] of groupBy(changes, ({item}) => String(item.vhost)))
-    for (const loss of await addPolicyEffects(http, name, own))
+    for (const loss of await addPolicyEffects(client, name, own))
       for (const change of own)
         if (change.kind !== queue || change.item.name === loss.name)
           refuse(change, whyLoss(loss, `the queue ${quoted(loss.name)} would lose messages by now`))

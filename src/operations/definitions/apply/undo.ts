@@ -1,5 +1,5 @@
 import * as overview from '../../../client/api/overview.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
 import {type Category, categories, definitionOf, type Kind, keyOf} from '../kinds/kind.js'
@@ -10,20 +10,20 @@ import {contentsOf} from '../plan/usage.js'
  * Definitions that bring back what changes are about to alter or delete, though not the messages. `apply` takes them with
  * `--replace --allow-data-loss`.
  */
-export async function undoOf(http: Http, changes: readonly Change[]): Promise<JsonObject> {
-  const {rabbitmq_version} = await overview.get(http)
+export async function undoOf(client: HttpClient, changes: readonly Change[]): Promise<JsonObject> {
+  const {rabbitmq_version} = await overview.get(client)
   const former = new Map<string, [Kind, JsonObject]>()
   const keep = (kind: Kind, item: JsonObject) => former.set(keyOf(kind, item), [kind, item])
   for (const {kind, action, live, bindings = []} of changes) {
     if (live) keep(kind, live)
     for (const each of bindings) keep(binding, each)
     if (action !== 'delete' || !live) continue
-    if (kind === vhost) for (const [own, item] of await contentsOf(http, String(live.name))) keep(own, item)
+    if (kind === vhost) for (const [own, item] of await contentsOf(client, String(live.name))) keep(own, item)
     // From 4.3 on these go with their exchange.
     if (kind === exchange)
-      for (const each of await topicPermission.list(http, [String(live.vhost)]))
+      for (const each of await topicPermission.list(client, [String(live.vhost)]))
         if (each.exchange === live.name) keep(topicPermission, each)
-    if (kind === user) for (const [own, item] of await permissionsOf(http, String(live.name))) keep(own, item)
+    if (kind === user) for (const [own, item] of await permissionsOf(client, String(live.name))) keep(own, item)
   }
   const created = changes.filter(({action}) => action === 'create')
   return {
@@ -34,11 +34,11 @@ export async function undoOf(http: Http, changes: readonly Change[]): Promise<Js
   }
 }
 
-async function permissionsOf(http: Http, name: string): Promise<[Kind, JsonObject][]> {
-  const vhosts = (await vhost.list(http, [])).map((each) => String(each.name))
+async function permissionsOf(client: HttpClient, name: string): Promise<[Kind, JsonObject][]> {
+  const vhosts = (await vhost.list(client, [])).map((each) => String(each.name))
   const all = await Promise.all(
     [permission, topicPermission].map(async (kind) =>
-      (await kind.list(http, vhosts)).map((item): [Kind, JsonObject] => [kind, item]),
+      (await kind.list(client, vhosts)).map((item): [Kind, JsonObject] => [kind, item]),
     ),
   )
   return all.flat().filter(([, item]) => item.user === name)

@@ -1,5 +1,5 @@
 import {login, withoutSecrets} from '../../../cli/parser/masking.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {byBytes} from '../../../lib/byte_order.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {grouped} from '../apply/undo.js'
@@ -21,9 +21,9 @@ export interface Dump {
  *
  * @param only the virtual host to dump alone, whose items then do not name it
  */
-export async function dump(http: Http, only?: string): Promise<Dump> {
-  const vhosts = only === undefined ? (await vhost.list(http, [])).map(({name}) => String(name)) : [only]
-  const live = await readLive(http, kinds, vhosts)
+export async function dump(client: HttpClient, only?: string): Promise<Dump> {
+  const vhosts = only === undefined ? (await vhost.list(client, [])).map(({name}) => String(name)) : [only]
+  const live = await readLive(client, kinds, vhosts)
   const references = new References()
   const all = kinds
     .filter((kind) => only === undefined || isInVhost(kind))

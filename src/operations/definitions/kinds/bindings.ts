@@ -31,16 +31,16 @@ export const binding: Kind = {
   },
   normalise: ({vhost, source, destination_type = 'queue', destination, routing_key = '', arguments: more}) =>
     ({vhost, source, destination_type, destination, routing_key, arguments: toMap(more)}) as JsonObject,
-  list: (http, vhosts) =>
+  list: (client, vhosts) =>
     listEach(vhosts, async (vhost) => {
       const members = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
-      const all = await bindings.listDeclared(http, vhost, members)
+      const all = await bindings.listDeclared(client, vhost, members)
       return all.map((each) => binding.normalise({...(each as unknown as JsonObject), vhost}))
     }),
   isBuiltIn: ({source}) => source === '',
   // Clients of MQTT and STOMP bind their queues to these.
   isSpared: ({source}) => String(source).startsWith('amq.'),
   isImported: true,
-  create: (http, item) => bindings.create(http, item as unknown as bindings.Identity),
-  remove: (http, item) => bindings.remove(http, item as unknown as bindings.Identity),
+  create: (client, item) => bindings.create(client, item as unknown as bindings.Identity),
+  remove: (client, item) => bindings.remove(client, item as unknown as bindings.Identity),
 }

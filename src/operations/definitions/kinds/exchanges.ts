@@ -42,19 +42,26 @@ export const exchange: FindableKind = {
     internal,
     arguments: toMap(more),
   }),
-  list: (http, vhosts) =>
+  list: (client, vhosts) =>
     listEach(vhosts, async (vhost) => {
-      const all = await exchanges.list(http, vhost, ['name', 'type', 'durable', 'auto_delete', 'internal', 'arguments'])
+      const all = await exchanges.list(client, vhost, [
+        'name',
+        'type',
+        'durable',
+        'auto_delete',
+        'internal',
+        'arguments',
+      ])
       return all.map((each) => exchange.normalise({...each, vhost}))
     }),
-  async find(http, {vhost, name}) {
-    const found = await exchanges.find(http, String(vhost), String(name))
+  async find(client, {vhost, name}) {
+    const found = await exchanges.find(client, String(vhost), String(name))
     return found && exchange.normalise({...found, vhost: vhost ?? ''})
   },
   isBuiltIn: ({name}) => name === '' || String(name).startsWith('amq.'),
   isSpared: ({internal, auto_delete}) => internal === true || auto_delete === true,
   isImported: true,
-  create: (http, {vhost, name, ...members}) =>
-    exchanges.declare(http, String(vhost), String(name), members as unknown as exchanges.Declaration),
-  remove: (http, {vhost, name}) => exchanges.remove(http, String(vhost), String(name)),
+  create: (client, {vhost, name, ...members}) =>
+    exchanges.declare(client, String(vhost), String(name), members as unknown as exchanges.Declaration),
+  remove: (client, {vhost, name}) => exchanges.remove(client, String(vhost), String(name)),
 }

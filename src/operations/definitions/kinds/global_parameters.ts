@@ -1,5 +1,5 @@
 import * as parameters from '../../../client/api/parameters.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 import {fromPairs} from './values.js'
@@ -22,13 +22,13 @@ export const globalParameter: Kind = {
   normalise: ({name, value}) => ({name, value}) as JsonObject,
   // rabbitmqctl 3.x exports a map as a list of pairs.
   align: (wanted, live) => (isObject(live.value) ? {...wanted, value: fromPairs(wanted.value as Json)} : wanted),
-  list: async (http) => (await parameters.listGlobal(http)).map((each) => globalParameter.normalise({...each})),
+  list: async (client) => (await parameters.listGlobal(client)).map((each) => globalParameter.normalise({...each})),
   isBuiltIn: ({name}) => ofCluster.has(String(name)),
   create: set,
   update: set,
-  remove: (http, {name}) => parameters.clearGlobal(http, String(name)),
+  remove: (client, {name}) => parameters.clearGlobal(client, String(name)),
 }
 
-function set(http: Http, item: JsonObject): Promise<unknown> {
-  return parameters.setGlobal(http, item as unknown as parameters.GlobalParameter)
+function set(client: HttpClient, item: JsonObject): Promise<unknown> {
+  return parameters.setGlobal(client, item as unknown as parameters.GlobalParameter)
 }

@@ -1,4 +1,4 @@
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
 import {isEmpty} from './values.js'
 
@@ -54,9 +54,9 @@ export interface Kind {
   /** The wanted item as the broker would spell it, for a comparison: such as a password as the hash that is there. */
   align?: (wanted: JsonObject, live: JsonObject) => JsonObject
   /** The objects of the given virtual hosts, in normal form; a kind outside virtual hosts lists all. */
-  list: (http: Http, vhosts: readonly string[]) => Promise<JsonObject[]>
+  list: (client: HttpClient, vhosts: readonly string[]) => Promise<JsonObject[]>
   /** One object, by the members that identify it. */
-  find?: (http: Http, item: JsonObject) => Promise<JsonObject | undefined>
+  find?: (client: HttpClient, item: JsonObject) => Promise<JsonObject | undefined>
   /** Whether RabbitMQ makes such objects itself, so that files neither create nor change them. */
   isBuiltIn?: (item: JsonObject) => boolean
   /** Whether an apply that was interrupted has left the object behind, so that the next one deletes it. */
@@ -73,10 +73,10 @@ export interface Kind {
   definition?: (item: JsonObject) => JsonObject
   /** Whether an administrator creates and changes such objects with an import, which takes many at once. */
   isImported?: true
-  create: (http: Http, item: JsonObject) => Promise<unknown>
+  create: (client: HttpClient, item: JsonObject) => Promise<unknown>
   /** Missing where the broker can only delete and recreate an object. */
-  update?: (http: Http, item: JsonObject, live: JsonObject) => Promise<unknown>
-  remove: (http: Http, item: JsonObject, isLossAllowed: boolean) => Promise<unknown>
+  update?: (client: HttpClient, item: JsonObject, live: JsonObject) => Promise<unknown>
+  remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean) => Promise<unknown>
 }
 
 /** A kind whose objects can be asked for one by one. */

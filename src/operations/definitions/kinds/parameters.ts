@@ -1,6 +1,6 @@
 import * as deletionMarks from '../../../client/api/deletion_marks.js'
 import * as parameters from '../../../client/api/parameters.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 
@@ -43,8 +43,8 @@ export const parameter: Kind = {
   includes: ({component}) => !elsewhere.has(String(component)),
   normalise: ({vhost, component, name, value}) =>
     ({vhost, component, name, value: withSingleUris(value ?? {})}) as JsonObject,
-  async list(http, vhosts) {
-    const all = (await parameters.list(http)) as unknown as JsonObject[]
+  async list(client, vhosts) {
+    const all = (await parameters.list(client)) as unknown as JsonObject[]
     return all
       .filter((each) => vhosts.includes(String(each.vhost)) && !elsewhere.has(String(each.component)))
       .map((each) => parameter.normalise(each))
@@ -53,14 +53,14 @@ export const parameter: Kind = {
   isImported: true,
   create: set,
   update: set,
-  remove: (http, item) => parameters.clear(http, item as unknown as parameters.Parameter),
+  remove: (client, item) => parameters.clear(client, item as unknown as parameters.Parameter),
 }
 
 /** A shovel that moves what is there and then ends is a job, not a state. */
 const isJob = (shovel: Json | undefined) => isObject(shovel) && (shovel['src-delete-after'] ?? 'never') !== 'never'
 
-function set(http: Http, item: JsonObject): Promise<void> {
-  return parameters.set(http, item as unknown as parameters.Parameter)
+function set(client: HttpClient, item: JsonObject): Promise<void> {
+  return parameters.set(client, item as unknown as parameters.Parameter)
 }
 
 /** A list with a single URI means the same as that URI. */

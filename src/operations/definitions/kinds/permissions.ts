@@ -28,9 +28,9 @@ export const permission: Kind = {
     },
   },
   normalise: ({vhost, user, configure, write, read}) => ({vhost, user, configure, write, read}) as JsonObject,
-  list: (http, vhosts) =>
-    listEach(vhosts, (vhost) => permissions.listInVhost(http, vhost)) as unknown as Promise<JsonObject[]>,
-  create: (http, item) => permissions.set(http, String(item.vhost), String(item.user), patterns(item)),
-  update: (http, item) => permissions.set(http, String(item.vhost), String(item.user), patterns(item)),
-  remove: (http, {vhost, user}) => permissions.clear(http, String(vhost), String(user)),
+  list: (client, vhosts) =>
+    listEach(vhosts, (vhost) => permissions.listInVhost(client, vhost)) as unknown as Promise<JsonObject[]>,
+  create: (client, item) => permissions.set(client, String(item.vhost), String(item.user), patterns(item)),
+  update: (client, item) => permissions.set(client, String(item.vhost), String(item.user), patterns(item)),
+  remove: (client, {vhost, user}) => permissions.clear(client, String(vhost), String(user)),
 }

@@ -1,6 +1,6 @@
 import * as policies from '../../../client/api/policies.js'
 import {isAtLeast} from '../../../client/api/versions.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {type Kind, listEach} from './kind.js'
 import {policyMembers} from './known_settings.js'
@@ -15,12 +15,12 @@ export const standInPrefix = 'rmqctl-stand-in-'
 
 /** What policies and operator policies share. */
 function common(kind: policies.Kind) {
-  const set = (http: Http, {vhost, name, ...policy}: JsonObject) =>
-    policies.set(http, kind, String(vhost), String(name), policy as unknown as policies.Policy)
+  const set = (client: HttpClient, {vhost, name, ...policy}: JsonObject) =>
+    policies.set(client, kind, String(vhost), String(name), policy as unknown as policies.Policy)
   return {
     identity: ['vhost', 'name'],
-    async list(http: Http, vhosts: readonly string[]) {
-      const all = await listEach(vhosts, (vhost) => policies.listInVhost(http, kind, vhost))
+    async list(client: HttpClient, vhosts: readonly string[]) {
+      const all = await listEach(vhosts, (vhost) => policies.listInVhost(client, kind, vhost))
       return all.map((each) => normalise(each as unknown as JsonObject))
     },
     objection({definition}: JsonObject, _live: unknown, release: string) {
@@ -31,7 +31,8 @@ function common(kind: policies.Kind) {
     isLeftover: ({name}: JsonObject) => String(name).startsWith(standInPrefix),
     create: set,
     update: set,
-    remove: (http: Http, {vhost, name}: JsonObject) => policies.clear(http, kind, String(vhost), String(name)),
+    remove: (client: HttpClient, {vhost, name}: JsonObject) =>
+      policies.clear(client, kind, String(vhost), String(name)),
   }
 }
 

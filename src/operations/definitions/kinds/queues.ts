@@ -65,14 +65,14 @@ export const queue: FindableKind = {
     ...(type !== undefined && {type}),
     arguments: {...toMap(more), ...(type !== undefined && {'x-queue-type': type})},
   }),
-  list: (http, vhosts) =>
+  list: (client, vhosts) =>
     listEach(vhosts, async (vhost) => {
-      const all = await queues.list(http, vhost, members)
+      const all = await queues.list(client, vhost, members)
       return all.map((each) => queue.normalise({...(each as unknown as JsonObject), vhost}))
     }),
-  async find(http, {vhost, name}) {
+  async find(client, {vhost, name}) {
     try {
-      const found = await queues.get(http, String(vhost), String(name), members)
+      const found = await queues.get(client, String(vhost), String(name), members)
       return queue.normalise({...(found as unknown as JsonObject), vhost: vhost ?? ''})
     } catch (error) {
       if (error instanceof QueueNotFound) return undefined
@@ -93,10 +93,14 @@ export const queue: FindableKind = {
     return refused.length > 0 ? `RabbitMQ ${release} refuses ${refused.join(', ')}` : undefined
   },
   isImported: true,
-  create(http, item) {
+  create(client, item) {
     const {durable, auto_delete, arguments: more} = (queue.definition as (item: JsonObject) => JsonObject)(item)
-    return queues.declare(http, String(item.vhost), String(item.name), {durable, auto_delete, arguments: more} as never)
+    return queues.declare(client, String(item.vhost), String(item.name), {
+      durable,
+      auto_delete,
+      arguments: more,
+    } as never)
   },
-  remove: (http, {vhost, name}, isLossAllowed) =>
-    queues.remove(http, String(vhost), String(name), isLossAllowed ? [] : ['if-empty', 'if-unused']),
+  remove: (client, {vhost, name}, isLossAllowed) =>
+    queues.remove(client, String(vhost), String(name), isLossAllowed ? [] : ['if-empty', 'if-unused']),
 }

@@ -1,5 +1,5 @@
 import * as permissions from '../../../client/api/permissions.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {type Kind, listEach} from './kind.js'
 import {patternSchema} from './known_settings.js'
@@ -26,14 +26,19 @@ export const topicPermission: Kind = {
     },
   },
   normalise: ({vhost, user, exchange, write, read}) => ({vhost, user, exchange, write, read}) as JsonObject,
-  list: (http, vhosts) =>
-    listEach(vhosts, (vhost) => permissions.listTopicsInVhost(http, vhost)) as unknown as Promise<JsonObject[]>,
+  list: (client, vhosts) =>
+    listEach(vhosts, (vhost) => permissions.listTopicsInVhost(client, vhost)) as unknown as Promise<JsonObject[]>,
   create: set,
   update: set,
-  remove: (http, {vhost, user, exchange}) =>
-    permissions.clearTopics(http, String(vhost), String(user), String(exchange)),
+  remove: (client, {vhost, user, exchange}) =>
+    permissions.clearTopics(client, String(vhost), String(user), String(exchange)),
 }
 
-function set(http: Http, {vhost, user, ...permission}: JsonObject): Promise<void> {
-  return permissions.setTopic(http, String(vhost), String(user), permission as unknown as permissions.TopicPermissions)
+function set(client: HttpClient, {vhost, user, ...permission}: JsonObject): Promise<void> {
+  return permissions.setTopic(
+    client,
+    String(vhost),
+    String(user),
+    permission as unknown as permissions.TopicPermissions,
+  )
 }

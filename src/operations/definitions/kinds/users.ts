@@ -3,7 +3,7 @@ import {createHash, timingSafeEqual} from 'node:crypto'
 import * as limits from '../../../client/api/limits.js'
 import * as session from '../../../client/api/session.js'
 import * as users from '../../../client/api/users.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 import {defined, toMap} from './values.js'
@@ -59,19 +59,19 @@ export const user: Kind = {
     if (password === undefined) return rest
     return isPassword(String(password), live) ? rest : {...rest, password}
   },
-  async list(http) {
-    const [all, limited] = await Promise.all([users.listWithHashes(http), limits.listForUsers(http)])
+  async list(client) {
+    const [all, limited] = await Promise.all([users.listWithHashes(client), limits.listForUsers(client)])
     const known = new Map(limited.map(({user, limits}) => [user, limits]))
     return all.map((each) => user.normalise({...each, limits: known.get(each.name) ?? {}}))
   },
   isSpared: ({tags}) => Array.isArray(tags) && tags.includes('protected'),
-  async create(http, item) {
+  async create(client, item) {
     const name = String(item.name)
-    await users.put(http, name, passwordOf({password_hash: '', ...item}), ((item.tags ?? []) as string[]).join(','))
-    await putLimits(http, name, toMap(item.limits), {})
+    await users.put(client, name, passwordOf({password_hash: '', ...item}), ((item.tags ?? []) as string[]).join(','))
+    await putLimits(client, name, toMap(item.limits), {})
   },
   update,
-  remove: (http, {name}) => users.remove(http, String(name)),
+  remove: (client, {name}) => users.remove(client, String(name)),
 }
 
 /** Whether a stored hash is that of a password: its first four bytes are the salt. */
@@ -87,7 +87,7 @@ const passwordOf = ({password, password_hash, hashing_algorithm}: JsonObject) =>
   (password === undefined ? defined({password_hash, hashing_algorithm}) : {password}) as users.Password
 
 /** Writes only what differs. The limits go first: with a new password or new tags, the caller may lose its access. */
-async function update(http: Http, item: JsonObject, live: JsonObject): Promise<void> {
+async function update(client: HttpClient, item: JsonObject, live: JsonObject): Promise<void> {
   const name = String(item.name)
   const differs = (field: string) => item[field] !== undefined && canonical(item[field]) !== canonical(live[field])
   const hasNewPassword =
@@ -95,15 +95,15 @@ async function update(http: Http, item: JsonObject, live: JsonObject): Promise<v
       ? differs('password_hash') || differs('hashing_algorithm')
       : !isPassword(String(item.password), live)
   const tags = item.tags as string[]
-  if (differs('limits')) await putLimits(http, name, toMap(item.limits), toMap(live.limits))
-  if (hasNewPassword && differs('tags')) await users.put(http, name, passwordOf(item), tags.join(','))
-  else if (hasNewPassword) await users.setPassword(http, name, passwordOf(item))
-  else if (differs('tags')) await users.setTags(http, name, tags)
+  if (differs('limits')) await putLimits(client, name, toMap(item.limits), toMap(live.limits))
+  if (hasNewPassword && differs('tags')) await users.put(client, name, passwordOf(item), tags.join(','))
+  else if (hasNewPassword) await users.setPassword(client, name, passwordOf(item))
+  else if (differs('tags')) await users.setTags(client, name, tags)
 }
 
-async function putLimits(http: Http, name: string, wanted: JsonObject, live: JsonObject): Promise<void> {
+async function putLimits(client: HttpClient, name: string, wanted: JsonObject, live: JsonObject): Promise<void> {
   const differs = (limit: string) => canonical(wanted[limit]) !== canonical(live[limit])
-  for (const limit of Object.keys(live)) if (!(limit in wanted)) await limits.clearUser(http, name, limit)
+  for (const limit of Object.keys(live)) if (!(limit in wanted)) await limits.clearUser(client, name, limit)
   const changed = Object.entries(wanted).filter(([limit]) => differs(limit))
-  if (changed.length > 0) await limits.setUser(http, name, Object.fromEntries<Json>(changed))
+  if (changed.length > 0) await limits.setUser(client, name, Object.fromEntries<Json>(changed))
 }

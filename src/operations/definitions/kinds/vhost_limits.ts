@@ -16,15 +16,15 @@ export const vhostLimits: Kind = {
   includes: ({component}) => component === 'vhost-limits',
   normalise: ({vhost, value}) => ({vhost: vhost ?? '', limits: toMap(value)}),
   definition: ({vhost, limits}) => ({vhost, component: 'vhost-limits', name: 'limits', value: limits}) as never,
-  async list(http, vhosts) {
-    const all = await limits.listForVhosts(http)
+  async list(client, vhosts) {
+    const all = await limits.listForVhosts(client)
     return all
       .filter(({vhost, limits}) => vhosts.includes(vhost) && Object.keys(limits).length > 0)
       .map(({vhost, limits}) => ({vhost, limits}))
   },
-  create: (http, {vhost, limits: wanted}) => limits.setVhost(http, String(vhost), toMap(wanted)),
-  update: (http, {vhost, limits: wanted}) => limits.setVhost(http, String(vhost), toMap(wanted)),
-  remove: (http, {vhost}) => limits.clearVhost(http, String(vhost)),
+  create: (client, {vhost, limits: wanted}) => limits.setVhost(client, String(vhost), toMap(wanted)),
+  update: (client, {vhost, limits: wanted}) => limits.setVhost(client, String(vhost), toMap(wanted)),
+  remove: (client, {vhost}) => limits.clearVhost(client, String(vhost)),
 }
 
 /** The higher of two limits each, where one is raised; a negative limit is none. */

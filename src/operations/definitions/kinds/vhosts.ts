@@ -41,9 +41,9 @@ export const vhost: Kind = {
       protected_from_deletion,
     })
   },
-  async list(http) {
+  async list(client) {
     const members = ['name', 'description', 'tags', 'default_queue_type', 'metadata', 'protected_from_deletion']
-    const all = (await vhosts.list(http, members)) as unknown as JsonObject[]
+    const all = (await vhosts.list(client, members)) as unknown as JsonObject[]
     return all.map((each) => ({description: '', tags: [], protected_from_deletion: false, ...vhost.normalise(each)}))
   },
   align: ({default_queue_type: type, ...wanted}, live) =>
@@ -56,21 +56,21 @@ export const vhost: Kind = {
       return `RabbitMQ ${release} cannot change the default queue type of a virtual host`
     return undefined
   },
-  async create(http, {name, description = '', tags = [], default_queue_type: type, protected_from_deletion}) {
-    await vhosts.create(http, String(name), {
+  async create(client, {name, description = '', tags = [], default_queue_type: type, protected_from_deletion}) {
+    await vhosts.create(client, String(name), {
       description: String(description),
       tags: tags as string[],
       ...(type !== undefined && {default_queue_type: String(type)}),
     })
-    if (protected_from_deletion === true) await vhosts.protect(http, String(name), true)
+    if (protected_from_deletion === true) await vhosts.protect(client, String(name), true)
   },
-  async update(http, {name, protected_from_deletion: isProtected, ...change}, live) {
+  async update(client, {name, protected_from_deletion: isProtected, ...change}, live) {
     const protection = isProtected === live.protected_from_deletion ? undefined : (isProtected as boolean | undefined)
     const {default_queue_type: type, ...rest} = change
     const members = type === undefined || isSameType(type, live) ? rest : change
-    await vhosts.updateMetadata(http, String(name), members as vhosts.VhostChange, protection)
+    await vhosts.updateMetadata(client, String(name), members as vhosts.VhostChange, protection)
   },
-  remove: (http, {name}) => vhosts.remove(http, String(name)),
+  remove: (client, {name}) => vhosts.remove(client, String(name)),
 }
 
 /** Releases that name no default queue type mean classic queues. */

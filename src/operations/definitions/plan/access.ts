@@ -1,6 +1,6 @@
 import * as permissions from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {shellWord} from '../../../lib/shell_quote.js'
 import {binding, exchange, permission, queue} from '../kinds/index.js'
@@ -20,8 +20,8 @@ const tagsFor: Readonly<Record<Access, readonly string[]>> = {
  *
  * @throws ToolError (77) that says what is missing
  */
-export async function expectAccess(http: Http, changes: readonly Change[]): Promise<void> {
-  const caller = await session.whoami(http)
+export async function expectAccess(client: HttpClient, changes: readonly Change[]): Promise<void> {
+  const caller = await session.whoami(client)
   const own = session.parseTags(caller.tags)
   const refused = changes.find((change) => !tagsFor[accessFor(change)].some((tag) => own.includes(tag)))
   if (refused) {
@@ -38,7 +38,7 @@ export async function expectAccess(http: Http, changes: readonly Change[]): Prom
   )
   const grants = [
     ...granted.map(({item}) => item as unknown as permissions.Grant),
-    ...(changes.some(deletesLikeClient) ? await permissions.listForUser(http, caller.name) : []),
+    ...(changes.some(deletesLikeClient) ? await permissions.listForUser(client, caller.name) : []),
   ]
   const closed = changes.find((change) => deletesLikeClient(change) && !isPermitted(change, grants))
   if (!closed) return

@@ -1,6 +1,6 @@
 import * as overview from '../../../client/api/overview.js'
 import * as session from '../../../client/api/session.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ConfigError} from '../../../lib/errors.js'
 import {kinds} from '../kinds/index.js'
 import type {Difference} from '../kinds/values.js'
@@ -31,7 +31,7 @@ export class Comparison {
     /** What may be wrong in the files. */
     readonly notes: readonly string[],
     /** Compares once more, to see what changes have come to. */
-    readonly repeat: (http: Http) => Promise<Plan>,
+    readonly repeat: (client: HttpClient) => Promise<Plan>,
     /** The changes that are left out. */
     readonly left: readonly Change[],
     /** The virtual hosts that the files describe. */
@@ -42,24 +42,34 @@ export class Comparison {
    * Reads the files first, so that nothing is asked of a broker when they are wrong.
    * @throws ToolError (65) for the files; ConfigError (78) for files of another cluster
    */
-  static async make(http: Http, files: readonly string[], options: ReadOptions, reach: Reach): Promise<Comparison> {
+  static async make(
+    client: HttpClient,
+    files: readonly string[],
+    options: ReadOptions,
+    reach: Reach,
+  ): Promise<Comparison> {
     const only = new Only(reach.only)
-    return Comparison.of(http, await readWanted(files, options), reach, only)
+    return Comparison.of(client, await readWanted(files, options), reach, only)
   }
 
   /** @throws ConfigError (78) for files of another cluster */
-  static async of(http: Http, wanted: Wanted, reach: Reach = {}, only = new Only(undefined)): Promise<Comparison> {
-    const cluster = await overview.clusterName(http)
+  static async of(
+    client: HttpClient,
+    wanted: Wanted,
+    reach: Reach = {},
+    only = new Only(undefined),
+  ): Promise<Comparison> {
+    const cluster = await overview.clusterName(client)
     if (wanted.cluster !== undefined && wanted.cluster !== cluster)
       throw new ConfigError(
         `the files are for the cluster ${JSON.stringify(wanted.cluster)}, and this is ${JSON.stringify(cluster)}.`,
       )
-    const repeat = (client: Http) => planFor(client, wanted, reach, only)
-    const plan = await repeat(http)
+    const repeat = (client: HttpClient) => planFor(client, wanted, reach, only)
+    const plan = await repeat(client)
     const {leaves = () => false} = reach
     const left = plan.changes.filter(leaves)
     plan.changes = plan.changes.filter((change) => !leaves(change))
-    await addEffects(http, plan)
+    await addEffects(client, plan)
     // A policy of the broker may have its limit from a reference too.
     const isShown = ({from, to}: Difference) => ![from, to].some((value) => wanted.secrets.has(String(value)))
     for (const loss of plan.losses)
@@ -68,13 +78,13 @@ export class Comparison {
   }
 }
 
-async function planFor(http: Http, wanted: Wanted, reach: Reach, only: Only): Promise<Plan> {
+async function planFor(client: HttpClient, wanted: Wanted, reach: Reach, only: Only): Promise<Plan> {
   const categories = new Set([
     ...wanted.scopes.map(({category}) => category),
     ...[...wanted.absent.values()].map(({kind}) => kind.category),
   ])
   const compared = kinds.filter((kind) => categories.has(kind.category) && only.hasKind(kind))
-  const live = await readLive(http, compared, wanted.vhosts)
-  const [{name: login}, {rabbitmq_version: release}] = await Promise.all([session.whoami(http), overview.get(http)])
+  const live = await readLive(client, compared, wanted.vhosts)
+  const [{name: login}, {rabbitmq_version: release}] = await Promise.all([session.whoami(client), overview.get(client)])
   return makePlan(wanted, live, {...reach, login, release, isChosen: only.has})
 }

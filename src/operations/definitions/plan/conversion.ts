@@ -3,7 +3,7 @@ import * as overview from '../../../client/api/overview.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {classicArguments} from '../../../client/api/queue_arguments.js'
 import {isAtLeast} from '../../../client/api/versions.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
 import {groupBy, listed} from '../../../lib/text.js'
@@ -39,12 +39,12 @@ export interface Conversion {
  *
  * @throws ToolError (65) for a name that is not there or cannot be converted, (2) for one whose consumers could not go on
  */
-export async function toQuorumQueues(http: Http, chosen: Chosen): Promise<Conversion> {
-  const [{rabbitmq_version: release}, all] = await Promise.all([overview.get(http), vhost.list(http, [])])
+export async function toQuorumQueues(client: HttpClient, chosen: Chosen): Promise<Conversion> {
+  const [{rabbitmq_version: release}, all] = await Promise.all([overview.get(client), vhost.list(client, [])])
   const parts: Part[] = []
   for (const name of chosen.vhosts) {
     const defaultType = String(all.find((each) => each.name === name)?.default_queue_type ?? 'classic')
-    parts.push(await convertIn(http, {name, defaultType, release}, chosen))
+    parts.push(await convertIn(client, {name, defaultType, release}, chosen))
   }
   return {
     definitions: {
@@ -71,13 +71,13 @@ interface Part {
   notes: string[]
 }
 
-async function convertIn(http: Http, home: Home, chosen: Chosen): Promise<Part> {
+async function convertIn(client: HttpClient, home: Home, chosen: Chosen): Promise<Part> {
   const {name, release, defaultType: before} = home
   const [all, policies, operatorPolicies, consumers] = await Promise.all([
-    queue.list(http, [name]),
-    policy.list(http, [name]),
-    operatorPolicy.list(http, [name]),
-    Consumers.read(http, name, release),
+    queue.list(client, [name]),
+    policy.list(client, [name]),
+    operatorPolicy.list(client, [name]),
+    Consumers.read(client, name, release),
   ])
   const isChosen = choose(all, name, chosen)
   const classic = all.filter((item) => item.type === 'classic' && !isTemporary(String(item.name)))

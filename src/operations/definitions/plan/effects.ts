@@ -6,7 +6,7 @@ import {describeOutage, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import * as session from '../../../client/api/session.js'
 import {listWithHiddenBindings} from '../../../client/api/unavailable_queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
 import {findKeepers} from '../../messages/move/capacity.js'
@@ -17,28 +17,28 @@ import {addPolicyEffects} from './policy_effects.js'
 import {contentsOf, isLoss, type Usage, usageOf} from './usage.js'
 
 /** Counts what the changes of a plan lose, and says which option they need for it. */
-export async function addEffects(http: Http, {changes, losses}: Plan): Promise<void> {
+export async function addEffects(client: HttpClient, {changes, losses}: Plan): Promise<void> {
   for (const [name, own] of groupBy(changes, ({kind, item}) => String(kind === vhost ? item.name : item.vhost))) {
     const removed = own.filter(({kind, action}) => kind === queue && (action === 'replace' || action === 'delete'))
     const isGone = own.some(({kind, action}) => kind === vhost && action === 'delete')
     const isNew = own.some(({kind, action}) => kind === vhost && action === 'create')
     if (removed.length > 0 || isGone) {
-      const usage = await usageOf(http, name)
+      const usage = await usageOf(client, name)
       for (const change of removed) addLosses(change, usage.get(String(change.item.name)))
       const replaced = removed.filter(({action}) => action === 'replace')
-      if (replaced.length > 0) await addClients(http, name, replaced)
+      if (replaced.length > 0) await addClients(client, name, replaced)
       for (const change of own)
-        if (change.kind === vhost && isGone) await addContents(http, change, [...usage.values()])
+        if (change.kind === vhost && isGone) await addContents(client, change, [...usage.values()])
     }
     const isShaped = own.some(
       ({kind, action}) => kind === policy || kind === operatorPolicy || (kind === queue && action === 'replace'),
     )
-    if (isShaped && !isGone && !isNew) losses.push(...(await addPolicyEffects(http, name, own)))
+    if (isShaped && !isGone && !isNew) losses.push(...(await addPolicyEffects(client, name, own)))
     const moved = own.filter(({kind, action}) => action !== 'create' && (kind === exchange || kind === queue))
-    if (moved.length > 0) await addBindings(http, name, moved)
-    await addOutageObjections(http, name, moved)
+    if (moved.length > 0) await addBindings(client, name, moved)
+    await addOutageObjections(client, name, moved)
     const replaced = own.filter(({action}) => action === 'replace')
-    if (replaced.length > 0) await addRisks(http, name, replaced)
+    if (replaced.length > 0) await addRisks(client, name, replaced)
   }
 }
 
@@ -51,13 +51,13 @@ function addLosses(change: Change, usage: Usage | undefined): void {
 }
 
 /** Refuses the changes that need a queue whose node is down, on versions that hide such a queue. */
-async function addOutageObjections(http: Http, vhost: string, changes: readonly Change[]): Promise<void> {
+async function addOutageObjections(client: HttpClient, vhost: string, changes: readonly Change[]): Promise<void> {
   const affected = changes.filter(({kind, action, outage}) => (kind === exchange ? action === 'replace' : outage))
   if (affected.length === 0) return
-  const hidden = await listWithHiddenBindings(http, vhost)
+  const hidden = await listWithHiddenBindings(client, vhost)
   const [first] = hidden
   if (!first) return
-  const {rabbitmq_version: release} = await overview.get(http)
+  const {rabbitmq_version: release} = await overview.get(client)
   for (const change of affected) {
     if (change.kind === exchange)
       change.objection ??= `RabbitMQ ${release} does not list all bindings while ${describeOutage(first)}`
@@ -70,10 +70,10 @@ async function addOutageObjections(http: Http, vhost: string, changes: readonly 
  * A client that is connected while its queue is replaced may lose messages: those that it holds, and those that it publishes
  * straight to the queue.
  */
-async function addClients(http: Http, name: string, changes: readonly Change[]): Promise<void> {
+async function addClients(client: HttpClient, name: string, changes: readonly Change[]): Promise<void> {
   const [consuming, publishing] = await Promise.all([
-    clients.listConsuming(http, name),
-    clients.listPublishingDirectly(http, name),
+    clients.listConsuming(client, name),
+    clients.listPublishingDirectly(client, name),
   ])
   for (const change of changes) {
     const users = [...(consuming.get(String(change.item.name)) ?? []), ...publishing].map(({user}) => user)
@@ -84,19 +84,20 @@ async function addClients(http: Http, name: string, changes: readonly Change[]):
 }
 
 /** Finds what nobody can keep away while an object is replaced. */
-async function addRisks(http: Http, name: string, changes: readonly Change[]): Promise<void> {
+async function addRisks(client: HttpClient, name: string, changes: readonly Change[]): Promise<void> {
   const [caller, all] = await Promise.all([
-    session.whoami(http),
-    queues.list(http, name, ['name', 'type', 'arguments']),
+    session.whoami(client),
+    queues.list(client, name, ['name', 'type', 'arguments']),
   ])
   const {name: login} = caller
-  const letters = (await findKeepers(http, name, all)).map(({keeps}) => ({
+  const letters = (await findKeepers(client, name, all)).map(({keeps}) => ({
     exchange: keeps.get('dead-letter-exchange'),
     key: keeps.get('dead-letter-routing-key'),
   }))
-  const alternates = changes.some(({kind}) => kind === exchange) ? await listAlternates(http, name) : new Set()
+  const alternates = changes.some(({kind}) => kind === exchange) ? await listAlternates(client, name) : new Set()
   const isUsed = async ({kind, item}: Change) =>
-    kind === exchange && (await exchanges.find(http, name, String(item.name)))?.message_stats?.publish_in !== undefined
+    kind === exchange &&
+    (await exchanges.find(client, name, String(item.name)))?.message_stats?.publish_in !== undefined
   for (const change of changes) {
     const sharesLogin = change.keepOut?.includes(login)
     const getsLetters = letters.some(({exchange: to, key}) =>
@@ -129,13 +130,13 @@ async function addRisks(http: Http, name: string, changes: readonly Change[]): P
 }
 
 /** The exchanges that get what other exchanges cannot route. */
-async function listAlternates(http: Http, vhost: string): Promise<Set<unknown>> {
-  const all = await exchanges.list(http, vhost, ['name', 'arguments', 'policy'])
-  return new Set(await Promise.all(all.map((each) => exchanges.alternateOf(http, vhost, each))))
+async function listAlternates(client: HttpClient, vhost: string): Promise<Set<unknown>> {
+  const all = await exchanges.list(client, vhost, ['name', 'arguments', 'policy'])
+  return new Set(await Promise.all(all.map((each) => exchanges.alternateOf(client, vhost, each))))
 }
 
-async function addContents(http: Http, change: Change, all: readonly Usage[]): Promise<void> {
-  const contents = await contentsOf(http, String(change.item.name))
+async function addContents(client: HttpClient, change: Change, all: readonly Usage[]): Promise<void> {
+  const contents = await contentsOf(client, String(change.item.name))
   change.contents = new Set(contents.map(([kind, item]) => keyOf(kind, item)))
   change.queues = all.length
   change.messages = sumOf(all.map(({messages}) => messages))
@@ -145,9 +146,9 @@ async function addContents(http: Http, change: Change, all: readonly Usage[]): P
   if (all.some(isLoss)) change.needs.push('allow-data-loss')
 }
 
-async function addBindings(http: Http, name: string, changes: readonly Change[]): Promise<void> {
+async function addBindings(client: HttpClient, name: string, changes: readonly Change[]): Promise<void> {
   const ends = new Map<string, JsonObject[]>(changes.map(({kind, item}) => [endOf(kind.name, item.name), []]))
-  for (const each of await binding.list(http, [name])) {
+  for (const each of await binding.list(client, [name])) {
     const own = new Set([endOf('exchange', each.source), endOf(each.destination_type, each.destination)])
     for (const end of own) ends.get(end)?.push(each)
   }

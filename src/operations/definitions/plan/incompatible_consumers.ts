@@ -9,7 +9,7 @@ import {
 import {getTextIfAny} from '../../../client/api/environment.js'
 import {classicArguments} from '../../../client/api/queue_arguments.js'
 import {isAtLeast} from '../../../client/api/versions.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {lookUp, parseTerm} from '../../../lib/erlang/parse.js'
 import type {JsonObject} from '../../../lib/json.js'
 
@@ -24,12 +24,12 @@ export class Consumers {
     private readonly isRelaxed: boolean,
   ) {}
 
-  static async read(http: Http, vhost: string, release: string): Promise<Consumers> {
+  static async read(client: HttpClient, vhost: string, release: string): Promise<Consumers> {
     const [consuming, connections, all, settings] = await Promise.all([
-      listConsuming(http, vhost),
-      listConnections(http),
-      channels.list(http, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
-      getTextIfAny(http),
+      listConsuming(client, vhost),
+      listConnections(client),
+      channels.list(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
+      getTextIfAny(client),
     ])
     const byName = new Map(connections.map((connection) => [connection.name, connection]))
     const byQueue = [...consuming].map(([queue, clients]): [string, Application[]] => [

@@ -1,4 +1,4 @@
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {isOwn} from '../../messages/move/temporary.js'
 import {binding, exchange, kinds, permission, queue, user, vhost} from '../kinds/index.js'
@@ -23,14 +23,14 @@ export class Live {
 const neighbours = (kind: Kind): Kind[] => (kind === permission ? [user] : kind === binding ? [queue, exchange] : [])
 
 /** Reads what files concern, and no more: some kinds, in some virtual hosts. */
-export async function readLive(http: Http, of: readonly Kind[], vhosts: Iterable<string>): Promise<Live> {
+export async function readLive(client: HttpClient, of: readonly Kind[], vhosts: Iterable<string>): Promise<Live> {
   const wanted = new Set(of.flatMap((kind) => [kind, ...neighbours(kind)]))
-  const known = await vhost.list(http, [])
+  const known = await vhost.list(client, [])
   const there = [...vhosts].filter((name) => known.some((each) => each.name === name))
   const read = async (kind: Kind): Promise<[Kind, Map<string, JsonObject>]> => {
     if (kind === vhost) return [kind, byKey(kind, known)]
     const isRead = wanted.has(kind) && (there.length > 0 || !isInVhost(kind))
-    const all = isRead ? await kind.list(http, there) : []
+    const all = isRead ? await kind.list(client, there) : []
     return [
       kind,
       byKey(
@@ -46,9 +46,9 @@ export async function readLive(http: Http, of: readonly Kind[], vhosts: Iterable
  * Reads all that people have made.
  * @param chosen a single virtual host; all if it is missing
  */
-export async function readAll(http: Http, chosen?: string): Promise<{kind: Kind; item: JsonObject}[]> {
-  const names = chosen === undefined ? (await vhost.list(http, [])).map(({name}) => String(name)) : [chosen]
-  const live = await readLive(http, kinds, names)
+export async function readAll(client: HttpClient, chosen?: string): Promise<{kind: Kind; item: JsonObject}[]> {
+  const names = chosen === undefined ? (await vhost.list(client, [])).map(({name}) => String(name)) : [chosen]
+  const live = await readLive(client, kinds, names)
   return kinds.flatMap((kind) =>
     live
       .all(kind)

@@ -3,7 +3,7 @@ import * as overview from '../../../client/api/overview.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import type {Queue} from '../../../client/api/queue.js'
 import * as queues from '../../../client/api/queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {operatorPolicy, policy, queue} from '../kinds/index.js'
 import {type Kind, keyOf} from '../kinds/kind.js'
@@ -16,12 +16,16 @@ import {lossOf, type QueueLoss} from './queue_losses.js'
  *
  * @returns what queues lose
  */
-export async function addPolicyEffects(http: Http, vhost: string, changes: readonly Change[]): Promise<QueueLoss[]> {
+export async function addPolicyEffects(
+  client: HttpClient,
+  vhost: string,
+  changes: readonly Change[],
+): Promise<QueueLoss[]> {
   const [{rabbitmq_version: release}, own, ofOperator, all] = await Promise.all([
-    overview.get(http),
-    policy.list(http, [vhost]),
-    operatorPolicy.list(http, [vhost]),
-    queues.listCounted(http, vhost, ['arguments']),
+    overview.get(client),
+    policy.list(client, [vhost]),
+    operatorPolicy.list(client, [vhost]),
+    queues.listCounted(client, vhost, ['arguments']),
   ])
   const rules = (policies: JsonObject[], operatorPolicies: JsonObject[]) =>
     ({policies, operatorPolicies, release}) as unknown as PolicyRules

@@ -3,7 +3,7 @@
 import * as consumers from '../../../client/api/consumers.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
 import {kinds} from '../kinds/index.js'
@@ -23,10 +23,10 @@ export const isLoss = ({type, messages, consumers}: Usage) =>
   queues.hasOldCounts({type}) || messages !== 0 || consumers > 0
 
 /** How much each queue of a virtual host is used, by its name. */
-export async function usageOf(http: Http, name: string): Promise<Map<string, Usage>> {
+export async function usageOf(client: HttpClient, name: string): Promise<Map<string, Usage>> {
   const [all, consuming] = await Promise.all([
-    queues.listCounted(http, name),
-    consumers.list(http, name, ['queue.name']),
+    queues.listCounted(client, name),
+    consumers.list(client, name, ['queue.name']),
   ])
   const counts = groupBy(consuming, ({queue}) => queue.name)
   const usage = (queue: queues.Queue): Usage => ({
@@ -39,8 +39,8 @@ export async function usageOf(http: Http, name: string): Promise<Map<string, Usa
 }
 
 /** All objects in a virtual host that people have made. */
-export async function contentsOf(http: Http, name: string): Promise<[Kind, JsonObject][]> {
-  const live = await readLive(http, kinds, [name])
+export async function contentsOf(client: HttpClient, name: string): Promise<[Kind, JsonObject][]> {
+  const live = await readLive(client, kinds, [name])
   return kinds
     .filter(({identity}) => identity[0] === 'vhost')
     .flatMap((kind) => live.all(kind).map((item): [Kind, JsonObject] => [kind, item]))

@@ -5,7 +5,7 @@ import * as session from '../../../client/api/session.js'
 import * as statistics from '../../../client/api/statistics.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import * as vhosts from '../../../client/api/vhosts.js'
-import {Http} from '../../../client/http/client.js'
+import {HttpClient} from '../../../client/http/client.js'
 import type {Time} from '../../../client/http/deadline.js'
 import {Endpoint, usualLimits} from '../../../client/http/endpoint.js'
 import {type Answer, isHtml, toError} from '../../../client/http/response.js'
@@ -92,28 +92,28 @@ function checkClock({header}: Answer, sentAt: number): Verdict {
 }
 
 async function examineUser(target: Target, settings: Settings): Promise<Verdict[]> {
-  const http = Http.connect({...settings, targets: [target], retries: 0})
+  const client = HttpClient.connect({...settings, targets: [target], retries: 0})
   try {
-    const user = await session.whoami(http)
+    const user = await session.whoami(client)
     const tags = session.parseTags(user.tags)
     const next = session.seesAll(user) ? '' : 'the monitoring or administrator tag would show all virtual hosts'
     const who = ok('user', `${JSON.stringify(user.name)} with ${tags.join(', ') || 'no tags'}`, next)
-    const access = await examineVhost(http, settings, user).catch((error) => fromError('vhost', error))
+    const access = await examineVhost(client, settings, user).catch((error) => fromError('vhost', error))
     return [
       who,
       access,
-      ...(await examineStatistics(http)),
-      ...(settings.node ? [await examineNode(http, settings.node)] : []),
+      ...(await examineStatistics(client)),
+      ...(settings.node ? [await examineNode(client, settings.node)] : []),
     ]
   } catch (error) {
     return [fromError('user', error)]
   } finally {
-    await http.close()
+    await client.close()
   }
 }
 
-async function examineStatistics(http: Http): Promise<Verdict[]> {
-  if (await statistics.areCollected(http)) return []
+async function examineStatistics(client: HttpClient): Promise<Verdict[]> {
+  if (await statistics.areCollected(client)) return []
   return [
     failed(
       'statistics',
@@ -124,9 +124,9 @@ async function examineStatistics(http: Http): Promise<Verdict[]> {
 }
 
 /** Every other command fails if this node is not in the cluster. */
-async function examineNode(http: Http, {name, source}: NamedNode): Promise<Verdict> {
+async function examineNode(client: HttpClient, {name, source}: NamedNode): Promise<Verdict> {
   try {
-    await nodes.expectRunning(http, name)
+    await nodes.expectRunning(client, name)
     return ok('node', `${name} runs in this cluster`)
   } catch (error) {
     if (!(error instanceof NodeNotRunning)) return fromError('node', error)
@@ -136,13 +136,13 @@ async function examineNode(http: Http, {name, source}: NamedNode): Promise<Verdi
 
 /** The API shows permissions only to administrators. */
 async function examineVhost(
-  http: Http,
+  client: HttpClient,
   {vhost, hasVhost}: Pick<Settings, 'vhost' | 'hasVhost'>,
   user: session.Whoami,
 ): Promise<Verdict> {
   const name = JSON.stringify(vhost)
   const isAdministrator = session.isAdministrator(user)
-  if (!(await vhosts.exists(http, vhost))) {
+  if (!(await vhosts.exists(client, vhost))) {
     if (!hasVhost) return ok('vhost', `the user does not see ${name}`, 'choose another one with --vhost')
     if (session.seesAll(user))
       return failed('vhost', `virtual host ${name} does not exist`, 'check --vhost, or run add_vhost')
@@ -153,7 +153,7 @@ async function examineVhost(
     }
   }
   if (!isAdministrator) return ok('vhost', `${name} exists; only administrators can see permissions`)
-  const grants = await permissions.listForUser(http, user.name)
+  const grants = await permissions.listForUser(client, user.name)
   const grant = grants.find((each) => each.vhost === vhost)
   if (!grant) {
     const next = `to publish, purge or delete, run set_permissions -p ${vhost} ${user.name} ".*" ".*" ".*"`

@@ -5,7 +5,7 @@ import * as overview from '../../../client/api/overview.js'
 import * as session from '../../../client/api/session.js'
 import {findIfVisible, takeSnapshot} from '../../../client/api/snapshot.js'
 import {isAtLeast} from '../../../client/api/versions.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {lookUp, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, TermMap} from '../../../lib/erlang/term.js'
 import {listed} from '../../../lib/text.js'
@@ -15,16 +15,16 @@ import type {Upgrade} from './facts.js'
 /** What a running cluster tells about itself. */
 export type Facts = Omit<Upgrade, 'to' | 'path'>
 
-export async function readFacts(http: Http): Promise<Facts> {
+export async function readFacts(client: HttpClient): Promise<Facts> {
   const hidden: string[] = []
-  const {rabbitmq_version: from} = await overview.get(http)
+  const {rabbitmq_version: from} = await overview.get(client)
   const [snapshot, runtime, flags, deprecated, text, caller] = await Promise.all([
-    takeSnapshot(http),
-    overview.getRuntime(http),
-    findIfVisible('the feature flags', listFlags(http), hidden),
-    isAtLeast(from, '3.13') ? findIfVisible('deprecated features', listDeprecated(http, 'used'), hidden) : undefined,
-    environment.getTextIfAny(http),
-    session.whoami(http),
+    takeSnapshot(client),
+    overview.getRuntime(client),
+    findIfVisible('the feature flags', listFlags(client), hidden),
+    isAtLeast(from, '3.13') ? findIfVisible('deprecated features', listDeprecated(client, 'used'), hidden) : undefined,
+    environment.getTextIfAny(client),
+    session.whoami(client),
   ])
   hidden.push(...snapshot.hidden)
   if (!session.isAdministrator(caller)) hidden.unshift('virtual hosts that it has no access to')
@@ -35,7 +35,7 @@ export async function readFacts(http: Http): Promise<Facts> {
     flags,
     deprecated: deprecated?.map(({name}) => name),
     ...readSettings(text),
-    unsynchronised: isAtLeast(from, '4.0') || snapshot.nodes.length === 1 ? [] : await listUnsynchronised(http),
+    unsynchronised: isAtLeast(from, '4.0') || snapshot.nodes.length === 1 ? [] : await listUnsynchronised(client),
     gaps:
       hidden.length > 0
         ? [`user '${caller.name}' may not see ${listed(hidden)}: ask again with the administrator tag`]

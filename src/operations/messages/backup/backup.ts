@@ -1,7 +1,7 @@
 import {whyNotRestorable} from '../../../client/api/message_losses.js'
 import type {Received} from '../../../client/api/messages.js'
 import * as session from '../../../client/api/session.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {counted} from '../../../lib/text.js'
 import {deliver} from '../../../output/delivery.js'
 import {whenInterrupted} from '../../../output/signals.js'
@@ -17,15 +17,15 @@ export interface Wish extends Omit<Order, 'save' | 'findObstacle'> {
 }
 
 /** Takes messages out of a queue, each of them after it was printed, and says what was taken if it ends early. */
-export async function withdraw(http: Http, {print, isBackup, isOrderUnsafe, ...wish}: Wish): Promise<void> {
+export async function withdraw(client: HttpClient, {print, isBackup, isOrderUnsafe, ...wish}: Wish): Promise<void> {
   const {name} = wish
-  const taking = new Taking(http, {
+  const taking = new Taking(client, {
     ...wish,
     save: (found) => print(found).then(deliver),
     findObstacle: async (message) => {
       if (isOrderUnsafe && message.message_count > 0)
         return `the quorum queue '${name}' has no delivery limit, so it requeues messages at its tail, and others would be removed before they are printed. Move them to a classic queue with move_messages, set a delivery-limit, or add --allow-data-loss.`
-      const why = isBackup && (await whyNotRestorable(message, async () => (await session.whoami(http)).name))
+      const why = isBackup && (await whyNotRestorable(message, async () => (await session.whoami(client)).name))
       return why
         ? `the next message of '${name}' could not be restored: ${why}. It stays there: keep it in the broker with move_messages, or add --allow-data-loss.`
         : undefined

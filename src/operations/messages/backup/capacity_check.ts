@@ -2,7 +2,7 @@ import {QueueNotFound} from '../../../client/api/broker_errors.js'
 import type {Message} from '../../../client/api/messages.js'
 import type {Count} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {findKeepers, findLetterBoxes, isLimited, type Keeper, whyDropped} from '../move/capacity.js'
 import {countBytes, countIfKnown} from '../move/counts.js'
@@ -15,19 +15,19 @@ export class Intake {
   /** @param findReason says why the queue would drop messages if it got so many more, with so many bytes */
   private constructor(private readonly findReason: (messages: number, bytes: number) => Promise<string | undefined>) {}
 
-  static async open(http: Http, vhost: string, name: string): Promise<Intake> {
-    const queue = await queues.get(http, vhost, name, ['name', 'type', 'arguments']).catch((error) => {
+  static async open(client: HttpClient, vhost: string, name: string): Promise<Intake> {
+    const queue = await queues.get(client, vhost, name, ['name', 'type', 'arguments']).catch((error) => {
       if (error instanceof QueueNotFound) return undefined
       throw error
     })
-    const [keeper] = queue ? ((await findKeepers(http, vhost, [queue])) as [Keeper]) : []
+    const [keeper] = queue ? ((await findKeepers(client, vhost, [queue])) as [Keeper]) : []
     if (!keeper || !isLimited(keeper)) return new Intake(async () => undefined)
-    const messages = await countIfKnown(http, keeper)
+    const messages = await countIfKnown(client, keeper)
     let known: Promise<Count> | undefined
     const present = {
       messages,
       bytes: () => {
-        known ??= countBytes(http, keeper)
+        known ??= countBytes(client, keeper)
         return known
       },
     }
@@ -35,7 +35,7 @@ export class Intake {
     return new Intake(async (more, bytes) => {
       if (becomesLetters) return undefined
       const reason = await whyDropped(keeper, {messages: more, bytes: async () => bytes}, present)
-      becomesLetters = reason !== undefined && (await findLetterBoxes(http, vhost))(keeper)
+      becomesLetters = reason !== undefined && (await findLetterBoxes(client, vhost))(keeper)
       return becomesLetters ? undefined : reason
     })
   }

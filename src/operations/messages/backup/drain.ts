@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {propertiesOf} from '../../../client/api/message_losses.js'
 import * as messages from '../../../client/api/messages.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {canonical, type Json} from '../../../lib/json.js'
 import {counted} from '../../../lib/text.js'
@@ -41,7 +41,7 @@ export class Taking {
   #isOver = false
 
   constructor(
-    private readonly http: Http,
+    private readonly client: HttpClient,
     private readonly order: Order,
   ) {}
 
@@ -78,7 +78,7 @@ export class Taking {
   async #read(count: number): Promise<Received[] | 'too large'> {
     const {isInParts, findObstacle} = this.order
     try {
-      const found = await messages.get(this.http, this.order, {count, fate: 'keep'})
+      const found = await messages.get(this.client, this.order, {count, fate: 'keep'})
       for (const [at, message] of found.entries()) {
         const obstacle = await findObstacle(message)
         if (obstacle && at > 0) return found.slice(0, at)
@@ -102,7 +102,7 @@ export class Taking {
   /** @returns how many there were */
   async #remove(count: number): Promise<number> {
     const {name, fate} = this.order
-    this.#removal = messages.get(this.http, this.order, {count, fate})
+    this.#removal = messages.get(this.client, this.order, {count, fate})
     const gone = await this.#removal.catch((error) => {
       const isUnknown = UnknownOutcome.findBehind(error) || (error instanceof HttpError && error.status >= 500)
       if (!isUnknown) throw this.#withResult(error)

@@ -6,7 +6,7 @@ import * as exchanges from '../../../client/api/exchanges.js'
 import {propertiesOf} from '../../../client/api/message_losses.js'
 import * as messages from '../../../client/api/messages.js'
 import * as queues from '../../../client/api/queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {remark} from '../../../output/streams.js'
 import {Route} from '../move/route.js'
@@ -26,7 +26,7 @@ export class Restoration {
 
   /** @param isLossAllowed whether a full queue may drop its oldest messages for those that come back */
   constructor(
-    private readonly http: Http,
+    private readonly client: HttpClient,
     private readonly vhost: string,
     private readonly isLossAllowed: boolean,
   ) {}
@@ -44,7 +44,7 @@ export class Restoration {
   }
 
   async #expectRoom(queue: string, message: messages.Message): Promise<void> {
-    const intake = this.#intakes.get(queue) ?? Intake.open(this.http, this.vhost, queue)
+    const intake = this.#intakes.get(queue) ?? Intake.open(this.client, this.vhost, queue)
     this.#intakes.set(queue, intake)
     await (await intake).expectRoom(message)
   }
@@ -53,7 +53,7 @@ export class Restoration {
   async #send(message: messages.Message, exchange: string): Promise<boolean> {
     if (this.#closing) await endOfProgram()
     try {
-      return await messages.publish(this.http, this.vhost, {...message, exchange})
+      return await messages.publish(this.client, this.vhost, {...message, exchange})
     } catch (error) {
       if (error instanceof ToolError && error.cause instanceof ExchangeNotFound) return false
       throw error
@@ -70,22 +70,22 @@ export class Restoration {
   }
 
   async #leadsOnlyTo(queue: string, name: string): Promise<boolean> {
-    const exchange = name === '' ? undefined : await exchanges.find(this.http, this.vhost, name)
+    const exchange = name === '' ? undefined : await exchanges.find(this.client, this.vhost, name)
     // A policy may name an alternate exchange, which gets what no binding matches.
     if (!exchange || exchange.internal || exchange.policy || exchange.arguments['alternate-exchange']) return false
-    const all = await bindings.listOf(this.http, this.vhost, name)
+    const all = await bindings.listOf(this.client, this.vhost, name)
     return (
       all.length > 0 && all.every(({destination, destination_type: type}) => destination === queue && type === 'queue')
     )
   }
 
   async #open(queue: string): Promise<string> {
-    const {http, vhost} = this
-    if (!(await queues.exists(http, vhost, queue))) throw queues.missing(vhost, queue)
+    const {client, vhost} = this
+    if (!(await queues.exists(client, vhost, queue))) throw queues.missing(vhost, queue)
     if (this.#closing) await endOfProgram()
     // The same name each time, so that the next command removes what a killed one has left.
     const name = `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
-    const route = Route.toQueue(http, undefined, {vhost, name: queue}, name)
+    const route = Route.toQueue(client, undefined, {vhost, name: queue}, name)
     this.#opened.push(route)
     return (await route).exchange
   }

@@ -1,4 +1,4 @@
-import {Http} from '../../../client/http/client.js'
+import {HttpClient} from '../../../client/http/client.js'
 import type {ClientSettings} from '../../../client/http/failover.js'
 import {ToolError} from '../../../lib/errors.js'
 import {Interrupt} from '../../../output/signals.js'
@@ -43,14 +43,14 @@ export class Stop {
 /** Runs a move, which may be stopped, over requests without a time limit: a shovel is looked after to its end. */
 export async function withStop<T>(
   {timeout, ...endless}: ClientSettings,
-  run: (http: Http, stop: Stop) => Promise<T>,
+  run: (client: HttpClient, stop: Stop) => Promise<T>,
 ): Promise<T> {
-  const http = Http.connect(endless)
+  const client = HttpClient.connect(endless)
   const stop = new Stop(timeout)
   try {
-    return await run(http, stop)
+    return await run(client, stop)
   } finally {
     stop.release()
-    await http.close()
+    await client.close()
   }
 }

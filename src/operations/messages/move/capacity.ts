@@ -7,7 +7,7 @@ import * as queues from '../../../client/api/queues.js'
 import {Retention, waitingLimits} from '../../../client/api/retention.js'
 import {Routing} from '../../../client/api/routing.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {duration, size} from '../../../lib/numbers.js'
 import {countNow} from './counts.js'
 
@@ -20,14 +20,14 @@ export interface Keeper {
 
 /** Finds out which messages queues keep. The broker itself may tell that of a new queue only after some seconds. */
 export async function findKeepers(
-  http: Http,
+  client: HttpClient,
   vhost: string,
   all: readonly Pick<Queue, 'name' | 'type' | 'arguments'>[],
 ): Promise<Keeper[]> {
   const [{rabbitmq_version: release}, own, ofOperator] = await Promise.all([
-    overview.get(http),
-    policies.listInVhost(http, 'policies', vhost),
-    policies.listInVhost(http, 'operator-policies', vhost),
+    overview.get(client),
+    policies.listInVhost(client, 'policies', vhost),
+    policies.listInVhost(client, 'operator-policies', vhost),
   ])
   const rules = {policies: own, operatorPolicies: ofOperator, release}
   return all.map((queue) => {
@@ -52,7 +52,7 @@ export const noLoad: Load = {messages: 0, bytes: async () => 0}
  * @param losing queues that must not drop their oldest messages either
  */
 export async function roomInAll(
-  http: Http,
+  client: HttpClient,
   all: readonly Keeper[],
   losing: ReadonlySet<Keeper> = new Set(),
 ): Promise<number> {
@@ -60,7 +60,7 @@ export async function roomInAll(
     (queue) => (!queue.keeps.dropsOldest || losing.has(queue)) && Number.isFinite(queue.keeps.limit('max-length')),
   )
   const rooms = limited.map(async (queue) => {
-    const {messages} = await countNow(http, queue)
+    const {messages} = await countNow(client, queue)
     return Math.max(0, queue.keeps.limit('max-length') - messages)
   })
   return Math.min(...(await Promise.all(rooms)))
@@ -78,26 +78,26 @@ export function deadLetterQueues({keeps}: Keeper, routing: Routing): Set<string>
  * @throws QueueUnavailable
  */
 export async function assertDeadLettersArrive(
-  http: Http,
+  client: HttpClient,
   vhost: string,
   queue: Pick<Queue, 'name' | 'type' | 'arguments'>,
 ): Promise<void> {
-  const unavailable = await listUnavailable(http, vhost)
+  const unavailable = await listUnavailable(client, vhost)
   if (unavailable.length === 0) return
-  const [[keeper], routing] = await Promise.all([findKeepers(http, vhost, [queue]), Routing.read(http, vhost)])
+  const [[keeper], routing] = await Promise.all([findKeepers(client, vhost, [queue]), Routing.read(client, vhost)])
   const receivers = deadLetterQueues(keeper as Keeper, routing)
   const down = unavailable.find(({name}) => receivers.has(name))
   if (down) throw new QueueUnavailable(down)
 }
 
 /** Finds out whether dead letters of a queue come to one that keeps them, perhaps through others. */
-export async function findLetterBoxes(http: Http, vhost: string): Promise<(queue: Keeper) => boolean> {
+export async function findLetterBoxes(client: HttpClient, vhost: string): Promise<(queue: Keeper) => boolean> {
   const [routing, all, unavailable] = await Promise.all([
-    Routing.read(http, vhost),
-    queues.list(http, vhost, ['name', 'type', 'arguments']),
-    listUnavailable(http, vhost),
+    Routing.read(client, vhost),
+    queues.list(client, vhost, ['name', 'type', 'arguments']),
+    listUnavailable(client, vhost),
   ])
-  const keepers = new Map((await findKeepers(http, vhost, all)).map((queue) => [queue.name, queue]))
+  const keepers = new Map((await findKeepers(client, vhost, all)).map((queue) => [queue.name, queue]))
   // Dead letters for a queue that is down are dropped.
   for (const {name} of unavailable) keepers.delete(name)
   const keepsLetters = (queue: Keeper, passed: readonly string[] = []): boolean =>
@@ -120,7 +120,7 @@ export const isLimited = ({keeps}: Keeper): boolean =>
  * @param isIdle whether nobody consumes from the queue
  */
 export async function whyLost(
-  http: Http,
+  client: HttpClient,
   queue: Keeper,
   coming: Load,
   {isIdle, ...present}: Load & {isIdle: boolean},
@@ -134,7 +134,7 @@ export async function whyLost(
     isIdle && Number.isFinite(ttl)
       ? `'${name}' has no consumer and deletes messages after ${duration(ttl)}`
       : await whyDropped(queue, coming, present)
-  if (reason === undefined || (await findLetterBoxes(http, vhost))(queue)) return undefined
+  if (reason === undefined || (await findLetterBoxes(client, vhost))(queue)) return undefined
   return reason
 }
 

@@ -1,7 +1,7 @@
 import {QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {withProgress} from '../../../output/streams.js'
 import {count, type Place} from './counts.js'
@@ -48,12 +48,12 @@ const maxPortionOf = (source: Source): number =>
   Math.min(portionSize, mostAhead(source) * Math.max(1, Math.floor(source.returnsLeft / 2)))
 
 /** Moves messages, one portion after the other, so that it can end between two of them. */
-export async function move(http: Http, order: Order): Promise<Moved> {
+export async function move(client: HttpClient, order: Order): Promise<Moved> {
   const {source, queue, total} = order
   const result: Moved = {moved: 0, refused: 0, isStarved: false, wasLost: false}
   const start = {
-    source: await count(http, source),
-    destination: queue && order.mayReturn ? await count(http, queue) : undefined,
+    source: await count(client, source),
+    destination: queue && order.mayReturn ? await count(client, queue) : undefined,
   }
   const most = source.isFragile ? total : maxPortionOf(source)
   let gone = 0
@@ -64,13 +64,13 @@ export async function move(http: Http, order: Order): Promise<Moved> {
       if (room === 0) room = await order.room()
       const size = Math.min(most, room, total - result.moved)
       if (size === 0) break
-      const before = await count(http, source)
+      const before = await count(client, source)
       const watch = (ready: number) => {
         gone = result.moved + Math.min(size, Math.max(0, before.messages_ready - ready))
       }
-      const end = await movePortion(http, {...order, size, watch, before}).catch(async (error) => {
+      const end = await movePortion(client, {...order, size, watch, before}).catch(async (error) => {
         // Without the queue, the error would only name the exchange before it.
-        if (queue && !(await queues.exists(http, queue.vhost, queue.name)))
+        if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
           throw queues.missing(queue.vhost, queue.name)
         throw error
       })
@@ -78,11 +78,13 @@ export async function move(http: Http, order: Order): Promise<Moved> {
       gone = result.moved
       room -= size
       if (end.wasLost) return
-      await assertReceived(http, order, result.moved - size)
+      await assertReceived(client, order, result.moved - size)
       if (end.isStarved) return
     }
     const isFull = room === 0 && result.moved < total && !order.isOver()
-    const back = order.mayReturn ? await countRefused(http, {source, destination: queue, size: result.moved}, start) : 0
+    const back = order.mayReturn
+      ? await countRefused(client, {source, destination: queue, size: result.moved}, start)
+      : 0
     result.moved -= back
     result.refused = isFull ? total - result.moved : back
   })
@@ -95,8 +97,8 @@ export async function move(http: Http, order: Order): Promise<Moved> {
  * @param moved how many messages had arrived before the last shovel
  * @throws ToolError (3) if a receiver is unavailable
  */
-async function assertReceived(http: Http, {source, route, receivers}: Order, moved: number): Promise<void> {
-  await assertAvailable(http, route.vhost, receivers).catch((error) => {
+async function assertReceived(client: HttpClient, {source, route, receivers}: Order, moved: number): Promise<void> {
+  await assertAvailable(client, route.vhost, receivers).catch((error) => {
     if (!(error instanceof QueueUnavailable)) throw error
     const start = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
     const rest = source.isFragile

@@ -1,6 +1,6 @@
 import * as queues from '../../../client/api/queues.js'
 import {hidesDownQueues} from '../../../client/api/unavailable_queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {Place} from './counts.js'
 import {longestUseMs} from './temporary.js'
 
@@ -11,9 +11,9 @@ import {longestUseMs} from './temporary.js'
  * Finds one or two nodes of a shovel's source. After the failure of any node, one of them runs or the source is down too.
  * @returns none from 3.13 on, where no queue is exposed
  */
-export async function findSourceNodes(http: Http, {vhost, name}: Place): Promise<string[]> {
-  if (!(await hidesDownQueues(http))) return []
-  const {node, online, slave_nodes: mirrors} = await queues.get(http, vhost, name, ['node', 'online', 'slave_nodes'])
+export async function findSourceNodes(client: HttpClient, {vhost, name}: Place): Promise<string[]> {
+  if (!(await hidesDownQueues(client))) return []
+  const {node, online, slave_nodes: mirrors} = await queues.get(client, vhost, name, ['node', 'online', 'slave_nodes'])
   return [...new Set([node, online, mirrors].flatMap((each) => each || []))].slice(0, 2)
 }
 
@@ -22,15 +22,19 @@ export async function findSourceNodes(http: Http, {vhost, name}: Place): Promise
  * @param sourceNodes from `findSourceNodes`
  * @throws QueueNotFound; QueueUnavailable
  */
-export async function isExposed(http: Http, {vhost, name}: Place, sourceNodes: readonly string[]): Promise<boolean> {
+export async function isExposed(
+  client: HttpClient,
+  {vhost, name}: Place,
+  sourceNodes: readonly string[],
+): Promise<boolean> {
   if (sourceNodes.length === 0) return false
-  const queue = await queues.get(http, vhost, name, ['type', 'node', 'synchronised_slave_nodes'])
+  const queue = await queues.get(client, vhost, name, ['type', 'node', 'synchronised_slave_nodes'])
   const isReplicated = queue.type !== 'classic' || Boolean(queue.synchronised_slave_nodes?.length)
   return !isReplicated && sourceNodes.some((node) => node !== queue.node)
 }
 
 /** Declares a queue on a node that rejects every message. If rmqctl cannot delete it, it ends with its node or after a day. */
-export async function declareRejecting(http: Http, {vhost, name}: Place, node: string): Promise<void> {
+export async function declareRejecting(client: HttpClient, {vhost, name}: Place, node: string): Promise<void> {
   const settings = {
     'x-queue-type': 'classic',
     'x-queue-master-locator': 'client-local',
@@ -38,5 +42,5 @@ export async function declareRejecting(http: Http, {vhost, name}: Place, node: s
     'x-overflow': 'reject-publish',
     'x-expires': longestUseMs,
   }
-  await queues.declare(http, vhost, name, {node, durable: false, auto_delete: false, arguments: settings})
+  await queues.declare(client, vhost, name, {node, durable: false, auto_delete: false, arguments: settings})
 }

@@ -2,7 +2,7 @@ import {QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import {Routing} from '../../../client/api/routing.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {deadLetterQueues, findKeepers, type Keeper} from './capacity.js'
 import type {Place} from './counts.js'
 
@@ -22,14 +22,14 @@ const members = ['name', 'type', 'exclusive', 'arguments']
  * Finds the queues that have a dead-letter exchange and are available, except the one that the messages are in.
  * @throws QueueUnavailable for one whose dead letters go to that queue
  */
-export async function findOrigins(http: Http, {vhost, name: source}: Place): Promise<Origins> {
+export async function findOrigins(client: HttpClient, {vhost, name: source}: Place): Promise<Origins> {
   const [all, routing, unavailable] = await Promise.all([
-    queues.list(http, vhost, members),
-    Routing.read(http, vhost),
-    listUnavailable(http, vhost),
+    queues.list(client, vhost, members),
+    Routing.read(client, vhost),
+    listUnavailable(client, vhost),
   ])
   const others = all.filter(({name, exclusive}) => name !== source && !exclusive)
-  const keepers = await findKeepers(http, vhost, others)
+  const keepers = await findKeepers(client, vhost, others)
   const origins = keepers.filter(({keeps}) => keeps.get('dead-letter-exchange') !== undefined)
   const next = new Map(origins.map((queue) => [queue.name, deadLetterQueues(queue, routing)]))
   const needed = unavailable.find(({name}) => next.get(name)?.has(source))

@@ -1,4 +1,4 @@
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {countNow, type Place, type QueueDepth} from './counts.js'
 
 /** The numbers of both ends before a move. */
@@ -13,15 +13,15 @@ export interface Before {
  * one of the ends at the same time, so that both have to say it.
  */
 export async function countRefused(
-  http: Http,
+  client: HttpClient,
   {source, destination, size}: {source: Place; destination?: Place | undefined; size: number},
   before: Before,
 ): Promise<number> {
   const surplus = ({messages}: QueueDepth) => messages - (before.source.messages - size)
-  const kept = surplus(await countNow(http, source, (now) => surplus(now) <= 0))
+  const kept = surplus(await countNow(client, source, (now) => surplus(now) <= 0))
   if (kept <= 0 || !destination || !before.destination) return Math.min(size, Math.max(0, kept))
   const {messages: had} = before.destination
   const lack = ({messages}: QueueDepth) => had + size - messages
-  const missing = lack(await countNow(http, destination, (now) => lack(now) <= 0))
+  const missing = lack(await countNow(client, destination, (now) => lack(now) <= 0))
   return Math.max(0, Math.min(size, kept, missing))
 }

@@ -1,4 +1,4 @@
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {counted} from '../../../lib/text.js'
 import {fromJson} from '../../../output/columns.js'
 import {findLetterBoxes, roomInAll} from './capacity.js'
@@ -17,25 +17,29 @@ interface Requeued {
 }
 
 /** Sends dead letters back to the queues that they come from. */
-export async function requeue(http: Http, source: Source, wanted: Pick<Order, 'total' | 'isOver'>): Promise<Requeued> {
-  const origins = await findOrigins(http, source)
+export async function requeue(
+  client: HttpClient,
+  source: Source,
+  wanted: Pick<Order, 'total' | 'isOver'>,
+): Promise<Requeued> {
+  const origins = await findOrigins(client, source)
   if (wanted.total === 0 || origins.queues.length === 0) {
     const result = {moved: wanted.total, refused: 0, isStarved: false, wasLost: false}
     return {result, given: new Map([[source.name, wanted.total]])}
   }
   const receivers = origins.queues.map(({name}) => name)
-  const before = {source: await count(http, source)}
-  const detour = await Detour.open(http, source, origins)
+  const before = {source: await count(client, source)}
+  const detour = await Detour.open(client, source, origins)
   return through(detour, async () => {
-    const keepsLetters = await findLetterBoxes(http, source.vhost)
+    const keepsLetters = await findLetterBoxes(client, source.vhost)
     const losing = new Set(origins.queues.filter((queue) => !keepsLetters(queue)))
-    const room = () => roomInAll(http, origins.queues, losing)
-    const result = await move(http, {...wanted, source, route: detour.route, receivers, room, mayReturn: false})
+    const room = () => roomInAll(client, origins.queues, losing)
+    const result = await move(client, {...wanted, source, route: detour.route, receivers, room, mayReturn: false})
     const given = result.wasLost ? undefined : await detour.count(result.moved)
     const refusing = origins.queues.filter(({keeps}) => !keeps.dropsOldest)
     if (!given || refusing.length === 0) return {result, given}
     const size = result.moved - (given.get(source.name) ?? 0)
-    const refused = await countRefused(http, {source, size}, before)
+    const refused = await countRefused(client, {source, size}, before)
     const [only, ...others] = refusing
     if (only && others.length === 0) given.set(only.name, (given.get(only.name) ?? 0) - refused)
     return {result: {...result, refused: result.refused + refused, moved: result.moved - refused}, given}

@@ -3,7 +3,7 @@ import {ifThere} from '../../../client/api/broker_errors.js'
 import {countOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import * as releases from '../../../client/api/versions.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll} from '../../../lib/parallel.js'
 import type {Place} from './counts.js'
@@ -32,18 +32,18 @@ export class Detour {
   readonly #counters: ReadonlyMap<string, string>
 
   private constructor(
-    private readonly http: Http,
+    private readonly client: HttpClient,
     private readonly source: Place,
     origins: Origins,
   ) {
-    this.route = new Route(http, source, source.vhost)
+    this.route = new Route(client, source, source.vhost)
     const names = [source.name, ...origins.queues.map(({name}) => name)]
     this.#counters = new Map(names.map((name, at) => [name, `${this.route.exchange}-${at}`]))
   }
 
-  static async open(http: Http, source: Place, origins: Origins): Promise<Detour> {
-    const detour = new Detour(http, source, origins)
-    const knowsLast = await releases.isSince(http, '4.0')
+  static async open(client: HttpClient, source: Place, origins: Origins): Promise<Detour> {
+    const detour = new Detour(client, source, origins)
+    const knowsLast = await releases.isSince(client, '4.0')
     await detour.route
       .open(() => detour.#build(origins, knowsLast))
       .catch(async (error) => {
@@ -78,7 +78,7 @@ export class Detour {
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
-    await queues.declare(this.http, this.source.vhost, name, {durable: true, auto_delete: false, arguments: limits})
+    await queues.declare(this.client, this.source.vhost, name, {durable: true, auto_delete: false, arguments: limits})
   }
 
   /** Binds a queue and its counter. */
@@ -96,7 +96,7 @@ export class Detour {
    */
   async count(total: number): Promise<Map<string, number> | undefined> {
     for (const end = Date.now() + patienceMs; Date.now() < end; await setTimeout(250)) {
-      const stats = await queues.list(this.http, this.source.vhost, ['name', 'messages', 'message_stats'])
+      const stats = await queues.list(this.client, this.source.vhost, ['name', 'messages', 'message_stats'])
       // These are lower bounds, which are right once they add up to the total.
       const given = new Map(stats.map((queue) => [queue.name, leastReceived(queue)]))
       const all = [...this.#counters].map(([name, counter]) => [name, given.get(counter) ?? 0] as const)
@@ -111,7 +111,7 @@ export class Detour {
   }
 
   async #removeCounter(name: string): Promise<void> {
-    await ifThere(queues.remove(this.http, this.source.vhost, name, []))
+    await ifThere(queues.remove(this.client, this.source.vhost, name, []))
   }
 }
 

@@ -1,5 +1,5 @@
 import {describeMessages} from '../../../client/api/queue_counts.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {counted} from '../../../lib/text.js'
 import type {Stop} from './cancellation.js'
@@ -21,13 +21,13 @@ interface Ended {
  * Says how a move ended.
  * @throws ToolError (3) if messages were refused or the broker was away, (75) if the time is over
  */
-export async function resultOf(http: Http, ended: Ended): Promise<string | undefined> {
+export async function resultOf(client: HttpClient, ended: Ended): Promise<string | undefined> {
   const {result, source, total, stop, destination} = ended
   const {moved, refused, isStarved, wasLost} = result
   const {name, queue} = destination ?? {}
   const target = name === undefined ? '' : ` to '${name}'`
   if (wasLost) {
-    const [here, there] = [await countIfKnown(http, source), queue && (await countIfKnown(http, queue))]
+    const [here, there] = [await countIfKnown(client, source), queue && (await countIfKnown(client, queue))]
     const other = there === undefined ? '' : ` and ${describeMessages(there)} in '${name}'`
     throw new ToolError(
       `the broker was away during the move. There are ${describeMessages(here)} in '${source.name}'${other} now. Those that were on their way may be in both.`,

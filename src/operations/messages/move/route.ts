@@ -2,7 +2,7 @@ import * as bindings from '../../../client/api/bindings.js'
 import {ifThere} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import * as queues from '../../../client/api/queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import type {Place} from './counts.js'
@@ -35,24 +35,29 @@ export class Route {
    * @param exchange the name of the first one, to which the shovel publishes
    */
   constructor(
-    private readonly http: Http,
+    private readonly client: HttpClient,
     private readonly source: Place | undefined,
     readonly vhost: string,
     readonly exchange = temporaryName('move'),
   ) {}
 
   /** Makes a route to one queue. */
-  static async toQueue(http: Http, source: Place | undefined, {vhost, name}: Place, exchange?: string): Promise<Route> {
-    const route = new Route(http, source, vhost, exchange)
+  static async toQueue(
+    client: HttpClient,
+    source: Place | undefined,
+    {vhost, name}: Place,
+    exchange?: string,
+  ): Promise<Route> {
+    const route = new Route(client, source, vhost, exchange)
     await route.open(async () => route.bind(await route.add('fanout'), {name, type: 'queue'}))
     return route
   }
 
   /** Makes the exchanges. Removes them again if that fails, and also those of commands that were killed. */
   async open(make: () => Promise<unknown>): Promise<void> {
-    const all = await exchanges.list(this.http, this.vhost, ['name'])
+    const all = await exchanges.list(this.client, this.vhost, ['name'])
     for (const {name} of all) if (isAbandoned(name, 'move')) await this.remove(name)
-    if (this.source) this.#sourceNodes = await findSourceNodes(this.http, this.source)
+    if (this.source) this.#sourceNodes = await findSourceNodes(this.client, this.source)
     try {
       await make()
     } catch (error) {
@@ -71,7 +76,7 @@ export class Route {
     this.#made.push(name)
     const more = rest === undefined ? {} : {'alternate-exchange': rest}
     const properties = {type, durable: true, auto_delete: true, internal: false, arguments: more}
-    await exchanges.declare(this.http, this.vhost, name, properties)
+    await exchanges.declare(this.client, this.vhost, name, properties)
     return name
   }
 
@@ -79,7 +84,7 @@ export class Route {
     const {name, type} = target
     // A queue that is named after the route only counts messages.
     const isReceiver = type === 'queue' && !name.startsWith(this.exchange)
-    const needsGuard = isReceiver && (await isExposed(this.http, {vhost: this.vhost, name}, this.#sourceNodes))
+    const needsGuard = isReceiver && (await isExposed(this.client, {vhost: this.vhost, name}, this.#sourceNodes))
     await this.#bind(source, needsGuard ? {name: await this.#guard(target), type: 'exchange'} : target, key, match)
   }
 
@@ -104,7 +109,7 @@ export class Route {
     for (const [index, node] of this.#sourceNodes.entries()) {
       const name = `${exchange}-${index}`
       this.#madeQueues.push(name)
-      await declareRejecting(this.http, {vhost: this.vhost, name}, node)
+      await declareRejecting(this.client, {vhost: this.vhost, name}, node)
       await this.#bind(exchange, {name, type: 'queue'})
     }
     return exchange
@@ -112,16 +117,16 @@ export class Route {
 
   #bind(source: string, {name, type}: Target, key = '', match: JsonObject = {}): Promise<void> {
     const ends = {vhost: this.vhost, source, destination: name, destination_type: type}
-    return bindings.create(this.http, {...ends, routing_key: key, arguments: match})
+    return bindings.create(this.client, {...ends, routing_key: key, arguments: match})
   }
 
   async close(): Promise<void> {
     for (const name of this.#made.splice(0)) await this.remove(name)
-    for (const name of this.#madeQueues.splice(0)) await ifThere(queues.remove(this.http, this.vhost, name, []))
+    for (const name of this.#madeQueues.splice(0)) await ifThere(queues.remove(this.client, this.vhost, name, []))
   }
 
   private async remove(name: string): Promise<void> {
-    await ifThere(exchanges.remove(this.http, this.vhost, name))
+    await ifThere(exchanges.remove(this.client, this.vhost, name))
   }
 }
 

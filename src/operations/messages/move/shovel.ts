@@ -2,7 +2,7 @@ import {setTimeout} from 'node:timers/promises'
 
 import {ifThere} from '../../../client/api/broker_errors.js'
 import * as shovels from '../../../client/api/shovels.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {shellWord} from '../../../lib/shell_quote.js'
 import {count, isSame, type Place, type QueueDepth} from './counts.js'
@@ -53,21 +53,25 @@ const absenceMs = 120_000
  *
  * @throws ToolError (69) if it does not start, (3) if the broker is gone and does not come back
  */
-export async function movePortion(http: Http, portion: Portion): Promise<End> {
+export async function movePortion(client: HttpClient, portion: Portion): Promise<End> {
   const shovel = {vhost: portion.source.vhost, name: temporaryName('move')}
-  const wasLost = await shovels.start(http, shovel.vhost, shovel.name, definitionOf(portion)).then(
+  const wasLost = await shovels.start(client, shovel.vhost, shovel.name, definitionOf(portion)).then(
     () => false,
     (error) => {
       if (!UnknownOutcome.findBehind(error)) throw error
       return true
     },
   )
-  const end = await follow(http, shovel, portion)
+  const end = await follow(client, shovel, portion)
   return {...end, wasLost: wasLost || end.wasLost}
 }
 
 /** Waits for the end of a shovel that removes itself. Removes it if it does nothing any more. */
-export async function follow(http: Http, shovel: Place, portion: Omit<Portion, 'route' | 'size'>): Promise<End> {
+export async function follow(
+  client: HttpClient,
+  shovel: Place,
+  portion: Omit<Portion, 'route' | 'size'>,
+): Promise<End> {
   const {source, before} = portion
   const end = {isStarved: false, wasLost: false}
   let last = before
@@ -77,7 +81,7 @@ export async function follow(http: Http, shovel: Place, portion: Omit<Portion, '
   for (let looks = 0; ; looks++) {
     const isAway = awaySince !== undefined
     const isDue = isAway || Date.now() - countedAt > countMs
-    const now = await look(http, source, shovel, {isAway, ...(!isDue && {last})})
+    const now = await look(client, source, shovel, {isAway, ...(!isDue && {last})})
     if (now === undefined) return end
     if (isDue) countedAt = Date.now()
     if (now instanceof ToolError) {
@@ -93,11 +97,11 @@ export async function follow(http: Http, shovel: Place, portion: Omit<Portion, '
       const isIdle = now.messages_unacknowledged <= before.messages_unacknowledged
       const quietMs = Date.now() - changedAt
       if (isIdle && quietMs > patienceFor(now)) {
-        await removeIdle(http, source, shovel, now)
+        await removeIdle(client, source, shovel, now)
         return {...end, isStarved: true}
       }
       if (quietMs > stuckMs) {
-        await removeShovel(http, shovel)
+        await removeShovel(client, shovel)
         return {...end, wasLost: true}
       }
     }
@@ -127,25 +131,25 @@ const definitionOf = ({source, route, size, before}: Portion): shovels.Definitio
  * @returns nothing if the shovel has ended; an error if the broker does not answer
  */
 async function look(
-  http: Http,
+  client: HttpClient,
   source: Place,
   shovel: Place,
   {isAway, last}: {isAway: boolean; last?: QueueDepth},
 ): Promise<QueueDepth | ToolError | undefined> {
   try {
-    const now = last ?? (await count(http, source))
-    return (await shovels.isDefined(http, shovel.vhost, shovel.name)) ? now : undefined
+    const now = last ?? (await count(client, source))
+    return (await shovels.isDefined(client, shovel.vhost, shovel.name)) ? now : undefined
   } catch (error) {
     if (error instanceof ToolError && (isAway || isAbsence(error))) return error
-    await removeShovel(http, shovel)
+    await removeShovel(client, shovel)
     throw error
   }
 }
 
 /** @throws ToolError (69) if there are messages that the shovel does not take */
-async function removeIdle(http: Http, source: Place, shovel: Place, now: QueueDepth): Promise<void> {
-  const reason = await reasonOf(http, shovel)
-  await removeShovel(http, shovel)
+async function removeIdle(client: HttpClient, source: Place, shovel: Place, now: QueueDepth): Promise<void> {
+  const reason = await reasonOf(client, shovel)
+  await removeShovel(client, shovel)
   if (now.messages_ready > 0)
     throw new ToolError(`the broker moves no messages out of '${source.name}'${reason}.`, 'unavailable')
 }
@@ -162,13 +166,13 @@ const isAbsence = (error: ToolError): boolean =>
   (error.exit === 'unavailable' || error.exit === 'temporary') && (!(error instanceof HttpError) || error.status >= 500)
 
 /** Removes a shovel if it is there. */
-export async function removeShovel(http: Http, {vhost, name}: Place): Promise<void> {
-  await ifThere(shovels.remove(http, vhost, name))
+export async function removeShovel(client: HttpClient, {vhost, name}: Place): Promise<void> {
+  await ifThere(shovels.remove(client, vhost, name))
 }
 
 /** What the broker says about a shovel that does nothing, if it tells. */
-async function reasonOf(http: Http, {vhost, name}: Place): Promise<string> {
-  const all = await shovels.list(http).catch(() => [])
+async function reasonOf(client: HttpClient, {vhost, name}: Place): Promise<string> {
+  const all = await shovels.list(client).catch(() => [])
   const reason = all.find((each) => each.name === name && each.vhost === vhost)?.reason
   return reason ? `: ${reason}` : ''
 }

@@ -6,7 +6,7 @@ import * as queues from '../../../client/api/queues.js'
 import {Routing} from '../../../client/api/routing.js'
 import * as session from '../../../client/api/session.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {findKeepers, isLimited, type Keeper, mayBeTooLarge, roomInAll, whyLost} from './capacity.js'
 import {countBytes, countIfKnown, type Place} from './counts.js'
@@ -28,11 +28,11 @@ export interface Source extends Place {
 }
 
 /** @throws ToolError (65) if the queue does not exist; QueueUnavailable */
-async function find(http: Http, {vhost, name}: Place): Promise<Queue> {
+async function find(client: HttpClient, {vhost, name}: Place): Promise<Queue> {
   session.expectOneLine(name)
-  await assertAvailable(http, vhost, [name])
-  return queues.get(http, vhost, name, members).catch(async (error) => {
-    throw error instanceof QueueNotFound ? await queues.missingHere(http, vhost, name) : error
+  await assertAvailable(client, vhost, [name])
+  return queues.get(client, vhost, name, members).catch(async (error) => {
+    throw error instanceof QueueNotFound ? await queues.missingHere(client, vhost, name) : error
   })
 }
 
@@ -40,8 +40,8 @@ async function find(http: Http, {vhost, name}: Place): Promise<Queue> {
  * Checks a queue that gives messages.
  * @throws ToolError (65) if it does not exist, (69) for a stream and for a queue that ends with the shovel
  */
-export async function sourceOf(http: Http, place: Place): Promise<Source> {
-  const queue = await find(http, place)
+export async function sourceOf(client: HttpClient, place: Place): Promise<Source> {
+  const queue = await find(client, place)
   const {type, auto_delete: endsWithConsumer} = queue
   if (type === 'stream')
     throw new ToolError(
@@ -53,13 +53,13 @@ export async function sourceOf(http: Http, place: Place): Promise<Source> {
       `'${place.name}' is an auto-delete queue: it would end with the move, and lose the messages that are left.`,
       'unavailable',
     )
-  const returnsLeft = type === 'quorum' ? await countReturnsLeft(http, place.vhost, queue) : Number.POSITIVE_INFINITY
+  const returnsLeft = type === 'quorum' ? await countReturnsLeft(client, place.vhost, queue) : Number.POSITIVE_INFINITY
   return {...place, type, isFragile: returnsLeft <= 0, returnsLeft}
 }
 
 /** The statistics count redeliveries for the whole queue, so all may have been of one message. */
-async function countReturnsLeft(http: Http, vhost: string, queue: Queue): Promise<number> {
-  const [{keeps}] = (await findKeepers(http, vhost, [queue])) as [Keeper]
+async function countReturnsLeft(client: HttpClient, vhost: string, queue: Queue): Promise<number> {
+  const [{keeps}] = (await findKeepers(client, vhost, [queue])) as [Keeper]
   return keeps.limit('delivery-limit') - (queue.message_stats?.redeliver ?? 0)
 }
 
@@ -83,33 +83,39 @@ export interface Destination {
  * @throws ToolError (65) if it does not exist, (2) if messages would be lost
  */
 export async function openQueue(
-  http: Http,
+  client: HttpClient,
   place: Place,
   source: Source,
   total: number,
   isLossAllowed: boolean,
 ): Promise<Destination> {
   const {vhost, name} = place
-  const queue = await find(http, place)
-  const [keeper] = (await findKeepers(http, vhost, [queue])) as [Keeper]
-  if (!isLossAllowed) await expectRoom(http, keeper, queue, source, total)
+  const queue = await find(client, place)
+  const [keeper] = (await findKeepers(client, vhost, [queue])) as [Keeper]
+  if (!isLossAllowed) await expectRoom(client, keeper, queue, source, total)
   return {
     name,
     queue: place,
     receivers: [name],
-    room: () => roomInAll(http, [keeper]),
+    room: () => roomInAll(client, [keeper]),
     mayReturn: !keeper.keeps.dropsOldest,
-    route: await Route.toQueue(http, source, place),
+    route: await Route.toQueue(client, source, place),
   }
 }
 
 /** @throws ToolError (2) if a queue would lose messages that come to it, or the source those that it refuses */
-async function expectRoom(http: Http, keeper: Keeper, queue: Queue, source: Source, total: number): Promise<void> {
+async function expectRoom(
+  client: HttpClient,
+  keeper: Keeper,
+  queue: Queue,
+  source: Source,
+  total: number,
+): Promise<void> {
   if (!isLimited(keeper)) return
-  const messages = await countIfKnown(http, keeper)
-  const coming = {messages: total, bytes: () => countBytes(http, source)}
-  const present = {messages, bytes: () => countBytes(http, keeper), isIdle: !queue.consumers}
-  const reason = await whyLost(http, keeper, coming, present)
+  const messages = await countIfKnown(client, keeper)
+  const coming = {messages: total, bytes: () => countBytes(client, source)}
+  const present = {messages, bytes: () => countBytes(client, keeper), isIdle: !queue.consumers}
+  const reason = await whyLost(client, keeper, coming, present)
   if (reason !== undefined) throw lossError(reason)
   if (source.type === 'quorum' && !keeper.keeps.dropsOldest && (await mayBeTooLarge(keeper.keeps, coming, present)))
     throw lossError(
@@ -130,10 +136,15 @@ export function expectNoReturns({name, isFragile}: Source, {mayReturn}: Destinat
 }
 
 /** A route cannot guard the queues behind somebody else's exchange. @throws ToolError (2) if one of them needs it */
-async function assertNotExposed(http: Http, source: Source, vhost: string, names: Iterable<string>): Promise<void> {
-  const nodes = await findSourceNodes(http, source)
+async function assertNotExposed(
+  client: HttpClient,
+  source: Source,
+  vhost: string,
+  names: Iterable<string>,
+): Promise<void> {
+  const nodes = await findSourceNodes(client, source)
   for (const name of names)
-    if (await ifThere(isExposed(http, {vhost, name}, nodes)))
+    if (await ifThere(isExposed(client, {vhost, name}, nodes)))
       throw lossError(`before 3.13, RabbitMQ drops the messages for '${name}' if its node stops during the move`)
 }
 
@@ -148,42 +159,48 @@ const copied = ['direct', 'fanout', 'topic', 'headers']
  * @throws ToolError (65) if it does not exist, (69) if it has no bindings, (2) if it or a queue behind it may drop messages
  */
 export async function openExchange(
-  http: Http,
+  client: HttpClient,
   place: Place,
   source: Source,
   total: number,
   isLossAllowed: boolean,
 ): Promise<Destination> {
   const {vhost, name} = place
-  const exchange = await exchanges.find(http, vhost, name)
+  const exchange = await exchanges.find(client, vhost, name)
   if (!exchange) throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
   const own = (
-    await bindings.list(http, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments'])
+    await bindings.list(client, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments'])
   ).filter((binding) => binding.source === name)
-  const alternate = await exchanges.alternateOf(http, vhost, exchange)
-  const routing = await Routing.read(http, vhost)
+  const alternate = await exchanges.alternateOf(client, vhost, exchange)
+  const routing = await Routing.read(client, vhost)
   const behind = new Set([name, alternate ?? name].flatMap((each) => [...routing.queuesBehind(each)]))
-  await assertAvailable(http, vhost, [...behind])
+  await assertAvailable(client, vhost, [...behind])
   if (own.length === 0 && alternate === undefined)
     throw new ToolError(
       `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
       'unavailable',
     )
   const reached = (
-    await queues.list(http, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
+    await queues.list(client, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
   ).filter((queue) => behind.has(queue.name))
-  const keepers = await findKeepers(http, vhost, reached)
+  const keepers = await findKeepers(client, vhost, reached)
   if (!isLossAllowed)
-    await Promise.all(keepers.map((keeper, at) => expectRoom(http, keeper, reached[at] as Queue, source, total)))
-  const route = new Route(http, source, vhost)
+    await Promise.all(keepers.map((keeper, at) => expectRoom(client, keeper, reached[at] as Queue, source, total)))
+  const route = new Route(client, source, vhost)
   const mayRefuse = keepers.some(({keeps}) => !keeps.dropsOldest)
-  const destination = {name, route, receivers: [...behind], room: () => roomInAll(http, keepers), mayReturn: mayRefuse}
+  const destination = {
+    name,
+    route,
+    receivers: [...behind],
+    room: () => roomInAll(client, keepers),
+    mayReturn: mayRefuse,
+  }
   const passesOn = own.every(({destination: to, destination_type: type}) => type === 'queue' || routing.passesAll(to))
   const isCaught = alternate !== undefined && routing.passesAll(alternate) && passesOn
   // The last subscriber may go in the middle, and its queue with it.
   const isKept = routing.passesAll(name) && reached.some(({auto_delete, exclusive}) => !auto_delete && !exclusive)
   if (isCaught || isKept || isLossAllowed) {
-    if (!isLossAllowed) await assertNotExposed(http, source, vhost, behind)
+    if (!isLossAllowed) await assertNotExposed(client, source, vhost, behind)
     await route.open(async () => route.bind(await route.add('fanout'), {name, type: 'exchange'}))
     return destination
   }
@@ -192,7 +209,7 @@ export async function openExchange(
   const indirect = own.flatMap(({destination: to, destination_type: type}) =>
     type === 'queue' ? [] : [...routing.queuesBehind(to)],
   )
-  await assertNotExposed(http, source, vhost, indirect)
+  await assertNotExposed(client, source, vhost, indirect)
   await route.open(async () => {
     const rest = await route.add('fanout', {part: 'rest'})
     await route.bind(rest, {name: source.name, type: 'queue'})

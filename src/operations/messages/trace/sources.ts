@@ -1,7 +1,7 @@
 import * as bindings from '../../../client/api/bindings.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import * as queues from '../../../client/api/queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 
 /** What a queue is bound to so that it gets copies. */
@@ -29,9 +29,13 @@ export function tracedSource({published, delivered}: Wanted): Source {
 }
 
 /** @throws ToolError (65) for an exchange or a queue that does not exist */
-export async function expectTraceable(http: Http, vhost: string, {published, delivered}: Wanted): Promise<void> {
-  if (published && !(await exchanges.find(http, vhost, published))) throw noExchange(vhost, published)
-  if (delivered && !(await queues.exists(http, vhost, delivered))) throw queues.missing(vhost, delivered)
+export async function expectTraceable(
+  client: HttpClient,
+  vhost: string,
+  {published, delivered}: Wanted,
+): Promise<void> {
+  if (published && !(await exchanges.find(client, vhost, published))) throw noExchange(vhost, published)
+  if (delivered && !(await queues.exists(client, vhost, delivered))) throw queues.missing(vhost, delivered)
 }
 
 const noExchange = (vhost: string, name: string) =>
@@ -47,22 +51,22 @@ const copying = ['direct', 'fanout', 'topic', 'headers']
  * @throws ToolError (65) if the exchange does not exist, (69) if another queue would change what happens to messages
  * or delete the exchange
  */
-export async function exchangeSource(http: Http, vhost: string, text: string): Promise<Source> {
-  const {exchange, key} = await splitExchange(http, vhost, text)
+export async function exchangeSource(client: HttpClient, vhost: string, text: string): Promise<Source> {
+  const {exchange, key} = await splitExchange(client, vhost, text)
   const {name, type} = exchange
   const refuse = (why: string) =>
     new ToolError(`${why}: use --published ${name || 'amq.default'}, which needs tracing.`, 'unavailable')
   if (name === '') throw refuse('no queue can be bound to the default exchange')
   if (!copying.includes(type)) throw refuse(`exchange '${name}' of type ${type} would give messages to one queue less`)
   // Messages that nobody else takes would no longer go there.
-  if ((await exchanges.alternateOf(http, vhost, exchange)) !== undefined)
+  if ((await exchanges.alternateOf(client, vhost, exchange)) !== undefined)
     throw refuse(`exchange '${name}' has an alternate exchange, which would miss messages`)
   // The broker deletes such an exchange with its last binding, which would be that of the tap.
-  if (exchange.auto_delete === true && (await listKeys(http, vhost, name)).size === 0)
+  if (exchange.auto_delete === true && (await listKeys(client, vhost, name)).size === 0)
     throw refuse(`exchange '${name}' is auto-delete and has no bindings, so following it would delete it`)
   if (key !== undefined) return {exchange: name, keys: [key]}
   if (type !== 'direct') return {exchange: name, keys: ['#']}
-  const keys = await listKeys(http, vhost, name)
+  const keys = await listKeys(client, vhost, name)
   if (keys.size === 0)
     throw new ToolError(
       `exchange '${name}' has no bindings: say which key to follow, as in ${name}:KEY.`,
@@ -72,14 +76,14 @@ export async function exchangeSource(http: Http, vhost: string, text: string): P
 }
 
 /** The routing keys of the bindings whose source is an exchange. */
-async function listKeys(http: Http, vhost: string, exchange: string): Promise<Set<string>> {
-  const all = await bindings.list(http, vhost, ['source', 'destination', 'routing_key'])
+async function listKeys(client: HttpClient, vhost: string, exchange: string): Promise<Set<string>> {
+  const all = await bindings.list(client, vhost, ['source', 'destination', 'routing_key'])
   return new Set(all.filter(({source}) => source === exchange).map(({routing_key: key}) => key))
 }
 
-async function splitExchange(http: Http, vhost: string, text: string) {
+async function splitExchange(client: HttpClient, vhost: string, text: string) {
   for (let at = text.length; at >= 0; at = at === 0 ? -1 : text.lastIndexOf(':', at - 1)) {
-    const exchange = await exchanges.find(http, vhost, text.slice(0, at))
+    const exchange = await exchanges.find(client, vhost, text.slice(0, at))
     if (exchange) return {exchange, key: at === text.length ? undefined : text.slice(at + 1)}
   }
   throw noExchange(vhost, text)

@@ -3,7 +3,7 @@ import {randomUUID} from 'node:crypto'
 import * as bindings from '../../../client/api/bindings.js'
 import * as messages from '../../../client/api/messages.js'
 import * as queues from '../../../client/api/queues.js'
-import type {Http} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 
 /** How many messages wait for us at most; older ones are dropped. */
@@ -15,7 +15,7 @@ export class Tap {
   readonly name: string
 
   constructor(
-    private readonly http: Http,
+    private readonly client: HttpClient,
     readonly vhost: string,
     prefix: string,
   ) {
@@ -23,7 +23,7 @@ export class Tap {
   }
 
   async open(exchange: string, keys: readonly string[]): Promise<void> {
-    const {http, vhost, name} = this
+    const {client, vhost, name} = this
     const own: JsonObject = {
       'x-queue-type': 'classic',
       'x-expires': expiryMs,
@@ -32,9 +32,9 @@ export class Tap {
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
-    await queues.declare(http, vhost, name, {durable: true, auto_delete: false, arguments: own})
+    await queues.declare(client, vhost, name, {durable: true, auto_delete: false, arguments: own})
     for (const key of keys)
-      await bindings.create(http, {
+      await bindings.create(client, {
         vhost,
         source: exchange,
         destination: name,
@@ -45,10 +45,10 @@ export class Tap {
   }
 
   /** Takes the next messages, if there are any. */
-  take = (count: number) => messages.get(this.http, this, {count, fate: 'remove'})
+  take = (count: number) => messages.get(this.client, this, {count, fate: 'remove'})
 
   /** If this fails, the broker deletes the queue later by itself. */
   async close(): Promise<void> {
-    await queues.remove(this.http, this.vhost, this.name, []).catch(() => {})
+    await queues.remove(this.client, this.vhost, this.name, []).catch(() => {})
   }
 }

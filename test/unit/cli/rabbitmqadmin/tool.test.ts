@@ -52,7 +52,7 @@ const done = () => api((_, response) => response.writeHead(204).end())
 describe('rabbitmqadmin connects', () => {
   it('with the settings of rmqctl, if neither options nor its file say where', async () => {
     const {requests, listener} = empty()
-    const url = `http://127.0.0.1:${await servers.http(listener)}/prefix`
+    const url = `http://127.0.0.1:${await servers.client(listener)}/prefix`
     const env = {RMQCTL_URL: url, RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret', RMQCTL_VHOST: 'o/1'}
     expect(await admin(['list', 'exchanges', 'name'], env)).toEqual({stdout: 'No items\n', stderr: '', exitCode: 0})
     await admin(['-u', 'bob', '-p', 's3cret 2', '-V', 'x', 'list', 'exchanges', 'name'], env)
@@ -64,7 +64,7 @@ describe('rabbitmqadmin connects', () => {
 
   it('without them, if an option or its file says where', async () => {
     const {requests, listener} = empty()
-    const port = String(await servers.http(listener))
+    const port = String(await servers.client(listener))
     const unused = `http://127.0.0.1:${await findUnusedPort()}`
     const others = {RMQCTL_URL: unused, RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret', RMQCTL_VHOST: 'o'}
     const env = {...others, HTTP_PROXY: unused, HOME: folder}
@@ -80,7 +80,7 @@ describe('rabbitmqadmin connects', () => {
 
   it('to the next endpoint if one does not answer', async () => {
     const {requests, listener} = done()
-    const urls = [await findUnusedPort(), await servers.http(listener)].map((port) => `http://127.0.0.1:${port}`)
+    const urls = [await findUnusedPort(), await servers.client(listener)].map((port) => `http://127.0.0.1:${port}`)
     const {stdout} = await admin(['declare', 'exchange', 'name=e', 'type=topic'], {RMQCTL_URL: urls.join()})
     expect(stdout).toBe('exchange declared\n')
     expect(requests).toHaveLength(1)
@@ -111,7 +111,7 @@ describe('rabbitmqadmin connects', () => {
 describe('rabbitmqadmin changes only what was named', () => {
   it('refuses names that a path cannot carry', async () => {
     const {requests, listener} = done()
-    const port = String(await servers.http(listener))
+    const port = String(await servers.client(listener))
     for (const args of [
       ['delete', 'queue', 'name='],
       ['delete', 'queue', 'name=..'],
@@ -136,7 +136,7 @@ describe('rabbitmqadmin changes only what was named', () => {
 
   it('never repeats a message whose answer is lost', async () => {
     const {requests, listener} = api((request) => request.socket.destroy())
-    const port = String(await servers.http(listener))
+    const port = String(await servers.client(listener))
     const args = ['-P', port, '-V', 'v', 'publish', 'routing_key=a', 'payload=b']
     const {stderr, exitCode} = await admin(args, {RMQCTL_RETRIES: '2'})
     expect(exitCode).toBe(1)
@@ -146,7 +146,7 @@ describe('rabbitmqadmin changes only what was named', () => {
 
   it('does not take a message that it could not write', async () => {
     const {requests, listener} = empty()
-    const port = String(await servers.http(listener))
+    const port = String(await servers.client(listener))
     const get = (file: string) => admin(['-P', port, '-V', 'v', 'get', 'queue=q', `payload_file=${file}`])
     expect(await get('/nonexistent/file')).toMatchObject({
       exitCode: 1,
@@ -163,7 +163,7 @@ describe('rabbitmqadmin keeps bytes', () => {
 
   it('from stdin', async () => {
     const {requests, listener} = api((_, response) => response.writeHead(200, json).end('{"routed":true}'))
-    const port = String(await servers.http(listener))
+    const port = String(await servers.client(listener))
     await admin(['-P', port, '-V', 'v', 'publish', 'routing_key=a'], {}, bytes)
     expect(requests.join()).toContain(`"payload":"${bytes.toString('base64')}"`)
   })
@@ -171,7 +171,7 @@ describe('rabbitmqadmin keeps bytes', () => {
   it('in a file', async () => {
     const message = {payload: bytes.toString('base64'), payload_encoding: 'base64', payload_bytes: 6, exchange: 'e'}
     const {listener} = api((_, response) => response.writeHead(200, json).end(JSON.stringify([message])))
-    const port = String(await servers.http(listener))
+    const port = String(await servers.client(listener))
     const {stdout} = await admin(['-P', port, '-V', 'v', '-f', 'kvp', 'get', 'queue=q', 'payload_file=bytes'])
     expect(readFileSync(join(folder, 'bytes'))).toEqual(bytes)
     expect(stdout).toBe('routing_key="" exchange="e" message_count="" payload_bytes="6" redelivered=""\n')
@@ -180,7 +180,7 @@ describe('rabbitmqadmin keeps bytes', () => {
   it.skipIf(process.platform === 'win32')('of exported definitions, for their owner alone', async () => {
     const definitions = '{"users":[],"a":1.0,"b":12345678901234567890}'
     const {listener} = api((_, response) => response.writeHead(200, json).end(definitions))
-    await admin(['-P', String(await servers.http(listener)), 'export', 'definitions.json'])
+    await admin(['-P', String(await servers.client(listener)), 'export', 'definitions.json'])
     expect(readFileSync(join(folder, 'definitions.json'), 'utf8')).toBe(definitions)
     expect(statSync(join(folder, 'definitions.json')).mode & 0o777).toBe(0o600)
   })

@@ -8,13 +8,13 @@ const {servers, open} = clients()
 /** Returns the bytes of the header X-Reason that a broker of this release gets, as characters up to U+00FF. */
 async function headerOn(release: string, explanation: string) {
   const headers: unknown[] = []
-  const port = await servers.http((request, response) => {
+  const port = await servers.client((request, response) => {
     if (request.method === 'DELETE') headers.push(request.headers['x-reason'])
     response.writeHead(200, json).end(JSON.stringify({node: 'rabbit@one', rabbitmq_version: release}))
   })
-  const http = open(`http://127.0.0.1:${port}`)
-  const reason = await connections.reason(http, explanation)
-  await connections.close(http, 'name', reason)
+  const client = open(`http://127.0.0.1:${port}`)
+  const reason = await connections.reason(client, explanation)
+  await connections.close(client, 'name', reason)
   return {header: headers[0], text: reason.text}
 }
 

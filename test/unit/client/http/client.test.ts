@@ -52,7 +52,7 @@ describe('requests', () => {
 
   it('check the prefix if something is missing below it', async () => {
     const missing = '{"error":"Object Not Found","reason":"Not Found"}'
-    const port = await servers.http(({url = ''}, response) => {
+    const port = await servers.client(({url = ''}, response) => {
       const isThere = /^\/right\/api\/(overview|whoami)/.test(url)
       response.writeHead(isThere ? 200 : 404, json).end(isThere ? '{}' : missing)
     })
@@ -85,26 +85,26 @@ describe('requests', () => {
 
   it('reuse the connection, also for another user', async () => {
     let accepted = 0
-    const port = await servers.http((_request, response) => response.writeHead(200, json).end('{}'))
+    const port = await servers.client((_request, response) => response.writeHead(200, json).end('{}'))
     const proxy = await servers.tcp((socket) => {
       accepted++
       socket.pipe(connect(port, '127.0.0.1')).pipe(socket)
     })
-    const http = open(`http://127.0.0.1:${proxy}`)
-    for (const each of [http, http.as({username: 'a', password: 'b'}), http]) await each.get('/overview')
+    const client = open(`http://127.0.0.1:${proxy}`)
+    for (const each of [client, client.as({username: 'a', password: 'b'}), client]) await each.get('/overview')
     expect(accepted).toBe(1)
   })
 
   it('share their sockets, which all close with the client', async () => {
     const sockets = new Set<unknown>()
-    const port = await servers.http(({socket}, response) => {
+    const port = await servers.client(({socket}, response) => {
       sockets.add(socket)
       socket.once('close', () => sockets.delete(socket))
       response.writeHead(200, json).end('{}')
     })
-    const http = open(`http://127.0.0.1:${port}`)
-    await Promise.all([http.get('/a'), http.get('/b'), http.get('/c')])
-    await http.close()
+    const client = open(`http://127.0.0.1:${port}`)
+    await Promise.all([client.get('/a'), client.get('/b'), client.get('/c')])
+    await client.close()
     await expect.poll(() => sockets.size).toBe(0)
   })
 

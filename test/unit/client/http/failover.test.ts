@@ -33,7 +33,7 @@ const replies =
       arrived.push(`${method} ${name}`)
       response.writeHead(status, headers).end(body)
     }
-    return `http://127.0.0.1:${await servers.http(listener)}`
+    return `http://127.0.0.1:${await servers.client(listener)}`
   }
 
 const behaves =
@@ -89,24 +89,24 @@ describe('several endpoints', () => {
   }
 
   it('are not changed after one has answered', async () => {
-    const http = open(await urls(refuses, good, good))
-    await http.get('/overview')
-    await http.put('/x', {})
-    await http.as({username: 'a', password: 'b'}).get('/x')
+    const client = open(await urls(refuses, good, good))
+    await client.get('/overview')
+    await client.put('/x', {})
+    await client.as({username: 'a', password: 'b'}).get('/x')
     expect(arrived).toEqual(['GET b', 'PUT b', 'GET b'])
-    expect(http.url).toMatch(/^http:\/\/127/)
+    expect(client.url).toMatch(/^http:\/\/127/)
   })
 
   it('are tried again from the beginning if the last one fails', async () => {
     const [a, b] = await urls(good, good)
-    const dying = await servers.http((_request, response) => {
+    const dying = await servers.client((_request, response) => {
       arrived.push('dying')
       if (arrived.length === 1) response.writeHead(200, json).end('{}')
       else response.destroy()
     })
-    const http = open([`http://127.0.0.1:${await findUnusedPort()}`, `http://127.0.0.1:${dying}`, `${a}`, `${b}`])
-    await http.get('/overview')
-    await http.get('/overview')
+    const client = open([`http://127.0.0.1:${await findUnusedPort()}`, `http://127.0.0.1:${dying}`, `${a}`, `${b}`])
+    await client.get('/overview')
+    await client.get('/overview')
     expect(arrived).toEqual(['dying', 'dying', 'GET a'])
   })
 
@@ -155,7 +155,7 @@ describe('the time of several endpoints', () => {
   })
 
   it('is not divided after an endpoint may have received a change', async () => {
-    const slow = await servers.http((_request, response) => {
+    const slow = await servers.client((_request, response) => {
       vi.advanceTimersByTime(700)
       response.end('{}')
     })
@@ -169,7 +169,7 @@ describe('the time of several endpoints', () => {
 
   it('is not divided after an endpoint has begun to answer', async () => {
     const hasBegun = nextDiagnostic('undici:request:headers')
-    const slow = await servers.http(async ({url}, response) => {
+    const slow = await servers.client(async ({url}, response) => {
       if (url?.endsWith('/drips')) {
         response.writeHead(200, json).write('[')
         await hasBegun
@@ -179,9 +179,9 @@ describe('the time of several endpoints', () => {
     })
     const [b = ''] = await urls(good)
     expect(await open([`http://127.0.0.1:${slow}`, b], {timeout: 1}).get('/drips')).toEqual([])
-    const http = open([`http://127.0.0.1:${slow}`, b], {timeout: 1})
-    await http.get('/first')
-    expect(await http.get('/second')).toEqual([])
+    const client = open([`http://127.0.0.1:${slow}`, b], {timeout: 1})
+    await client.get('/first')
+    expect(await client.get('/second')).toEqual([])
     expect(arrived).toEqual([])
   })
 
@@ -197,8 +197,8 @@ describe('the time of several endpoints', () => {
       vi.advanceTimersByTime(600)
     })
     const [next = ''] = await urls(good)
-    const http = open([`https://127.0.0.1:${late}`, next], {timeout: 1, tls: {rejectUnauthorized: false}})
-    await http.put('/x', {})
+    const client = open([`https://127.0.0.1:${late}`, next], {timeout: 1, tls: {rejectUnauthorized: false}})
+    await client.put('/x', {})
 
     const isConnected = nextDiagnostic('undici:client:connected')
     const relay = connect(tls, '127.0.0.1')
@@ -209,7 +209,7 @@ describe('the time of several endpoints', () => {
       .pipe(relay)
       .pipe(waiting)
     await isConnected
-    await http.close()
+    await client.close()
     await isClosed
     expect(arrived).toEqual(['PUT a'])
   })

@@ -15,7 +15,7 @@ const packed = gzipSync(JSON.stringify(value))
  */
 async function compressed(bytes: Uint8Array, limits: {bytes?: number} = {}, host = '0.0.0.0') {
   const asked: unknown[] = []
-  const port = await servers.http((request, response) => {
+  const port = await servers.client((request, response) => {
     asked.push(request.headers['accept-encoding'])
     response.writeHead(200, {...json, 'content-encoding': 'gzip'}).end(bytes)
   })
@@ -24,23 +24,23 @@ async function compressed(bytes: Uint8Array, limits: {bytes?: number} = {}, host
 
 describe('a compressed answer', () => {
   it('is requested and decompressed', async () => {
-    const {http, asked} = await compressed(packed)
-    expect(await http.get('/queues')).toEqual(value)
-    await http.put('/x', value)
+    const {http: client, asked} = await compressed(packed)
+    expect(await client.get('/queues')).toEqual(value)
+    await client.put('/x', value)
     expect(asked).toEqual(['gzip', undefined])
   })
 
   it('is not requested from this machine, where it would be slower', async () => {
     for (const host of ['127.0.0.1', 'localhost']) {
-      const {http, asked} = await compressed(packed, {}, host)
-      expect(await http.get('/queues')).toEqual(value)
+      const {http: client, asked} = await compressed(packed, {}, host)
+      expect(await client.get('/queues')).toEqual(value)
       expect(asked).toEqual([undefined])
     }
   })
 
   it('may contain an error of the broker', async () => {
     const body = gzipSync(JSON.stringify({error: 'bad_request', reason: 'No way'}))
-    const port = await servers.http((_request, response) => {
+    const port = await servers.client((_request, response) => {
       response.writeHead(400, {...json, 'content-encoding': 'gzip'}).end(body)
     })
     expect(await failure(open(`http://127.0.0.1:${port}`).get('/x'))).toMatchObject({status: 400, reason: 'No way'})
@@ -49,8 +49,8 @@ describe('a compressed answer', () => {
   it('is limited by its decompressed size', async () => {
     const bomb = gzipSync(Buffer.alloc(1_000_000, 'x'))
     expect(bomb.length).toBeLessThan(10_000)
-    const {http, asked} = await compressed(bomb, {bytes: 10_000})
-    const error = await failure(http.get('/queues'))
+    const {http: client, asked} = await compressed(bomb, {bytes: 10_000})
+    const error = await failure(client.get('/queues'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.01 MB/)})
     expect(asked).toHaveLength(1)
   })

@@ -90,7 +90,7 @@ describe('TLS', () => {
   })
 
   it('suggests http if the port does not use TLS', async () => {
-    const port = await servers.http((_request, response) => response.end('{}'))
+    const port = await servers.client((_request, response) => response.end('{}'))
     const error = await failure(open(`https://127.0.0.1:${port}`).get('/overview'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/does not speak TLS: try http:/)})
   })

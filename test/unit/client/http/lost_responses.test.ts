@@ -1,7 +1,7 @@
 import type {RequestListener} from 'node:http'
 
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import type {Http} from '../../../../src/client/http/client.js'
+import type {HttpClient} from '../../../../src/client/http/client.js'
 import {finishChange} from '../../../../src/client/http/unknown_outcomes.js'
 import {TimedOut, ToolError, UnknownOutcome} from '../../../../src/lib/errors.js'
 import {fakeClock} from '../../../helpers/clock.js'
@@ -25,11 +25,11 @@ const gateway =
     void response.writeHead(status, {'content-type': 'text/html'}).end('<html>')
 
 /** Opens a client of a server that first loses answers, and then answers every change with `status`. */
-async function openLosing(losses_: RequestListener[], status = 204, more = {}): Promise<Http> {
+async function openLosing(losses_: RequestListener[], status = 204, more = {}): Promise<HttpClient> {
   losses = [...losses_]
   const urls = await Promise.all(
     ['a', 'b'].map(async (name) => {
-      const port = await servers.http((request, response) => {
+      const port = await servers.client((request, response) => {
         arrived.push(`${request.method} ${name}`)
         if (request.method === 'GET') return response.writeHead(200, json).end('{}')
         const lose = losses.shift()
@@ -46,12 +46,12 @@ async function openLosing(losses_: RequestListener[], status = 204, more = {}): 
 describe('a node that is about to stop', () => {
   it('answers 404 to every path, so the next endpoint is asked, and is not taken for a gateway', async () => {
     const unknown = {...json, vary: 'accept-encoding'}
-    const stopping = await servers.http((_request, response) => response.writeHead(404, unknown).end('{"error":"x"}'))
-    const port = await servers.http(({url}, response) =>
+    const stopping = await servers.client((_request, response) => response.writeHead(404, unknown).end('{"error":"x"}'))
+    const port = await servers.client(({url}, response) =>
       response.writeHead(url?.endsWith('whoami%2F') ? 400 : 200, json).end('{}'),
     )
-    const http = open([`http://127.0.0.1:${stopping}`, `http://127.0.0.1:${port}`])
-    expect(await http.delete('/queues/%2F/a')).toBe(200)
+    const client = open([`http://127.0.0.1:${stopping}`, `http://127.0.0.1:${port}`])
+    expect(await client.delete('/queues/%2F/a')).toBe(200)
     expect(await open([`http://127.0.0.1:${stopping}`, `http://127.0.0.1:${port}`]).get('/queues/%2F/a')).toEqual({})
   })
 })
@@ -80,24 +80,24 @@ describe('a change whose answer is lost', () => {
   })
 
   it('is checked first if repeating it could do harm', async () => {
-    const http = await openLosing([drop])
+    const client = await openLosing([drop])
     const looked = (fate: 'done' | 'undone' | 'unknown') => async () => {
-      await http.get('/x')
+      await client.get('/x')
       return fate
     }
-    expect(await http.put('/x', {}, {ifLost: looked('done')})).toBe(201)
+    expect(await client.put('/x', {}, {ifLost: looked('done')})).toBe(201)
     losses = [drop]
-    expect(await http.put('/x', {}, {ifLost: looked('undone')})).toBe(204)
+    expect(await client.put('/x', {}, {ifLost: looked('undone')})).toBe(204)
     losses = [drop]
-    expect(await failure(http.delete('/x', {ifLost: looked('unknown')}))).toBeInstanceOf(UnknownOutcome)
+    expect(await failure(client.delete('/x', {ifLost: looked('unknown')}))).toBeInstanceOf(UnknownOutcome)
     expect(arrived).toEqual(['PUT a', 'GET b', 'PUT b', 'GET a', 'PUT a', 'DELETE a', 'GET b'])
   })
 
-  const doubtful: Array<[string, RequestListener[], (http: Http) => Promise<unknown>, more?: object]> = [
-    ['it is a POST', [drop], (http) => http.post('/x', {})],
-    ['a gateway gave up waiting, so that it may yet come', [gateway(504)], (http) => http.put('/x', {})],
-    ['nothing may be repeated', [drop], (http) => http.put('/x', {}), {retries: 0}],
-    ['the time is over', [() => void vi.advanceTimersByTime(1000)], (http) => http.put('/x', {}), {timeout: 1}],
+  const doubtful: Array<[string, RequestListener[], (client: HttpClient) => Promise<unknown>, more?: object]> = [
+    ['it is a POST', [drop], (client) => client.post('/x', {})],
+    ['a gateway gave up waiting, so that it may yet come', [gateway(504)], (client) => client.put('/x', {})],
+    ['nothing may be repeated', [drop], (client) => client.put('/x', {}), {retries: 0}],
+    ['the time is over', [() => void vi.advanceTimersByTime(1000)], (client) => client.put('/x', {}), {timeout: 1}],
   ]
   for (const [name, lost, change, more] of doubtful) {
     it(`stays in doubt if ${name}`, async () => {

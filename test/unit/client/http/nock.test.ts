@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {expect, it} from 'vitest'
 
-import {Http, path} from '../../../../src/client/http/client.js'
+import {HttpClient, path} from '../../../../src/client/http/client.js'
 import {json} from '../../../helpers/connections.js'
 import {blockNetwork} from '../../../helpers/mocked.js'
 import {settings} from '../../../helpers/settings.js'
@@ -10,8 +10,8 @@ blockNetwork()
 
 it('nock sees the requests of the client', async () => {
   nock('http://mq:15672').get('/api/vhosts/orders%2Feu').reply(200, {name: 'orders/eu'}, json)
-  const http = Http.connect(settings('http://mq:15672'))
-  expect(await http.get(path`/vhosts/${'orders/eu'}`)).toEqual({name: 'orders/eu'})
+  const client = HttpClient.connect(settings('http://mq:15672'))
+  expect(await client.get(path`/vhosts/${'orders/eu'}`)).toEqual({name: 'orders/eu'})
   expect(nock.isDone()).toBe(true)
-  await http.close()
+  await client.close()
 })

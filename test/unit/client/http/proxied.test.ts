@@ -31,16 +31,16 @@ async function proxied(port: number, manner: {status?: number; pair?: ServerOpti
 }
 
 const broker = () =>
-  servers.http(({method, url, headers}, response) => {
+  servers.client(({method, url, headers}, response) => {
     seen.push(`${method} ${url} ${headers.host} ${headers['proxy-authorization'] ?? ''}`.trim())
     response.writeHead(200, json).end('{"node":"x"}')
   })
 
 describe('a request through a proxy', () => {
   it('for http has the whole URL', async () => {
-    const http = open('http://mq.example:15672/prefix', {proxy: await proxied(await broker())})
-    expect(await http.get('/overview', {columns: 'node'})).toEqual({node: 'x'})
-    expect(await http.put('/x', {a: 1})).toBe(200)
+    const client = open('http://mq.example:15672/prefix', {proxy: await proxied(await broker())})
+    expect(await client.get('/overview', {columns: 'node'})).toEqual({node: 'x'})
+    expect(await client.put('/x', {a: 1})).toBe(200)
     expect(seen).toEqual([
       'GET http://mq.example:15672/prefix/api/overview?columns=node as proxyuser',
       'GET /prefix/api/overview?columns=node mq.example:15672',
@@ -56,9 +56,9 @@ describe('a request through a proxy', () => {
     })
     const proxy = await proxied(port)
     const cacert = {value: ca.cert, source: ''}
-    const http = open('https://mq.example:15671', {proxy, tls: await loadTls({cacert, insecure: false})})
-    await http.get('/overview')
-    await http.get('/overview')
+    const client = open('https://mq.example:15671', {proxy, tls: await loadTls({cacert, insecure: false})})
+    await client.get('/overview')
+    await client.get('/overview')
     expect(seen).toEqual(['CONNECT mq.example:15671 as proxyuser', 'GET /api/overview', 'GET /api/overview'])
     const error = await failure(open('https://mq.example:15671', {proxy}).get('/overview'))
     expect(error).toMatchObject({exit: 'config', message: expect.stringMatching(/certificate of .*is not trusted/)})
@@ -165,8 +165,8 @@ describe('a request through a proxy', () => {
   })
 
   it('has the same limits for the answer', async () => {
-    const port = await servers.http((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
-    const http = open('http://mq.example', {proxy: await proxied(port)}, {bytes: 1000})
-    expect((await failure(http.get('/queues'))).message).toMatch(/sent more than 0\.001 MB/)
+    const port = await servers.client((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
+    const client = open('http://mq.example', {proxy: await proxied(port)}, {bytes: 1000})
+    expect((await failure(client.get('/queues'))).message).toMatch(/sent more than 0\.001 MB/)
   })
 })

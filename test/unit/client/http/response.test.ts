@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import type {Http} from '../../../../src/client/http/client.js'
+import type {HttpClient} from '../../../../src/client/http/client.js'
 import {HttpError} from '../../../../src/lib/errors.js'
 import {connections, failure, type Reply} from '../../../helpers/connections.js'
 
@@ -117,46 +117,46 @@ describe('an error of the broker', () => {
 describe('a server that is not the management API', () => {
   const html = {'content-type': 'text/html'}
   const page = '<html>hello</html>'
-  const cases: Array<[string, Reply, (http: Http) => Promise<unknown>, RegExp]> = [
-    ['a page', {headers: html, body: page}, (http) => http.get('/overview'), /not a management API/],
-    ['a page for a PUT', {headers: html, body: page}, (http) => http.put('/x', {}), /not a management API/],
-    ['a page for a DELETE', {headers: html, body: page}, (http) => http.delete('/x'), /not a management API/],
+  const cases: Array<[string, Reply, (client: HttpClient) => Promise<unknown>, RegExp]> = [
+    ['a page', {headers: html, body: page}, (client) => client.get('/overview'), /not a management API/],
+    ['a page for a PUT', {headers: html, body: page}, (client) => client.put('/x', {}), /not a management API/],
+    ['a page for a DELETE', {headers: html, body: page}, (client) => client.delete('/x'), /not a management API/],
     [
       'text',
       {headers: {'content-type': 'text/plain'}, body: 'hello'},
-      (http) => http.get('/overview'),
+      (client) => client.get('/overview'),
       /not a management API/,
     ],
-    ['nothing', {status: 204, headers: {}, body: ''}, (http) => http.get('/overview'), /not a management API/],
+    ['nothing', {status: 204, headers: {}, body: ''}, (client) => client.get('/overview'), /not a management API/],
     [
       'broken JSON',
       {body: '{"s3cret": '},
-      (http) => http.get('/overview'),
+      (client) => client.get('/overview'),
       /answered GET \/api\/overview with broken JSON\.$/,
     ],
     [
       '404 with a page',
       {status: 404, headers: html, body: page},
-      (http) => http.delete('/x'),
+      (client) => client.delete('/x'),
       /404 to DELETE .* path prefix/,
     ],
     [
       '404 to a collection',
       {status: 404, body: '{"error": "Object Not Found", "reason": "Not Found"}'},
-      (http) => http.get('/vhosts', {columns: 'name'}),
+      (client) => client.get('/vhosts', {columns: 'name'}),
       /path prefix/,
     ],
-    ['404 with other JSON', {status: 404, body: '{"message": "no"}'}, (http) => http.get('/x'), /path prefix/],
+    ['404 with other JSON', {status: 404, body: '{"message": "no"}'}, (client) => client.get('/x'), /path prefix/],
     [
       '404 to the overview',
       {status: 404, body: '{"error": "Object Not Found", "reason": "Not Found"}'},
-      (http) => http.get('/overview'),
+      (client) => client.get('/overview'),
       /path prefix/,
     ],
     [
       'a port that wants TLS',
       {status: 400, headers: html, body: 'Client sent an HTTP request to an HTTPS server.'},
-      (http) => http.get('/x'),
+      (client) => client.get('/x'),
       /try https/,
     ],
   ]

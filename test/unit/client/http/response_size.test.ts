@@ -17,7 +17,7 @@ function long(part: string): Buffer {
 const between = (start: string, middle: Buffer, end: string) => Buffer.concat([gzipSync(start), middle, gzipSync(end)])
 
 async function answering(body: Buffer, status = 200) {
-  const port = await servers.http((_request, response) => {
+  const port = await servers.client((_request, response) => {
     response.writeHead(status, {...json, 'content-encoding': 'gzip'}).end(body)
   })
   return open(`http://127.0.0.1:${port}`)
@@ -59,8 +59,8 @@ describe('an answer', () => {
     const rates = Object.fromEntries(Array.from({length: 20}, (_, n) => [`messages_${n}_details`, {rate: 0.5}]))
     const numbers = Object.fromEntries(Array.from({length: 40}, (_, n) => [`message_bytes_${n}`, n]))
     const queues = Array.from({length: 20_000}, (_, n) => ({name: `queue ${n}`, arguments: {}, ...rates, ...numbers}))
-    const http = await answering(gzipSync(JSON.stringify(queues), {level: 1}))
-    expect(await http.list('/queues')).toHaveLength(queues.length)
+    const client = await answering(gzipSync(JSON.stringify(queues), {level: 1}))
+    expect(await client.list('/queues')).toHaveLength(queues.length)
   })
 
   it('may have a reason that is nested too deeply, which is left out', async () => {

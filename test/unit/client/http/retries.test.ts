@@ -23,7 +23,7 @@ async function flaky(failures: number, fail: RequestListener): Promise<string> {
     if (times.length <= failures) fail(request, response)
     else response.writeHead(200, json).end('{}')
   }
-  return `http://127.0.0.1:${await servers.http(listener)}`
+  return `http://127.0.0.1:${await servers.client(listener)}`
 }
 
 const replies =
@@ -78,10 +78,10 @@ describe('retries', () => {
 
   it('repeat a change if nobody listened, on all endpoints in turn', async () => {
     const [first, second] = [await findUnusedPort(), await findUnusedPort()]
-    const http = open([`http://127.0.0.1:${first}`, `http://127.0.0.1:${second}`], {retries: 5})
-    setTimeout(() => void servers.http((_request, response) => void response.writeHead(201).end(), second), 100)
-    expect(await http.put('/x', {})).toBe(201)
-    expect(http.url).toBe(`http://127.0.0.1:${second}`)
+    const client = open([`http://127.0.0.1:${first}`, `http://127.0.0.1:${second}`], {retries: 5})
+    setTimeout(() => void servers.client((_request, response) => void response.writeHead(201).end(), second), 100)
+    expect(await client.put('/x', {})).toBe(201)
+    expect(client.url).toBe(`http://127.0.0.1:${second}`)
   })
 
   it.each([
@@ -102,7 +102,7 @@ describe('retries', () => {
 
   it('do not repeat a request that timed out', async () => {
     const silent: RequestListener = () => void times.push(0)
-    const port = await servers.http(silent)
+    const port = await servers.client(silent)
     const error = await failure(open(`http://127.0.0.1:${port}`, {retries: 2}, {idleMs: 200}).get('/x'))
     expect(error).toMatchObject({exit: 'temporary', limit: 'idle'})
     expect(times).toEqual([0])

@@ -26,12 +26,12 @@ describe('a connection', () => {
     const answers = `${head}content-length: 2\r\nconnection: close\r\n\r\n[]`
     let count = 0
     const port = await servers.tcp((socket) => socket.once('data', () => socket.end(count++ === 0 ? answers : '')))
-    const http = open(`http://127.0.0.1:${port}`)
-    expect(await http.get('/overview')).toEqual([])
+    const client = open(`http://127.0.0.1:${port}`)
+    expect(await client.get('/overview')).toEqual([])
     const stopped = /(without an answer|refused the connection): it answered before, so the broker .* may have stopped/
-    expect((await failure(http.get('/overview'))).message).toMatch(stopped)
+    expect((await failure(client.get('/overview'))).message).toMatch(stopped)
     await servers.close()
-    expect((await failure(http.get('/overview'))).message).toMatch(stopped)
+    expect((await failure(client.get('/overview'))).message).toMatch(stopped)
   })
 
   it('to an unknown host names the host', async () => {
@@ -100,16 +100,16 @@ describe('a connection', () => {
         socket.once('data', () => requests++)
         behave(socket)
       })
-      const http = open(`http://127.0.0.1:${port}`)
-      const error = await failure(http.get('/overview'))
+      const client = open(`http://127.0.0.1:${port}`)
+      const error = await failure(client.get('/overview'))
       expect(error.exit).toBe('unavailable')
       expect(error.message).toMatch(message)
       expect(requests).toBe(1)
       expect(error.message).not.toContain('was sent')
       const isWhole = /JSON/.test(error.message)
-      if (isWhole) await http.put('/vhosts/a', {})
+      if (isWhole) await client.put('/vhosts/a', {})
       else {
-        expect((await failure(http.put('/vhosts/a', {}))).message).toMatch(
+        expect((await failure(client.put('/vhosts/a', {}))).message).toMatch(
           / PUT \/api\/vhosts\/a was sent but not answered, so it may have taken effect\.$/,
         )
       }
@@ -118,7 +118,7 @@ describe('a connection', () => {
   }
 
   it('with an answer beyond the limit is an error', async () => {
-    const port = await servers.http((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
+    const port = await servers.client((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
     const error = await failure(open(`http://127.0.0.1:${port}`, {}, {bytes: 1000}).get('/queues'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.001 MB/)})
   })
@@ -127,17 +127,17 @@ describe('a connection', () => {
 describe('the time', () => {
   it('of --timeout limits all requests together', async () => {
     fakeClock()
-    const port = await servers.http((_request, response) => {
+    const port = await servers.client((_request, response) => {
       vi.advanceTimersByTime(600)
       response.end('{}')
     })
-    const http = open(`http://127.0.0.1:${port}`, {timeout: 1})
-    await http.get('/overview')
-    const error = await failure(http.as({username: 'a', password: 'b'}).get('/overview'))
+    const client = open(`http://127.0.0.1:${port}`, {timeout: 1})
+    await client.get('/overview')
+    const error = await failure(client.as({username: 'a', password: 'b'}).get('/overview'))
     expect(error).toBeInstanceOf(TimedOut)
     expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
     expect(error.message).toMatch(/did not answer within 1 seconds?\.$/)
-    expect(await failure(http.get('/overview'))).toBeInstanceOf(TimedOut)
+    expect(await failure(client.get('/overview'))).toBeInstanceOf(TimedOut)
   })
 
   it('of --timeout also ends an answer that arrives slowly', async () => {
@@ -161,7 +161,7 @@ describe('the time', () => {
   })
 
   it('is unlimited if a timer cannot hold it', async () => {
-    const port = await servers.http((_request, response) => response.end('{}'))
+    const port = await servers.client((_request, response) => response.end('{}'))
     expect(await open(`http://127.0.0.1:${port}`, {timeout: 1e10}).get('/overview')).toEqual({})
   })
 

@@ -4,7 +4,7 @@ import {syncBuiltinESMExports} from 'node:module'
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import type {Message} from '../../../../src/client/api/messages.js'
-import {Http} from '../../../../src/client/http/client.js'
+import {HttpClient} from '../../../../src/client/http/client.js'
 import {withdraw} from '../../../../src/operations/messages/backup/backup.js'
 import {Restoration} from '../../../../src/operations/messages/backup/restore.js'
 import {fakeClock} from '../../../helpers/clock.js'
@@ -16,12 +16,12 @@ import {settings} from '../../../helpers/settings.js'
 mockNetwork()
 
 let broker: FakeBroker
-let http: Http
+let client: HttpClient
 beforeEach(() => {
   fakeClock()
   broker = new FakeBroker()
-  http = Http.connect(settings(origin))
-  return () => http.close()
+  client = HttpClient.connect(settings(origin))
+  return () => client.close()
 })
 
 describe('a backup to a file', () => {
@@ -45,7 +45,7 @@ describe('a backup to a file', () => {
     })
 
     const print = async () => void events.push('print')
-    await withdraw(http, {
+    await withdraw(client, {
       vhost: '/',
       name: 'orders',
       count: 1,
@@ -70,7 +70,7 @@ describe('a restore', () => {
   })
 
   async function restore(...messages: Message[]): Promise<void> {
-    const restoration = new Restoration(http, '/', false)
+    const restoration = new Restoration(client, '/', false)
     try {
       for (const each of messages) await restoration.publish('orders', each)
     } finally {

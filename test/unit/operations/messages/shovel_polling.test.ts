@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {Http} from '../../../../src/client/http/client.js'
+import {HttpClient} from '../../../../src/client/http/client.js'
 import {count} from '../../../../src/operations/messages/move/counts.js'
 import {StillMoving} from '../../../../src/operations/messages/move/route.js'
 import {follow} from '../../../../src/operations/messages/move/shovel.js'
@@ -12,15 +12,15 @@ import {settings} from '../../../helpers/settings.js'
 mockNetwork()
 
 let broker: FakeBroker
-let http: Http
+let client: HttpClient
 beforeEach(() => {
   fakeClock()
   broker = new FakeBroker()
-  http = Http.connect(settings(origin))
+  client = HttpClient.connect(settings(origin))
   queue = broker.addQueue('source', numbered(3))
   broker.shovels.set('shovel', {})
   start = Date.now()
-  return () => http.close()
+  return () => client.close()
 })
 
 let queue: FakeQueue
@@ -34,8 +34,8 @@ const onPoll = (hook: Parameters<FakeBroker['on']>[1]) => broker.on(/^GET /, hoo
 
 async function followShovel({isOver = (): boolean => false, watch = (_ready: number) => {}} = {}) {
   const source = {vhost: '/', name: 'source'}
-  const before = await count(http, source)
-  return follow(http, {vhost: '/', name: 'shovel'}, {source, before, watch, isOver})
+  const before = await count(client, source)
+  return follow(client, {vhost: '/', name: 'shovel'}, {source, before, watch, isOver})
 }
 
 describe('the loop that polls a shovel', () => {

@@ -8,7 +8,7 @@ const {servers, open} = connections()
 it('notes of a run are written again after a failure', async () => {
   let mayWrite = true
   let name = ''
-  const port = await servers.http(({method, url = ''}, response) => {
+  const port = await servers.client(({method, url = ''}, response) => {
     const [, parameter] = /global-parameters\/(.+)$/.exec(url) ?? []
     if (method === 'GET') return response.writeHead(200, json).end(JSON.stringify(name ? [{name, value: {}}] : []))
     if (method === 'PUT' && parameter) name = parameter

@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
-import {Http} from '../../../../src/client/http/client.js'
+import {HttpClient} from '../../../../src/client/http/client.js'
 import {Lease, waitForEnd} from '../../../../src/operations/recreate/lease.js'
 import {Overtaken} from '../../../../src/operations/recreate/rollback.js'
 import {fakeClock} from '../../../helpers/clock.js'
@@ -11,12 +11,12 @@ import {settings} from '../../../helpers/settings.js'
 mockNetwork()
 
 let broker: FakeBroker
-let http: Http
+let client: HttpClient
 beforeEach(() => {
   fakeClock()
   broker = new FakeBroker()
-  http = Http.connect(settings(origin))
-  return () => http.close()
+  client = HttpClient.connect(settings(origin))
+  return () => client.close()
 })
 
 const place = {vhost: '/', name: 'lease'}
@@ -27,7 +27,7 @@ const suspend = (ms: number) => vi.setSystemTime(Date.now() + ms)
 
 /** @param otherOwner the run that has written the journal last, if it is not this one */
 async function takeLease(otherOwner?: number): Promise<Lease> {
-  const lease: Lease = await Lease.take(http, place, async () => otherOwner ?? lease.owner)
+  const lease: Lease = await Lease.take(client, place, async () => otherOwner ?? lease.owner)
   return lease
 }
 
@@ -63,7 +63,7 @@ describe('a lease', () => {
   it('is lost if another run has written the journal during a suspension, so that no change is sent', async () => {
     const lease = await takeLease(0)
     suspend(5001)
-    await expect(http.guardedBy(lease.expectHeld).delete('/queues/%2F/orders')).rejects.toThrow(Overtaken)
+    await expect(client.guardedBy(lease.expectHeld).delete('/queues/%2F/orders')).rejects.toThrow(Overtaken)
     expect(broker.writes).toEqual([renewal, renewal])
   })
 
@@ -94,12 +94,12 @@ describe('the lease of another run', () => {
     broker.on(/^GET /, () => {
       if (Date.now() >= expiry) broker.queues.clear()
     })
-    await waitForEnd(http, place)
+    await waitForEnd(client, place)
     expect(Date.now()).toBe(expiry)
   })
 
   it('causes exit code 75 if that run keeps renewing it', async () => {
     broker.addQueue('lease')
-    await expect(waitForEnd(http, place)).rejects.toMatchObject({exit: 'temporary'})
+    await expect(waitForEnd(client, place)).rejects.toMatchObject({exit: 'temporary'})
   })
 })

@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {Http} from '../../../../src/client/http/client.js'
+import {HttpClient} from '../../../../src/client/http/client.js'
 import type {ToolError} from '../../../../src/lib/errors.js'
 import {finishLeft, replaceAll} from '../../../../src/operations/recreate/index.js'
 import {holderOf, type Item} from '../../../../src/operations/recreate/item.js'
@@ -13,15 +13,15 @@ import {settings} from '../../../helpers/settings.js'
 mockNetwork()
 
 let broker: FakeBroker
-let http: Http
+let client: HttpClient
 beforeEach(() => {
   fakeClock()
   broker = new FakeBroker()
-  http = Http.connect(settings(origin))
+  client = HttpClient.connect(settings(origin))
   broker.addExchange('events', 'direct')
   broker.addQueue('orders', numbered(3), classic)
   broker.bind('events', 'orders', 'paid')
-  return () => http.close()
+  return () => client.close()
 })
 
 type Arguments = Item['to']['arguments']
@@ -42,7 +42,7 @@ const queueItem = (from: Arguments, to: Arguments): Item => ({
 /** @returns the error of the item, if it was not replaced */
 async function replace(item: Item): Promise<ToolError | undefined> {
   let failure: ToolError | undefined
-  await replaceAll(http, [item], {
+  await replaceAll(client, [item], {
     done: (_, error) => {
       failure = error
     },
@@ -126,7 +126,7 @@ describe('replacing a queue', () => {
     expect(['orders', holder].map(broker.payloadsOf)).toEqual([undefined, all])
 
     isFailing = false
-    expect(await finishLeft(http)).toBe(true)
+    expect(await finishLeft(client)).toBe(true)
     expectQueue(quorum)
   })
 
