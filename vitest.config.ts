@@ -14,7 +14,7 @@ const common = {
 /** The options of the projects that need only Node.js. */
 const withoutBroker = {
   ...common,
-  setupFiles: ['test/helpers/with_resolvers.ts', 'test/helpers/reset_output.ts'],
+  setupFiles: ['test/helpers/with_resolvers.ts'],
   // There are many small files, so they share a process and the modules that they import.
   isolate: false,
   hookTimeout: 60_000,

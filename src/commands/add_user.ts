@@ -7,7 +7,6 @@ import * as users from '../client/api/users.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {isBase64, readPassword} from '../output/prompt.js'
-import {isForPeople, stdout} from '../output/streams.js'
 
 const remarkOf = (tool: string) =>
   `Done. Don't forget to grant the user permissions to some virtual hosts! See '${tool} help set_permissions' to learn more.`
@@ -47,7 +46,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
 
   protected override async perform() {
     await users.create(this.client, this.args.username, await this.password())
-    const remark = remarkOf(isForPeople(stdout()) ? 'rmqctl' : 'rabbitmqctl')
+    const remark = remarkOf(this.io.stdout.isInteractive ? 'rmqctl' : 'rabbitmqctl')
     if (this.wantsObject) return termMap({message: remark, node: await this.nodeForResult(), status: 'ok'})
     return this.isQuiet ? undefined : remark
   }
@@ -55,7 +54,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
   private async password(): Promise<users.Password> {
     const isHashed = this.flags['pre-hashed-password']
     const prompt = isHashed ? 'Hashed and salted password: ' : 'Password: '
-    const password = this.args.password ?? (await readPassword(prompt, this.isQuiet))
+    const password = this.args.password ?? (await readPassword(this.context, prompt, this.isQuiet))
     if (password === undefined) throw missingPassword('dataError')
     if (!isHashed) return {password}
     if (!isBase64(password)) throw new ToolError(badHash, 'dataError', {layout: 'block'})

@@ -5,7 +5,6 @@ import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {expectSame} from '../operations/definitions/apply/expected_plan.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
-import {isForPeople, stdout} from '../output/streams.js'
 
 export default class Apply extends PlanCommand<typeof Apply> {
   static override summary = 'Make the broker match definitions files'
@@ -46,16 +45,16 @@ export default class Apply extends PlanCommand<typeof Apply> {
 
   protected override compare() {
     const {vhost, override: overrides} = this.flags
-    const options = {vhost: this.askedVhost, defaultVhost: vhost, overrides}
+    const options = {context: this.context, vhost: this.askedVhost, defaultVhost: vhost, overrides}
     return Comparison.make(this.client, this.args.file as unknown as string[], options, reachOf(this.flags))
   }
 
   protected override banner() {
-    if (!isForPeople(stdout())) return undefined
+    if (!this.io.stdout.isInteractive) return undefined
     return this.flags['dry-run'] ? 'Planning changes ...' : 'Applying definitions ...'
   }
 
   protected override async review() {
-    if (this.flags.expect !== undefined) await expectSame(await readText(this.flags.expect), this.comparison)
+    if (this.flags.expect !== undefined) await expectSame(await readText(this.io, this.flags.expect), this.comparison)
   }
 }

@@ -31,7 +31,7 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
 
   protected override async perform() {
     const {username} = this.args
-    const password = this.args.password ?? (await readPassword('Password: ', this.isQuiet))
+    const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
     if (password === undefined) throw missingPassword('software')
     if (await users.authenticates(this.client, username, password)) return 'Success'
     const reason = password === '' ? blank : '- invalid credentials'

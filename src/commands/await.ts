@@ -13,7 +13,6 @@ import {indexOfArgument} from '../cli/parser/tokenize.js'
 import {readValues} from '../cli/parser/values.js'
 import {resolveSettings} from '../config/resolve.js'
 import {AlreadyReported, UsageError} from '../lib/errors.js'
-import {print, remark} from '../output/streams.js'
 
 const defaultSeconds = 300
 
@@ -43,27 +42,28 @@ export default class Await extends BaseCommand<typeof Await> {
   }
 
   protected override async work() {
+    const {context} = this
     const {words} = this.invocation
     // Options may stand before `await` itself.
     const repeated = words.toSpliced(await indexOfArgument(words, 0, globals), 1)
-    const found = await findCommand(repeated, this.invocation)
+    const found = await findCommand(context, repeated, this.invocation)
     const {command, name} = found
     if (!command) throw new UsageError(`there is no command '${nameWithoutSecrets(name, repeated)}'`)
-    const Class = await loadCommand(command.id)
+    const Class = await loadCommand(found.manifest, command.id)
     try {
-      const invocation = await readOptions(found, Class)
-      if (invocation.options.get('help') === true) return await printHelp(invocation)
+      const invocation = await readOptions(found, Class, context.env)
+      if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
       if (!isQuestion(command.id, Class)) throw new UsageError(`await repeats only checks and lists, not ${name}`)
       if (invocation.options.has('watch')) throw new UsageError('--watch has no end, so await cannot repeat it')
       const {flags} = await readValues(invocation, Class)
-      const {timeout = defaultSeconds} = await resolveSettings(flags, process.env)
-      const {out, err} = await repeatUntilPassed(Class, invocation, timeout, (reason) => {
+      const {timeout = defaultSeconds} = await resolveSettings(flags, this.context)
+      const {stdout, stderr} = await repeatUntilPassed(Class, {invocation, context}, timeout, (reason) => {
         this.obstacle = reason
       })
-      print(out)
-      if (err !== '') remark(err.trimEnd())
+      this.io.print(stdout)
+      if (stderr !== '') this.io.warn(stderr.trimEnd())
     } catch (error) {
-      throw new AlreadyReported(await reportError(error, found))
+      throw new AlreadyReported(await reportError(context, error, found))
     }
   }
 }

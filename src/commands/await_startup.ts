@@ -28,7 +28,7 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
 
   protected override async perform() {
     const missing = () => startup.findObstacle(this.client, this.flags.node)
-    if (this.flags.timeout !== 0) await waitFor(missing)
+    if (this.flags.timeout !== 0) await waitFor(this.io, missing)
     else if (await missing()) throw this.timeoutError()
   }
 }

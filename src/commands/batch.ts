@@ -7,9 +7,6 @@ import {Printer, summarizeFailures, toRow} from '../cli/runners/batch/results.js
 import {runAll} from '../cli/runners/batch/schedule.js'
 import {exitCodes} from '../lib/errors.js'
 
-import {Interrupt} from '../output/signals.js'
-import {complain, isForPeople, printLine, remark, stderr, stdout, writeBytes, writeRedacted} from '../output/streams.js'
-
 export default class Batch extends BrokerCommand<typeof Batch> {
   static override isOwn = true
   static override summary = 'Run the commands in a file, one per line, in one process'
@@ -41,10 +38,17 @@ export default class Batch extends BrokerCommand<typeof Batch> {
 
   protected override async prepare() {
     await super.prepare()
-    const {invocation, client, flags, rehearsal} = this
+    const {invocation, context, client, flags, rehearsal} = this
     if (!this.settings) return
     const {settings} = this
-    this.jobs = await prepareJobs(await readBatch(this.args.file), {invocation, client, settings, rehearsal, ...flags})
+    this.jobs = await prepareJobs(await readBatch(this.io, this.args.file), {
+      invocation,
+      context,
+      client,
+      settings,
+      rehearsal,
+      ...flags,
+    })
   }
 
   protected override banner() {
@@ -60,14 +64,16 @@ export default class Batch extends BrokerCommand<typeof Batch> {
   protected override async work() {
     const {jobs, flags} = this
     const isText = flags.formatter === undefined
-    const isBrief = isText && isForPeople(stdout())
-    const writers = {out: writeBytes, err: (text: string) => writeRedacted(stderr(), text)}
-    const printer = new Printer(jobs, writers, isBrief)
-    const interrupt = new Interrupt(() => remark('Waiting for the running commands. Interrupt again to stop at once.'))
+    const isBrief = isText && this.io.stdout.isInteractive
+    const printer = new Printer(jobs, this.io, isBrief)
+    const {shutdown, signal} = this.context
+    const stopDeferring = shutdown.defer(() =>
+      this.io.warn('Waiting for the running commands. Interrupt again to stop at once.'),
+    )
     let hasFailed = false
     await runAll(
       jobs,
-      {parallel: flags.parallel, mayStart: () => !interrupt.name && (flags['keep-going'] || !hasFailed)},
+      {parallel: flags.parallel, mayStart: () => !signal.aborted && (flags['keep-going'] || !hasFailed)},
       async (job) => {
         await job.run()
         hasFailed ||= job.exitCode !== exitCodes.success
@@ -76,11 +82,11 @@ export default class Batch extends BrokerCommand<typeof Batch> {
     )
     if (isText) printer.flush()
     else await this.printRedactedRows(jobs.map(toRow))
-    if (isBrief && !this.isQuiet) printLine(this.progress())
-    interrupt.release()
-    const failure = summarizeFailures(jobs, interrupt.name && `stopped by ${interrupt.name}`)
-    if (failure && interrupt.name) complain(failure.report)
-    interrupt.end()
+    if (isBrief && !this.isQuiet) this.io.log(this.progress())
+    stopDeferring()
+    const failure = summarizeFailures(jobs, signal.aborted ? `stopped by ${signal.reason}` : undefined)
+    if (failure && signal.aborted) this.io.error(failure.report)
+    shutdown.reraise()
     if (failure) throw failure
   }
 }

@@ -26,7 +26,7 @@ export default class ChangePassword extends ActionCommand<typeof ChangePassword>
   }
 
   protected override async perform() {
-    const password = this.args.password ?? (await readPassword('Password: ', this.isQuiet))
+    const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
     if (password === undefined) throw missingPassword('software')
     await this.prefetchNode()
     await users.setPassword(this.client, this.args.username, {password})

@@ -15,7 +15,7 @@ import {examineUpgrade} from '../operations/diagnostics/upgrade/index.js'
 import {type Facts, readFacts} from '../operations/diagnostics/upgrade/read.js'
 import {findNext, findPath, isKnown, knownSeries, oldestSeries} from '../operations/diagnostics/upgrade/versions.js'
 import {fromJson} from '../output/columns.js'
-import {stdout} from '../output/streams.js'
+import type {Context} from '../output/context.js'
 
 /** The levels of what must be repaired before the upgrade. */
 const serious = new Set(['stops', 'breaks'])
@@ -69,12 +69,12 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
   protected override async work() {
     const {file} = this.flags
     const cluster = file ?? (await overview.clusterName(this.client))
-    const facts = file === undefined ? await readFacts(this.client) : await readFile(file)
+    const facts = file === undefined ? await readFacts(this.client) : await readFile(this.context, file)
     const to = this.args.release ?? findNext(facts.from) ?? facts.from
     const upgrade = {...facts, to, path: findPath(facts.from, to)}
     const findings = withOptions(examineUpgrade(upgrade), connectionWords(this.invocation.options))
     const repairs = findings.filter(({level}) => serious.has(level)).length
-    const text = findingsText(findings, styleFor(stdout(), this.flags.verbose))
+    const text = findingsText(findings, styleFor(this.io.stdout, this.flags.verbose))
     const end = repairs === 0 ? endOf(upgrade, findings) : ''
     await this.printResultAs({
       text: `${headingOf(cluster, upgrade)}\n\n${text}${end}${this.adviceOnWholeWay(facts.from)}`,
@@ -106,8 +106,8 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
   }
 }
 
-async function readFile(file: string): Promise<Facts> {
-  const {release, ...snapshot} = await readSnapshot([file], oldestSeries)
+async function readFile(context: Context, file: string): Promise<Facts> {
+  const {release, ...snapshot} = await readSnapshot(context, [file], oldestSeries)
   return {
     cluster: new Cluster({...snapshot, release}),
     from: release,

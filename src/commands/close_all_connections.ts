@@ -5,7 +5,6 @@ import {adaptReason} from '../cli/flags/close_reason.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as connections from '../client/api/connections.js'
 import * as session from '../client/api/session.js'
-import {remark} from '../output/streams.js'
 
 export default class CloseAllConnections extends ActionCommand<typeof CloseAllConnections> {
   static override summary = 'Close all connections in a virtual host or to a node'
@@ -63,7 +62,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     // The note is no reason to fail after the connections were closed.
     const user = await session.whoami(this.client).catch(() => undefined)
     if (user && !session.seesAll(user))
-      remark(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
+      this.io.warn(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
     return this.withNode(`Closed ${chosen.length} connections`)
   }
 }

@@ -7,7 +7,6 @@ import {amqpColumns} from '../cli/views/connections.js'
 import {ConnectionNotFound} from '../client/api/broker_errors.js'
 import * as connections from '../client/api/connections.js'
 import {ToolError} from '../lib/errors.js'
-import {remark} from '../output/streams.js'
 
 /**
  * Such as `<rabbit@mq1.1700000000.812.0>`: what rabbitmqctl prints, and the name of the broker's internal connections.
@@ -92,7 +91,9 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
         'dataError',
       )
     if (first !== undefined && cutOff.test(this.args.name))
-      remark('Note: your shell took the > in the name for a redirection, and made a file. Put the name in quotes.')
+      this.io.warn(
+        'Note: your shell took the > in the name for a redirection, and made a file. Put the name in quotes.',
+      )
     return first
   }
 }

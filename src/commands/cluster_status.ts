@@ -26,6 +26,6 @@ export default class ClusterStatus extends NodeCommand<typeof ClusterStatus> {
   protected override async work() {
     const report = new ClusterReport(await cluster.getStatus(this.client))
     if (report.gaps.length > 0) await this.preferNodeTool(describeGaps(report))
-    await printReport(report, this.formatterName, (term) => this.printValue(term))
+    await printReport(this.io, report, this.formatterName, (term) => this.printValue(term))
   }
 }

@@ -5,7 +5,6 @@ import {BaseCommand} from '../cli/base/base.js'
 import {type Shell, scripts} from '../cli/completion/scripts.js'
 import {toolNamed} from '../cli/parser/tools.js'
 import {UsageError} from '../lib/errors.js'
-import {print} from '../output/streams.js'
 
 export default class Completion extends BaseCommand<typeof Completion> {
   static override isOwn = true
@@ -36,6 +35,6 @@ export default class Completion extends BaseCommand<typeof Completion> {
   }
 
   protected override async work() {
-    print(scripts[this.args.shell as Shell](this.flags.for ?? 'rmqctl'))
+    this.io.print(scripts[this.args.shell as Shell](this.flags.for ?? 'rmqctl'))
   }
 }

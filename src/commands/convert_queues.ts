@@ -8,7 +8,6 @@ import {UsageError} from '../lib/errors.js'
 import {toWanted} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {toQuorumQueues} from '../operations/definitions/plan/conversion.js'
-import {isForPeople, stdout} from '../output/streams.js'
 
 export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
   static override summary = 'Turn classic queues into quorum queues, with their messages'
@@ -65,12 +64,12 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
       isMatch: readMatch(flags.match),
       ignoresClients: flags['ignore-clients'],
     })
-    const wanted = await toWanted('the plan', definitions, {defaultVhost: flags.vhost})
+    const wanted = await toWanted('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
     return Comparison.of(client, {...wanted, notes})
   }
 
   protected override banner() {
-    if (!isForPeople(stdout())) return undefined
+    if (!this.io.stdout.isInteractive) return undefined
     return this.flags['dry-run'] ? 'Planning changes ...' : 'Converting queues ...'
   }
 }

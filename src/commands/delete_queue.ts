@@ -11,7 +11,6 @@ import {AmqpError, QueueNotFound} from '../client/api/broker_errors.js'
 import {QueueUnavailable} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
 import {HttpError, UsageError} from '../lib/errors.js'
-import {complain} from '../output/streams.js'
 
 const wordings = {'if-empty': 'if queue is empty', 'if-unused': 'if queue is unused'}
 
@@ -64,7 +63,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
       return `Queue was successfully deleted${ready === undefined ? '' : ` with ${ready} ready messages`}`
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
-        complain('Note: the management API cannot force a deletion: set --via to do so.')
+        this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
       throw await toDeletionError(this.client, error)
     }
   }

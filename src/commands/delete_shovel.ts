@@ -7,7 +7,6 @@ import {ShovelNotFound} from '../client/api/broker_errors.js'
 import * as overview from '../client/api/overview.js'
 import * as shovels from '../client/api/shovels.js'
 import {HttpError, ToolError} from '../lib/errors.js'
-import {complain} from '../output/streams.js'
 
 export default class DeleteShovel extends BrokerCommand<typeof DeleteShovel> {
   static override summary = 'Delete a dynamic shovel'
@@ -35,7 +34,7 @@ export default class DeleteShovel extends BrokerCommand<typeof DeleteShovel> {
       await shovels.remove(this.client, vhost, this.args.name)
     } catch (error) {
       if (force && HttpError.is(error, 400, 401, 403))
-        complain('Note: the management API cannot force a deletion: set --via to do so.')
+        this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
       const isNew = (await overview.majorRelease(this.client)) >= 4
       throw new ToolError(shovelNotFound(await this.node(), vhost, isNew), 'unavailable', {layout: 'block'})

@@ -9,7 +9,7 @@ import {describeQueue} from '../operations/diagnostics/queue.js'
 import {descriptionObject, descriptionText} from '../operations/diagnostics/queue_text.js'
 import {styleFor} from '../operations/diagnostics/text.js'
 import {fromJson} from '../output/columns.js'
-import {bold, remark, stdout} from '../output/streams.js'
+import {bold} from '../output/io.js'
 
 export default class DescribeQueue extends BrokerCommand<typeof DescribeQueue> {
   static override isOwn = true
@@ -35,11 +35,11 @@ export default class DescribeQueue extends BrokerCommand<typeof DescribeQueue> {
     const found = {...description, findings: withOptions(description.findings, options)}
     const object = descriptionObject(found)
     await this.printResultAs({
-      text: descriptionText(found, {...styleFor(stdout(), true), bold: bold(stdout())}),
+      text: descriptionText(found, {...styleFor(this.io.stdout, true), bold: bold(this.io.stdout)}),
       object: fromJson(object),
       rows: [Object.entries(object).map(([name, value]) => [name, fromJson(value)])],
     })
     if (snapshot.hidden.length > 0)
-      remark(`\nNot looked at, since the user may not see them: ${snapshot.hidden.join(', ')}.`)
+      this.io.warn(`\nNot looked at, since the user may not see them: ${snapshot.hidden.join(', ')}.`)
   }
 }

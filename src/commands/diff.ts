@@ -3,8 +3,8 @@ import * as Flags from '@oclif/core/flags'
 import {BrokerCommand} from '../cli/base/broker.js'
 import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
-import {HttpClient} from '../client/http/client.js'
 import {resolveCluster} from '../config/clusters.js'
+import {connect} from '../config/connect.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {asExport} from '../operations/definitions/apply/undo.js'
 import {toWanted} from '../operations/definitions/load/reader.js'
@@ -15,7 +15,6 @@ import {Only} from '../operations/definitions/plan/only.js'
 import {planResult} from '../operations/definitions/report/output.js'
 import {needsOf} from '../operations/definitions/report/report.js'
 import {listLeft} from '../operations/recreate/journal.js'
-import {isForPeople, remark, stdout} from '../output/streams.js'
 
 export default class Diff extends BrokerCommand<typeof Diff> {
   static override isOwn = true
@@ -61,15 +60,15 @@ export default class Diff extends BrokerCommand<typeof Diff> {
 
   protected override findSettings() {
     const {to} = this.flags
-    return to === undefined ? super.findSettings() : resolveCluster(to, this.flags, process.env)
+    return to === undefined ? super.findSettings() : resolveCluster(to, this.flags, this.context)
   }
 
   /** Of two brokers, it also shows what only the second one has. */
   private async compare(): Promise<Comparison> {
     const {flags, client, askedVhost} = this
-    const options = {vhost: askedVhost, defaultVhost: flags.vhost, overrides: flags.override}
+    const options = {context: this.context, vhost: askedVhost, defaultVhost: flags.vhost, overrides: flags.override}
     if (flags.from === undefined) return Comparison.make(client, this.files, options, reachOf(flags))
-    const other = HttpClient.connect(await resolveCluster(flags.from, {...flags, vhost: undefined}, process.env), {
+    const other = connect(this.io, await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context), {
       idleMs: 0,
     })
     try {
@@ -82,26 +81,28 @@ export default class Diff extends BrokerCommand<typeof Diff> {
   }
 
   protected override banner() {
-    return isForPeople(stdout()) ? `Comparing definitions with ${this.brokerName} ...` : undefined
+    return this.io.stdout.isInteractive ? `Comparing definitions with ${this.brokerName} ...` : undefined
   }
 
   protected override async work() {
     const {flags, client} = this
     const comparison = await this.compare()
     const {changes, isPrunable} = comparison.plan
-    for (const note of comparison.notes) remark(`Note: ${note}.`)
+    for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
     const [left] = await listLeft(client)
     if (left)
-      remark(
+      this.io.warn(
         `Note: a run that replaced '${left.name}' was interrupted. Nothing is lost: the next apply finishes it first.`,
       )
     await this.printResultAs(
-      planResult(comparison, flags.from === undefined ? needsOf(comparison.plan) : [], this.isQuiet),
+      planResult(this.io.stdout, comparison, flags.from === undefined ? needsOf(comparison.plan) : [], this.isQuiet),
     )
-    if (isPrunable && isForPeople(stdout()) && !this.isQuiet)
-      remark('Note: add --prune to see what is on the broker and not in the files.')
+    if (isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
+      this.io.warn('Note: add --prune to see what is on the broker and not in the files.')
     if (changes.length > 0 && !this.wantsObject)
-      await expectAccess(client, changes).catch((error: Error) => remark(`Note: apply would fail: ${error.message}`))
+      await expectAccess(client, changes).catch((error: Error) =>
+        this.io.warn(`Note: apply would fail: ${error.message}`),
+      )
     if (flags['exit-code'] && changes.length > 0) throw new ToolError('', 'differs', {layout: 'bare'})
   }
 }

@@ -3,8 +3,8 @@ import {ConfigCommand} from '../cli/base/config.js'
 import {connectionWords} from '../cli/parser/connection_args.js'
 import {addLinks} from '../client/api/links.js'
 import {hasHiddenVhosts, takeSnapshot} from '../client/api/snapshot.js'
-import {HttpClient} from '../client/http/client.js'
 import {checkFile} from '../config/check.js'
+import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {ToolError} from '../lib/errors.js'
 import {Cluster} from '../operations/diagnostics/cluster.js'
@@ -18,7 +18,7 @@ import {findInterrupted} from '../operations/recreate/interrupted.js'
 import {paint} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
 import {entries, widthOf} from '../output/entries.js'
-import {remark, showsColor, stdout} from '../output/streams.js'
+import type {Output} from '../output/io.js'
 import {cellForTerminal} from '../output/terminal.js'
 
 /** A check of an endpoint or, without one, of the configuration file. */
@@ -54,12 +54,12 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   }
 
   protected override async work() {
-    const settings = await resolveSettings(this.flags, process.env)
+    const settings = await resolveSettings(this.flags, this.context)
     const checks = await this.examineAll(settings)
     const failures = checks.filter(({verdict}) => verdict === 'failed')
     const {findings, hidden} = failures.length === 0 ? await this.examineCluster(settings) : {findings: [], hidden: []}
     await this.printResultAs({
-      text: describeChecks(checks, this.flags.verbose) + this.describe(findings, failures.length === 0),
+      text: describeChecks(this.io.stdout, checks, this.flags.verbose) + this.describe(findings, failures.length === 0),
       object: fromJson({
         checks: checks.map(({isRefusal: _, ...check}) => ({...check})),
         findings: findings.map(findingObject),
@@ -67,7 +67,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       }),
       rows: [...checks.map(({isRefusal: _, ...row}) => row), ...findings.map(rowOf)].map((row) => Object.entries(row)),
     })
-    if (hidden.length > 0) remark(`Not looked at, since the user may not see them: ${hidden.join(', ')}.`)
+    if (hidden.length > 0) this.io.warn(`Not looked at, since the user may not see them: ${hidden.join(', ')}.`)
     if (failures.length > 0) {
       const count = failures.length === 1 ? 'One check' : `${failures.length} checks`
       const isRefused = failures.every(({isRefusal}) => isRefusal)
@@ -81,7 +81,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const ofFile = await checkFile(await this.profiles({mayBeMissing: true}))
     const checks: Check[] = ofFile.map(({message}) => ({endpoint: '', ...fromSentence('config', message)}))
     for (const target of settings.targets) {
-      const verdicts = await examine(target, settings)
+      const verdicts = await examine(this.io, target, settings)
       const endpoint = `${target.url.origin}${target.url.pathname.replace(/\/$/, '')}`
       checks.push(...verdicts.map((verdict) => ({endpoint, ...verdict})))
     }
@@ -90,7 +90,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   /** Only --vhost chooses a virtual host here. That of a profile is for commands that need one. */
   private async examineCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
-    const client = HttpClient.connect(settings)
+    const client = connect(this.io, settings)
     try {
       const {vhost} = this.flags
       const now = await addLinks(client, await takeSnapshot(client, vhost), vhost)
@@ -113,7 +113,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   private describe(findings: readonly Finding[], isExamined: boolean): string {
     if (findings.length === 0) return isExamined ? 'No problems found.\n' : ''
-    return findingsText(findings, styleFor(stdout(), this.flags.verbose))
+    return findingsText(findings, styleFor(this.io.stdout, this.flags.verbose))
   }
 }
 
@@ -126,8 +126,8 @@ const rowOf = (finding: Finding): Record<keyof Omit<Check, 'isRefusal'>, string>
 })
 
 /** For people: a line for each check, below the endpoint that it is about. */
-function describeChecks(checks: readonly Check[], showsAll: boolean): string {
-  const color = showsColor(stdout()) ? paint : (text: string) => text
+function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string {
+  const color = stdout.hasColor ? paint : (text: string) => text
   const shown = checks.filter(({verdict}) => showsAll || verdict !== 'ok')
   const groups = [...new Set(shown.map(({endpoint}) => endpoint))].map((endpoint) => {
     const lines = shown
@@ -136,7 +136,7 @@ function describeChecks(checks: readonly Check[], showsAll: boolean): string {
         const meaning = cellForTerminal([detail, next].filter(Boolean).join(': '))
         return [`${verdict.padEnd(7)}  ${check}`, meaning] as const
       })
-    const text = entries(lines, widthOf(stdout()))
+    const text = entries(lines, widthOf(stdout))
     return `${endpoint || 'Configuration file'}\n${text.replace(/^ {2}(\w+)/gm, (_, verdict) => `  ${color(verdict, 'verdict')}`)}\n`
   })
   return groups.map((group) => `${group}\n`).join('')

@@ -11,7 +11,6 @@ import {ToolError} from '../lib/errors.js'
 import {definitionsText} from '../operations/definitions/export/definitions_text.js'
 import {dump} from '../operations/definitions/export/dump.js'
 import {nameIn} from '../operations/definitions/load/naming.js'
-import {print, remark} from '../output/streams.js'
 
 export default class Dump extends BrokerCommand<typeof Dump> {
   static override isOwn = true
@@ -54,17 +53,17 @@ export default class Dump extends BrokerCommand<typeof Dump> {
     const isJson = this.formatterName === 'json' || /\.json$/i.test(file)
     const {definitions, leftOut} = await dump(this.client, only)
     const text = await definitionsText(definitions, isJson)
-    if (file === '-') print(text)
-    else if (!this.rehearsal) await writeText(file, text)
+    if (file === '-') this.io.print(text)
+    else if (!this.rehearsal) await writeText(this.context, file, text)
     const names = leftOut.slice(0, 5).map(nameIn)
     const more = leftOut.length > names.length ? [`${leftOut.length - names.length} more`] : []
     if (names.length > 0)
-      remark(
+      this.io.warn(
         `Note: the file lacks what deletes itself, and the bindings to it, since clients create it: ${[...names, ...more].join(', ')}.`,
       )
     const variables = [...text.matchAll(/(?<!\$)\$\{env:(\w+)\}/g)].map(([, name]) => name)
     if (variables.length > 0)
-      remark(
+      this.io.warn(
         `Note: the file has variables in place of passwords. Set them before you use it: ${variables.join(', ')}. If you delete the password of a user from the file, the user keeps the present one.`,
       )
   }

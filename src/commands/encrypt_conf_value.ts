@@ -1,6 +1,5 @@
 import {EncryptionCommand, encryptionComplaints, encryptTerm, passphrase, secretValue} from '../cli/base/encryption.js'
 import type {Term} from '../lib/erlang/term.js'
-import {printLine} from '../output/streams.js'
 
 export default class EncryptConfValue extends EncryptionCommand<typeof EncryptConfValue> {
   static override summary = 'Encrypt a value for rabbitmq.conf'
@@ -25,7 +24,7 @@ export default class EncryptConfValue extends EncryptionCommand<typeof EncryptCo
   }
 
   protected override async printConverted(encrypted: Term) {
-    if (this.flags.formatter === undefined) return printLine(`encrypted:${encrypted}`)
+    if (this.flags.formatter === undefined) return this.io.log(`encrypted:${encrypted}`)
     await this.printResult(encrypted)
   }
 }

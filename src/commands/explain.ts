@@ -3,7 +3,7 @@ import {BaseCommand} from '../cli/base/base.js'
 import {printHelp} from '../cli/help/index.js'
 import {findCommand} from '../cli/parser/find_command.js'
 import {globals} from '../cli/parser/flags.js'
-import {createCommand, loadCommand} from '../cli/parser/load.js'
+import {loadCommand} from '../cli/parser/load.js'
 import {nameWithoutSecrets} from '../cli/parser/masking.js'
 import {readOptions} from '../cli/parser/read_options.js'
 import {reportError} from '../cli/parser/report_error.js'
@@ -11,7 +11,6 @@ import {indexOfArgument} from '../cli/parser/tokenize.js'
 import {explanation} from '../cli/runners/explain/explanation.js'
 import {rehearse} from '../cli/runners/explain/record.js'
 import {AlreadyReported, ToolError} from '../lib/errors.js'
-import {printLine} from '../output/streams.js'
 
 export default class Explain extends BaseCommand<typeof Explain> {
   static override isOwn = true
@@ -28,22 +27,23 @@ export default class Explain extends BaseCommand<typeof Explain> {
   }
 
   protected override async work() {
+    const {context} = this
     const {words} = this.invocation
     // Options may stand before `explain` itself.
     const explained = words.toSpliced(await indexOfArgument(words, 0, globals), 1)
-    const found = await findCommand(explained, this.invocation)
+    const found = await findCommand(context, explained, this.invocation)
     const {command, name} = found
     if (!command) throw new ToolError(`there is no command '${nameWithoutSecrets(name, explained)}'.`, 'usage')
     try {
-      const Class = await loadCommand(command.id)
-      const invocation = await readOptions(found, Class)
-      if (invocation.options.get('help') === true) return await printHelp(invocation)
-      const {error, ...rehearsal} = await rehearse(createCommand(Class, invocation))
+      const Class = await loadCommand(found.manifest, command.id)
+      const invocation = await readOptions(found, Class, context.env)
+      if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
+      const {error, ...rehearsal} = await rehearse(Class, {invocation, context})
       if (rehearsal.recorder.requests.length > 0 || rehearsal.call || !error)
-        printLine(explanation(name, command.entry, rehearsal))
+        this.io.log(explanation(name, command.entry, rehearsal))
       if (error) throw error
     } catch (error) {
-      throw new AlreadyReported(await reportError(error, found))
+      throw new AlreadyReported(await reportError(context, error, found))
     }
   }
 }

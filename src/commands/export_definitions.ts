@@ -6,7 +6,6 @@ import {expectJson, expectThere, formatFlag, writeText} from '../cli/flags/defin
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions.js'
 import {stringify} from '../lib/json.js'
-import {print} from '../output/streams.js'
 
 export default class ExportDefinitions extends BrokerCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'
@@ -48,7 +47,7 @@ export default class ExportDefinitions extends BrokerCommand<typeof ExportDefini
   protected override async work() {
     const {file_path: path} = this.args
     const text = await stringify(await definitions.exportAll(this.client, this.askedVhost))
-    if (path === '-') print((await this.valueText(text)).trimEnd())
-    else if (!this.rehearsal) await writeText(path, text)
+    if (path === '-') this.io.print((await this.valueText(text)).trimEnd())
+    else if (!this.rehearsal) await writeText(this.context, path, text)
   }
 }

@@ -6,7 +6,6 @@ import * as federation from '../client/api/federation.js'
 import * as session from '../client/api/session.js'
 import {byBytes} from '../lib/byte_order.js'
 import type {FormatterName} from '../output/formatters/index.js'
-import {isForPeople, remark, stdout} from '../output/streams.js'
 
 export default class FederationStatus extends NodeCommand<typeof FederationStatus> {
   static override summary = 'List the federation links of a node'
@@ -27,7 +26,7 @@ export default class FederationStatus extends NodeCommand<typeof FederationStatu
 
   /** People get a list. */
   protected override get formatterName(): FormatterName {
-    return this.flags.formatter === undefined && isForPeople(stdout()) ? 'aligned' : super.formatterName
+    return this.flags.formatter === undefined && this.io.stdout.isInteractive ? 'aligned' : super.formatterName
   }
 
   protected override banner() {
@@ -42,7 +41,7 @@ export default class FederationStatus extends NodeCommand<typeof FederationStatu
       .filter(({node, vhost}) => node === this.flags.node && (askedVhost === undefined || vhost === askedVhost))
       .sort((a, b) => byBytes(getSortKey(a), getSortKey(b)))
     const user = await session.whoami(this.client)
-    if (!session.isAdministrator(user)) remark(permissionNote(user.name, 'links'))
+    if (!session.isAdministrator(user)) this.io.warn(permissionNote(user.name, 'links'))
     await this.printRows(linkRows(links.map(linkEntry), this.formatterName))
   }
 }

@@ -12,7 +12,6 @@ import {requeuesAtTail} from '../operations/messages/backup/requeue_order.js'
 import {assertDeadLettersArrive} from '../operations/messages/move/capacity.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
-import {print, remark, stdout, writeBytes} from '../output/streams.js'
 
 export default class GetMessages extends BrokerCommand<typeof GetMessages> {
   static override isOwn = true
@@ -53,7 +52,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     if (remove && reject) throw new UsageError('--remove and --reject exclude each other')
     if ((remove || reject) && truncate !== undefined)
       throw new UsageError('--truncate would lose the rest of messages that are removed')
-    if ((remove || reject) && !this.rehearsal) assertUnbuffered()
+    if ((remove || reject) && !this.rehearsal) assertUnbuffered(this.io)
   }
 
   protected override progress() {
@@ -76,7 +75,9 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     await this.show(found)
     const left = fate === 'keep' ? await looksLeft(this.client, queue, found) : undefined
     if (left !== undefined && left < 6)
-      remark(`Warning: each look counts as a delivery. After ${left} more the broker drops a message of '${name}'.`)
+      this.io.warn(
+        `Warning: each look counts as a delivery. After ${left} more the broker drops a message of '${name}'.`,
+      )
   }
 
   /** `take` says what was taken. */
@@ -84,9 +85,9 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
 
   private async show(found: readonly messages.Received[]): Promise<void> {
     const separator = this.printed === 0 ? '' : '\n'
-    if (this.flags.raw) writeBytes(Buffer.concat([Buffer.from(separator), payloadBytes(found)]))
-    else if (this.isText && found.length === 0) print(`No messages are ready in '${this.args.queue}'.\n`)
-    else if (this.isText) print(separator + found.map(messageText).join('\n'))
+    if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), payloadBytes(found)]))
+    else if (this.isText && found.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
+    else if (this.isText) this.io.print(separator + found.map(messageText).join('\n'))
     else if (this.wantsObject) await this.printValue(fromJson(found))
     else await this.printRows(found.map(rowOf))
     this.printed += found.length
@@ -95,14 +96,14 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
   }
 
   private get isText() {
-    return this.flags.formatter === undefined && stdout().isTTY
+    return this.flags.formatter === undefined && this.io.stdout.isTTY
   }
 
   /** Removes messages, each of them after it was printed. */
   private async take(queue: queues.Queue, fate: 'remove' | 'reject'): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = raw || this.isText ? 'text' : this.formatterName
-    await withdraw(this.client, {
+    await withdraw(this.client, this.context, {
       ...{vhost, name: this.args.queue, count, fate},
       isInParts: ['text', 'table', 'json_stream'].includes(format),
       isBackup: fate === 'remove' && format.startsWith('json') && !isLossy,

@@ -50,7 +50,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   }
 
   protected override async work() {
-    const password = this.args.cleartext_password ?? (await readPassword('Password: ', this.isQuiet))
+    const password = this.args.cleartext_password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
     if (password === undefined) throw new ToolError('not_enough_args', 'unavailable', {layout: 'block'})
     const salt = randomBytes(4)
     const algorithm = algorithms.get(this.flags['hashing-algorithm'].toLowerCase()) ?? 'sha256'

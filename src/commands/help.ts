@@ -6,7 +6,6 @@ import {commandsOf, lookUp} from '../cli/parser/manifest.js'
 import {describeUnknown} from '../cli/parser/usage_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {suggestion} from '../lib/suggestion.js'
-import {print, stdout} from '../output/streams.js'
 
 export default class Help extends BaseCommand<typeof Help> {
   static override summary = 'Show help for a command or for the whole tool'
@@ -37,12 +36,13 @@ export default class Help extends BaseCommand<typeof Help> {
   protected override async work() {
     const {manifest, tool} = this.invocation
     const {topic, name, command} = this.wanted
-    if (this.isAboutOptions) return print(`${(await import('../cli/help/own.js')).optionsPage(stdout())}\n`)
-    if (command) return printHelp({tool, command})
+    if (this.isAboutOptions)
+      return this.io.print(`${(await import('../cli/help/own.js')).optionsPage(this.io.stdout)}\n`)
+    if (command) return printHelp(this.io, {tool, command})
     const pages = await pagesOf(tool)
     if (name === '' && this.args.command?.[0] !== '') {
       const page = this.flags['list-commands'] ? pages.list : pages.commands
-      return print(`${page({...this.invocation, topic}, stdout())}\n`)
+      return this.io.print(`${page({...this.invocation, topic}, this.io.stdout)}\n`)
     }
     if (!tool.isOriginal)
       throw new ToolError(await describeUnknown({manifest, tool, topic, args: [], typed: []}, name, name), 'usage', {

@@ -8,7 +8,6 @@ import * as overview from '../client/api/overview.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'
 import type {JsonObject} from '../lib/json.js'
-import {print, remark} from '../output/streams.js'
 
 export default class ImportDefinitions extends BrokerCommand<typeof ImportDefinitions> {
   static override summary = 'Import definitions from a file'
@@ -55,15 +54,17 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
   }
 
   protected override async work() {
-    const wanted = this.chosen(await parseDefinitions(await readText(this.args.file_path)))
+    const wanted = this.chosen(await parseDefinitions(await readText(this.io, this.args.file_path)))
     this.size = Object.values(wanted).flat().length
     const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.areImported(this.client, wanted))
     // The import may change the caller's password, so what the output needs is requested before it.
     await this.prefetchNode()
     const sentence = isUnchanged || this.wantsObject || this.isQuiet ? undefined : await this.sentence()
-    if (isUnchanged) remark('Note: nothing was imported, because the broker already has all of these definitions.')
+    if (isUnchanged)
+      this.io.warn('Note: nothing was imported, because the broker already has all of these definitions.')
     else await definitions.importAll(this.client, wanted)
-    if (this.wantsObject) print((await this.valueText(termMap({node: await this.node(), result: 'ok'}))).trimEnd())
+    if (this.wantsObject)
+      this.io.print((await this.valueText(termMap({node: await this.node(), result: 'ok'}))).trimEnd())
     else if (sentence) await this.printValue(sentence)
   }
 

@@ -3,9 +3,9 @@ import * as Flags from '@oclif/core/flags'
 
 import {ActionCommand} from '../cli/base/action.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import type {ClientSettings} from '../client/http/failover.js'
+import type {Settings} from '../config/resolve.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {withStop} from '../operations/messages/move/cancellation.js'
+import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {countWanted} from '../operations/messages/move/counts.js'
 import {move} from '../operations/messages/move/move.js'
 import {resultOf} from '../operations/messages/move/result.js'
@@ -68,14 +68,14 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
         'differs',
       )
     const place = {vhost: toVhost, name: to}
-    return withStop(this.settings as ClientSettings, async (client, stop) => {
+    return withCancellation(this.context, this.settings as Settings, async (client, cancellation) => {
       const open = toExchange ? openExchange : openQueue
       const destination = await open(client, place, source, total, isLossAllowed)
       const result = await through(destination.route, async () => {
         if (!isLossAllowed) expectNoReturns(source, destination)
-        return move(client, {source, ...destination, total, isOver: () => stop.isAsked})
+        return move(client, this.io, {source, ...destination, total, signal: cancellation.signal})
       })
-      return resultOf(client, {result, source, total, stop, destination})
+      return resultOf(client, {result, source, total, cancellation, destination})
     })
   }
 }

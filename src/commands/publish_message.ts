@@ -8,8 +8,6 @@ import * as messages from '../client/api/messages.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {counted} from '../lib/text.js'
 import {Restoration} from '../operations/messages/backup/restore.js'
-import {whenInterrupted} from '../output/signals.js'
-import {complain} from '../output/streams.js'
 
 export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
   static override isOwn = true
@@ -86,14 +84,14 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   protected override async perform() {
     const {vhost} = this.flags
     const restoration = new Restoration(this.client, vhost, this.flags['allow-data-loss'])
-    const release = whenInterrupted(() => {
+    const release = this.context.shutdown.addHook(() => {
       const doubt = this.client.changes.underWay.size > 0 ? ' The next one may have been published too.' : ''
-      complain(`Interrupted: ${this.done}.${doubt}`)
+      this.io.error(`Interrupted: ${this.done}.${doubt}`)
       return restoration.close()
     })
     let unrouted = 0
     try {
-      for await (const {queue, line, ...message} of messagesFrom(this.args.payload, this.flags)) {
+      for await (const {queue, line, ...message} of messagesFrom(this.io, this.args.payload, this.flags)) {
         if (queue !== undefined) await restoration.publish(queue, message)
         else if (!(await messages.publish(this.client, vhost, message))) unrouted++
         this.published++

@@ -5,7 +5,6 @@ import * as vhosts from '../client/api/vhosts.js'
 import type {Settings} from '../config/resolve.js'
 import {byBytes} from '../lib/byte_order.js'
 import {MissingFromApi, ToolError, UsageError} from '../lib/errors.js'
-import {complain, print, remark} from '../output/streams.js'
 
 export default class Report extends NodeCommand<typeof Report> {
   static override summary = 'Print a status report of a node, its cluster and every virtual host, for support'
@@ -37,8 +36,8 @@ export default class Report extends NodeCommand<typeof Report> {
     if (node) this.settings = {...(this.settings as Settings), node: {name: node, source: '--node', isFound: true}}
     const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(byBytes)
     const {manifest} = this.invocation
-    const ofNode = findAvailable(partsOfNode(release), manifest)
-    const ofVhost = findAvailable(partsOfVhost(release), manifest)
+    const ofNode = findAvailable(this.io, partsOfNode(release), manifest)
+    const ofVhost = findAvailable(this.io, partsOfVhost(release), manifest)
     for (const part of ofNode) await this.include(part)
     for (const vhost of names) for (const part of ofVhost) await this.include(part, vhost)
     if (this.failed > 0)
@@ -49,14 +48,14 @@ export default class Report extends NodeCommand<typeof Report> {
   private async include(part: Part, vhost?: string) {
     const {quiet, silent} = this.flags
     const words = [...(vhost === undefined ? [] : ['-p', vhost]), ...(quiet ? ['-q'] : []), ...(silent ? ['-s'] : [])]
-    print('\n')
+    this.io.print('\n')
     try {
       await this.config.runCommand(part.id, [...words, ...(part.columns ?? [])])
     } catch (error) {
       const text = without(part, (error as Error).message, vhost)
-      if (error instanceof MissingFromApi) return remark(text)
+      if (error instanceof MissingFromApi) return this.io.warn(text)
       this.failed++
-      complain(text)
+      this.io.error(text)
     }
   }
 }

@@ -3,13 +3,12 @@ import * as Flags from '@oclif/core/flags'
 
 import {BrokerCommand} from '../cli/base/broker.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import type {ClientSettings} from '../client/http/failover.js'
-import {withStop} from '../operations/messages/move/cancellation.js'
+import type {Settings} from '../config/resolve.js'
+import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {countWanted} from '../operations/messages/move/counts.js'
 import {describe, requeue} from '../operations/messages/move/requeue.js'
 import {resultOf} from '../operations/messages/move/result.js'
 import {sourceOf} from '../operations/messages/move/source_destination.js'
-import {remark} from '../output/streams.js'
 
 export default class RequeueMessages extends BrokerCommand<typeof RequeueMessages> {
   static override isOwn = true
@@ -37,12 +36,12 @@ export default class RequeueMessages extends BrokerCommand<typeof RequeueMessage
   protected override async work() {
     const source = await sourceOf(this.client, {vhost: this.flags.vhost, name: this.args.queue})
     const total = await countWanted(this.client, source, this.flags.count)
-    await withStop(this.settings as ClientSettings, async (client, stop) => {
-      const {result, given} = await requeue(client, source, {total, isOver: () => stop.isAsked})
+    await withCancellation(this.context, this.settings as Settings, async (client, cancellation) => {
+      const {result, given} = await requeue(client, this.io, source, {total, signal: cancellation.signal})
       if (given) await this.printResultAs(describe(source, given, this.flags.count && total))
-      if (given?.get(source.name)) remark('What stayed comes from no queue that sends its dead letters here.')
-      if (!given && !result.wasLost) remark('The broker does not tell where they went: list_queues shows it.')
-      await resultOf(client, {result, source, total, stop})
+      if (given?.get(source.name)) this.io.warn('What stayed comes from no queue that sends its dead letters here.')
+      if (!given && !result.wasLost) this.io.warn('The broker does not tell where they went: list_queues shows it.')
+      await resultOf(client, {result, source, total, cancellation})
     })
   }
 }

@@ -21,6 +21,6 @@ export default class SetGlobalParameter extends ActionCommand<typeof SetGlobalPa
 
   protected override async perform() {
     const {name, value} = this.args
-    await parameters.setGlobal(this.client, {name, value: await parseJsonArgument(value)})
+    await parameters.setGlobal(this.client, {name, value: await parseJsonArgument(this.io, value)})
   }
 }

@@ -22,7 +22,7 @@ export default class SetOperatorPolicy extends ActionCommand<typeof SetOperatorP
   }
 
   protected override async perform() {
-    const policy = await parsePolicy(this.client, this.args, this.flags)
+    const policy = await parsePolicy(this.client, this.io, this.args, this.flags)
     await policies.set(this.client, 'operator-policies', this.flags.vhost, this.args.name, policy)
   }
 }

@@ -27,6 +27,11 @@ export default class SetParameter extends ActionCommand<typeof SetParameter> {
 
   protected override async perform() {
     const {component_name: component, name, value} = this.args
-    await parameters.set(this.client, {vhost: this.flags.vhost, component, name, value: await parseJsonArgument(value)})
+    await parameters.set(this.client, {
+      vhost: this.flags.vhost,
+      component,
+      name,
+      value: await parseJsonArgument(this.io, value),
+    })
   }
 }

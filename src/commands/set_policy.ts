@@ -22,7 +22,7 @@ export default class SetPolicy extends ActionCommand<typeof SetPolicy> {
   }
 
   protected override async perform() {
-    const policy = await parsePolicy(this.client, this.args, this.flags)
+    const policy = await parsePolicy(this.client, this.io, this.args, this.flags)
     await policies.set(this.client, 'policies', this.flags.vhost, this.args.name, policy)
   }
 }

@@ -21,7 +21,7 @@ export default class SetUserLimits extends ActionCommand<typeof SetUserLimits> {
   }
 
   protected override async perform() {
-    const definition = await parseObjectArgument(this.client, this.args.definition, 'The definition of limits')
+    const definition = await parseObjectArgument(this.client, this.io, this.args.definition, 'The definition of limits')
     await limits.setUser(this.client, this.args.username, definition)
   }
 }

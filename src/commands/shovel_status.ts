@@ -6,7 +6,6 @@ import * as session from '../client/api/session.js'
 import * as shovels from '../client/api/shovels.js'
 import {byBytes} from '../lib/byte_order.js'
 import type {FormatterName} from '../output/formatters/index.js'
-import {remark} from '../output/streams.js'
 
 export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
   static override summary = 'List shovels with their states, sources and destinations'
@@ -40,11 +39,11 @@ export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
 
   private async noteHidden() {
     const user = await session.whoami(this.client)
-    if (!session.isAdministrator(user)) return remark(permissionNote(user.name, 'shovels'))
+    if (!session.isAdministrator(user)) return this.io.warn(permissionNote(user.name, 'shovels'))
     const hidden = await shovels.hiddenVhosts(this.client)
     if (hidden.length === 0) return
     const names = hidden.map((vhost) => `'${vhost}'`).join(', ')
-    remark(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)
+    this.io.warn(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)
   }
 }
 

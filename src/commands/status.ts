@@ -48,7 +48,7 @@ export default class Status extends NodeCommand<typeof Status> {
   protected override async work() {
     const report = new StatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
     if (report.gaps.length > 0) await this.preferNodeTool(describeGaps(report))
-    await printReport(report, this.formatterName, (term) => this.printValue(term))
+    await printReport(this.io, report, this.formatterName, (term) => this.printValue(term))
   }
 
   private async release() {

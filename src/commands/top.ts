@@ -7,9 +7,9 @@ import {look, secondsBetween} from '../cli/top/monitor.js'
 import {deliverRate, publishRate} from '../cli/top/queues.js'
 import {type Choice, firstChoice, type Snapshot} from '../cli/top/state.js'
 import {draw, rowsBeside} from '../cli/top/view.js'
+import {createHooks} from '../config/connect.js'
 import {sizeOf} from '../output/screen/frame.js'
 import {lineText} from '../output/screen/lines.js'
-import {canDraw, isAscii, print, showsColor, stdin, stdout} from '../output/streams.js'
 
 /** How much is printed where there is no screen. */
 const paper = {columns: 120, rows: 20 + rowsBeside + 1}
@@ -38,17 +38,21 @@ export default class Top extends BrokerCommand<typeof Top> {
   protected override async work() {
     const choice = firstChoice(this.askedVhost)
     const {formatter, count} = this.flags
-    if (!canDraw(stdout()) || !stdin().isTTY || formatter !== undefined || count !== undefined)
+    if (!this.io.stdout.canRedraw || !this.io.stdin.isTTY || formatter !== undefined || count !== undefined)
       return this.printFrames(choice)
     const {stdin: input, stdout: output} = process
     const first = await this.look(choice, sizeOf(output).rows - rowsBeside)
-    const options = {input, output, hasColor: showsColor(stdout()), isAscii: isAscii()}
+    const options = {context: this.context, input, output}
     await new App(first, choice, {...options, look: (next, rows) => this.look(next, rows)}).run()
   }
 
   /** Each refresh has the time of --timeout for itself. */
   private look(choice: Choice, rows: number): Promise<Snapshot> {
-    return look(this.settings ? this.client.share(this.settings) : this.client, choice, rows)
+    return look(
+      this.settings ? this.client.share({...this.settings, hooks: createHooks(this.io, this.settings)}) : this.client,
+      choice,
+      rows,
+    )
   }
 
   private async printFrames(choice: Choice) {
@@ -77,9 +81,9 @@ export default class Top extends BrokerCommand<typeof Top> {
       )
     }
     const pace = {seconds: secondsBetween(snapshot, choice)}
-    const lines = draw(snapshot, {...choice, cursor: -1}, pace, {...paper, isAscii: isAscii()})
+    const lines = draw(snapshot, {...choice, cursor: -1}, pace, {...paper, isAscii: this.io.options.isAscii})
     // The last line is about keys.
     const texts = lines.slice(0, -1).map((line) => lineText(line, paper.columns, false).trimEnd())
-    print(`${texts.join('\n').trimEnd()}\n`)
+    this.io.print(`${texts.join('\n').trimEnd()}\n`)
   }
 }

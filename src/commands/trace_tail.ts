@@ -3,16 +3,14 @@ import * as Flags from '@oclif/core/flags'
 
 import {BrokerCommand} from '../cli/base/broker.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {HttpClient} from '../client/http/client.js'
-import type {ClientSettings} from '../client/http/failover.js'
+import {connect} from '../config/connect.js'
+import type {Settings} from '../config/resolve.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
 import {exchangeSource, expectTraceable, tracedSource} from '../operations/messages/trace/sources.js'
 import {endTracing, expectTracing, lasting, temporary} from '../operations/messages/trace/switch.js'
 import {Tap} from '../operations/messages/trace/tap.js'
 import {lineOf, type Passing, passingExchange, passingOf} from '../operations/messages/trace/trace_event.js'
-import {whenInterrupted} from '../output/signals.js'
-import {printLine} from '../output/streams.js'
 
 const pollMs = 250
 
@@ -72,8 +70,8 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
     if (exchange === undefined) await expectTraceable(this.client, vhost, this.flags)
     const source =
       exchange === undefined ? tracedSource(this.flags) : await exchangeSource(this.client, vhost, exchange)
-    const {timeout, ...endless} = this.settings as ClientSettings
-    const client = HttpClient.connect(endless)
+    const {timeout, ...endless} = this.settings as Settings
+    const client = connect(this.io, endless)
     const prefix = exchange === undefined ? await expectTracing(client, vhost, enable) : lasting
     const tap = new Tap(client, vhost, prefix)
     let closing: Promise<void> | undefined
@@ -81,7 +79,7 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
       closing ??= tap.close().then(() => (prefix === temporary ? endTracing(client, vhost) : undefined))
       return closing
     }
-    const stopWatching = whenInterrupted(close)
+    const stopWatching = this.context.shutdown.addHook(close)
     try {
       await tap.open(source.exchange, source.keys)
       await this.follow(tap, () => closing !== undefined, timeout)
@@ -106,7 +104,7 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
       if (this.rehearsal) return
       const passing = found.map(read).filter(isForeign)
       for (const message of passing)
-        printLine(formatter.toLowerCase() === 'string' ? lineOf(message) : `${await stringify(message)}`)
+        this.io.log(formatter.toLowerCase() === 'string' ? lineOf(message) : `${await stringify(message)}`)
       left -= passing.length
       if (found.length === 0 && Date.now() > deadline) {
         if (left === Number.POSITIVE_INFINITY) return

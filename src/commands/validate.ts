@@ -4,7 +4,6 @@ import {vhost} from '../cli/parser/flags.js'
 import {counted} from '../lib/text.js'
 import {readWanted} from '../operations/definitions/load/reader.js'
 import {notesOnMissing} from '../operations/definitions/plan/dependencies.js'
-import {remark} from '../output/streams.js'
 
 export default class Validate extends LocalCommand<typeof Validate> {
   static override isOwn = true
@@ -20,13 +19,14 @@ export default class Validate extends LocalCommand<typeof Validate> {
 
   protected override async work() {
     const wanted = await readWanted(this.args.file as unknown as string[], {
+      context: this.context,
       vhost: this.flags.vhost,
       defaultVhost: '/',
       overrides: this.flags.override,
       isCheck: true,
     })
     const {listed, absent, notes} = wanted
-    for (const each of [...notes, ...(await notesOnMissing(wanted))]) remark(`Note: ${each}.`)
+    for (const each of [...notes, ...(await notesOnMissing(wanted))]) this.io.warn(`Note: ${each}.`)
     await this.printValue(`The files are valid: ${counted(listed.size + absent.size, 'object')}.`)
   }
 }

@@ -2,7 +2,6 @@ import {BrokerCommand} from '../cli/base/broker.js'
 import * as overview from '../client/api/overview.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {remark} from '../output/streams.js'
 
 export default class Version extends BrokerCommand<typeof Version> {
   static override summary = 'Print the version of the broker and, in rmqctl, of rmqctl itself'
@@ -22,7 +21,7 @@ export default class Version extends BrokerCommand<typeof Version> {
   override async catch(error: Error) {
     const isUsage = error instanceof UsageError || !(error instanceof ToolError)
     if (isUsage || !this.avoidsNodeTool) return super.catch(error)
-    remark(`Note: the version of the broker is unknown: ${error.message}`)
+    this.io.warn(`Note: the version of the broker is unknown: ${error.message}`)
     await this.printVersions(this.own)
   }
 

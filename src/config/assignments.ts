@@ -1,9 +1,9 @@
 import {resolve} from 'node:path'
-import type {ConnectionFlags} from '../cli/parser/flags.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {suggestion} from '../lib/suggestion.js'
 import type {Changes, Value} from './file/edits.js'
 import {files, flagLayer, fromWords, isKey, type Key, keys} from './layers.js'
+import type {ConnectionOptions} from './options.js'
 
 /**
  * Reads the settings for a profile from a command line.
@@ -15,7 +15,7 @@ import {files, flagLayer, fromWords, isKey, type Key, keys} from './layers.js'
  */
 export function readAssignments(
   words: readonly string[],
-  flags: ConnectionFlags,
+  flags: ConnectionOptions,
   unset: readonly string[] = [],
 ): Changes {
   const texts = new Map<Key, string[]>()

@@ -1,14 +1,15 @@
 import {access, constants, stat} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
-
+import {isLoopback} from '../client/http/options.js'
 import {ToolError} from '../lib/errors.js'
 import {doubtOf} from '../lib/file_owners.js'
+import type {Context} from '../output/context.js'
 import {expectToken, Logins, type UrlSource} from './credentials.js'
 import {arrange} from './endpoint_order.js'
 import {findSetting, type Key, keys, type Layer, profileLayer, programs, secretKeys} from './layers.js'
 import {fullName} from './node_name.js'
 import {currentKey, type Profiles} from './profiles.js'
-import {findProxy, isLoopback} from './proxies.js'
+import {findProxy} from './proxies.js'
 import {resolveProgram, splitCommand} from './secret_commands.js'
 import {loadTls} from './tls.js'
 import {isTable} from './toml.js'
@@ -27,14 +28,14 @@ export interface Finding {
 }
 
 /** Checks a config file without asking a broker and without running the commands in it. */
-export async function checkProfiles(profiles: Profiles): Promise<Finding[]> {
+export async function checkProfiles(context: Context, profiles: Profiles): Promise<Finding[]> {
   const {file, tables} = profiles
   const all: Finding[] = [...(await checkFile(profiles))]
   for (const [name, table] of tables) {
-    if (isTable(table)) all.push(...(await checkProfile(table, name, file)))
+    if (isTable(table)) all.push(...(await checkProfile(context, table, name, file)))
     else all.push({profile: name, verdict: 'failed', message: `${file} must hold only tables, one for each profile.`})
   }
-  return [...all, ...(await checkChoice(profiles)), ...(await checkOthers(profiles))]
+  return [...all, ...(await checkChoice(profiles)), ...(await checkOthers(context, profiles))]
 }
 
 /** Finds out whether the profile of `config use` has gone. */
@@ -48,13 +49,13 @@ async function checkChoice(profiles: Profiles): Promise<Finding[]> {
 }
 
 /** Checks the profiles of rabbitmqadmin, except for names that our own file has too. */
-async function checkOthers(profiles: Profiles): Promise<Finding[]> {
+async function checkOthers(context: Context, profiles: Profiles): Promise<Finding[]> {
   const others = await profiles.others()
   const found: Finding[] = []
   for (const profile of others?.names.filter((name) => !profiles.tables.has(name)) ?? []) {
     const read = await attempt(() => others?.profile(profile))
     const {layer, warnings = []} = typeof read === 'object' ? read : {}
-    const problem = typeof read === 'string' ? read : await attempt(() => (layer ? checkTogether(layer) : ''))
+    const problem = typeof read === 'string' ? read : await attempt(() => (layer ? checkTogether(layer, context) : ''))
     if (problem !== '') found.push({profile, verdict: 'failed', message: problem})
     else found.push(...warnings.map((message): Finding => ({profile, verdict: 'warning', message})))
     if (problem === '' && warnings.length === 0) found.push({profile, verdict: 'ok', message: ''})
@@ -64,6 +65,7 @@ async function checkOthers(profiles: Profiles): Promise<Finding[]> {
 
 /** Returns a finding for each key of a profile, and another one if the keys do not fit together. */
 export async function checkProfile(
+  context: Context,
   table: Readonly<Record<string, unknown>>,
   profile: string,
   file: string,
@@ -72,7 +74,7 @@ export async function checkProfile(
   for (const [key, value] of Object.entries(table)) {
     const about = {profile, setting: key}
     const layer = await attempt(() => profileLayer({[key]: value}, profile, file))
-    const problem = typeof layer === 'string' ? layer : await attempt(() => checks[key as Key]?.(layer) ?? '')
+    const problem = typeof layer === 'string' ? layer : await attempt(() => checks[key as Key]?.(layer, context) ?? '')
     const isMalformed = typeof layer === 'string' || (problem !== '' && valueChecks.has(key))
     const worry = typeof layer === 'string' || problem !== '' ? undefined : doubts[key as Key]?.(layer)
     if (problem !== '') found.push({...about, verdict: 'failed', message: problem, isMalformed})
@@ -81,7 +83,7 @@ export async function checkProfile(
   }
   if (found.some(({verdict}) => verdict === 'failed')) return found
   const layer = profileLayer(table, profile, file)
-  const together = await attempt(() => checkTogether(layer))
+  const together = await attempt(() => checkTogether(layer, context))
   if (together !== '') found.push({profile, verdict: 'failed', message: together})
   else if (layer.values.url === undefined && credentials.some((key) => layer.values[key] !== undefined)) {
     const message = 'Without a url, its credentials are only for http://localhost:15672.'
@@ -94,7 +96,7 @@ const credentials: readonly Key[] = ['password', 'password_file', 'password_comm
 /** The keys whose checks do not depend on the machine. */
 const valueChecks: ReadonlySet<string> = new Set<Key>(['url', 'endpoint_order', 'username', 'token', 'proxy', 'node'])
 
-type Check = (layer: Layer) => string | Promise<string>
+type Check = (layer: Layer, context: Context) => string | Promise<string>
 
 /** Return a problem, or an empty text. They may also throw a ToolError. */
 const checks: {[K in Key]?: Check} = {
@@ -103,23 +105,23 @@ const checks: {[K in Key]?: Check} = {
     return ''
   },
   endpoint_order: async (layer) => `${await arrange([], findSetting([layer], 'endpoint_order'), {})}`,
-  username: async (layer) => {
-    await new Logins().choose([layer], nowhere)
+  username: async (layer, context) => {
+    await new Logins(context).choose([layer], nowhere)
     return ''
   },
   token: ({values}) => {
     expectToken(`${values.token}`)
     return ''
   },
-  password_file: async (layer) => {
-    await new Logins().choose([layer], nowhere)
+  password_file: async (layer, context) => {
+    await new Logins(context).choose([layer], nowhere)
     return ''
   },
-  password_command: (layer) => checkProgram(layer, 'password_command'),
-  token_command: (layer) => checkProgram(layer, 'token_command'),
+  password_command: (layer, context) => checkProgram(layer, context, 'password_command'),
+  token_command: (layer, context) => checkProgram(layer, context, 'token_command'),
   via: checkVia,
-  cacert: async (layer) => {
-    await loadTls({cacert: findSetting([layer], 'cacert'), insecure: false})
+  cacert: async (layer, context) => {
+    await loadTls({cacert: findSetting([layer], 'cacert'), insecure: false}, context)
     return ''
   },
   proxy: (layer) => {
@@ -148,34 +150,34 @@ const doubts: {[K in Key]?: (layer: Layer) => string | undefined} = {
 const isUnencrypted = ({protocol, hostname}: URL) => protocol === 'http:' && !isLoopback(hostname)
 const nowhere: UrlSource = {address: {url: new URL('http://localhost:15672')}}
 
-async function checkTogether(layer: Layer): Promise<string> {
+async function checkTogether(layer: Layer, context: Context): Promise<string> {
   const [url] = layer.values.url ?? []
   const urlSource = url === undefined ? {...nowhere, layer} : {address: parseUrl(url, layer), layer}
-  await new Logins().choose([layer], urlSource)
+  await new Logins(context).choose([layer], urlSource)
   const {
     cacert,
     cert,
     key,
     key_passphrase: passphrase,
   } = Object.fromEntries(keys.map((each) => [each, findSetting([layer], each)]))
-  await loadTls({cacert, cert, key, passphrase, insecure: false} as Parameters<typeof loadTls>[0])
+  await loadTls({cacert, cert, key, passphrase, insecure: false} as Parameters<typeof loadTls>[0], context)
   return ''
 }
 
-async function checkProgram(layer: Layer, key: 'password_command' | 'token_command'): Promise<string> {
+async function checkProgram(layer: Layer, {env}: Context, key: 'password_command' | 'token_command'): Promise<string> {
   const [program = ''] = splitCommand(layer.values[key] ?? [], layer.source(key))
-  return expectProgram(program, resolveProgram(program, layer.file ?? ''), layer.source(key))
+  return expectProgram(env, program, resolveProgram(program, layer.file ?? ''), layer.source(key))
 }
 
-async function checkVia(layer: Layer): Promise<string> {
+async function checkVia(layer: Layer, {env}: Context): Promise<string> {
   const via = findSetting([layer], 'via')
   const [program = ''] = via ? parseTemplate(via) : []
-  return expectProgram(program, program, layer.source('via'))
+  return expectProgram(env, program, program, layer.source('via'))
 }
 
 /** Returns a problem, or an empty text. A name without a slash is looked up in PATH. */
-async function expectProgram(program: string, path: string, source: string): Promise<string> {
-  const folders = path.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
+async function expectProgram(env: NodeJS.ProcessEnv, program: string, path: string, source: string): Promise<string> {
+  const folders = path.includes('/') ? [''] : (env.PATH ?? '').split(delimiter)
   for (const folder of folders) if (await isExecutable(folder ? join(folder, path) : path)) return ''
   return `${program} of ${source} is not a program that this machine can run.`
 }

@@ -1,4 +1,5 @@
-import type {ConnectionFlags} from '../cli/parser/flags.js'
+import type {Context} from '../output/context.js'
+import type {ConnectionOptions} from './options.js'
 import {resolveSettings, type Settings} from './resolve.js'
 
 /** The variables that do not say where to connect, or as whom. */
@@ -11,10 +12,11 @@ const general = new Set([
   'RMQCTL_VHOST',
 ])
 
-/** The environment without what says where to connect, and as whom. */
-export function withoutCluster(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+/** A context whose environment lacks what says where to connect, and as whom. */
+export function withoutCluster(context: Context): Context {
   const isOfOne = (variable: string) => /^RMQCTL_|^RABBITMQ_/.test(variable) && !general.has(variable)
-  return Object.fromEntries(Object.entries(env).filter(([variable]) => !isOfOne(variable)))
+  const env = Object.fromEntries(Object.entries(context.env).filter(([variable]) => !isOfOne(variable)))
+  return {...context, env}
 }
 
 /**
@@ -24,9 +26,9 @@ export function withoutCluster(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
  * @param name a profile, or a URL
  * @throws ConfigError for an unknown profile, and as resolveSettings does
  */
-export function resolveCluster(name: string, flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<Settings> {
+export function resolveCluster(name: string, flags: ConnectionOptions, context: Context): Promise<Settings> {
   const {config, timeout, vhost, 'trace-http': trace} = flags
   const place = name.includes('://') ? {url: [name]} : {profile: [name]}
-  const own = {...place, config, timeout, vhost, 'trace-http': trace} as ConnectionFlags
-  return resolveSettings(own, withoutCluster(env))
+  const own = {...place, config, timeout, vhost, 'trace-http': trace} as ConnectionOptions
+  return resolveSettings(own, withoutCluster(context))
 }

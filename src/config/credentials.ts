@@ -1,13 +1,9 @@
+import type {Login} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
+import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
 import {findSetting, type Key, type Layer} from './layers.js'
 import type {Address} from './urls.js'
-
-/**
- * A user with a password, or an OAuth 2 token. The source is its option, variable or key, for messages. A password that was
- * typed has none, nor has the built-in one.
- */
-export type Login = {username: string; password: string; source?: string} | {token: string; source: string}
 
 /** Obtains a value when it is first needed, and then keeps it. */
 export type Lazy<T> = () => Promise<T>
@@ -51,6 +47,7 @@ export class Logins {
    * @param isUnattended whether to use only secrets that are stored: nobody is asked, and no command runs
    */
   constructor(
+    private readonly context: Context,
     private readonly seconds?: number,
     private readonly isUnattended = false,
   ) {}
@@ -94,10 +91,10 @@ export class Logins {
   /** Asks at a terminal: once for all URLs together, except for those that name a user. */
   #ask(username: string, {address}: UrlSource): Lazy<Login> {
     const {origin} = address.url
-    if (this.isUnattended || !process.stdin.isTTY || !process.stderr.isTTY) throw missingPasswordError(username, origin)
+    if (this.isUnattended || !this.context.io.canPrompt) throw missingPasswordError(username, origin)
     const obtain = this.#once(address.username === undefined ? username : `${username} at ${origin}`, async () => {
-      const {askUnseen} = await import('../output/prompt.js')
-      const answer = await askUnseen(`Password of ${username} at ${origin}: `)
+      const {promptForSecret} = await import('../output/prompt.js')
+      const answer = await promptForSecret(this.context, `Password of ${username} at ${origin}: `)
       if (answer === undefined) throw missingPasswordError(username, origin)
       return answer
     })
@@ -121,7 +118,11 @@ export class Logins {
     if (key === 'password_command' || key === 'token_command') {
       if (this.isUnattended) throw new ConfigError(`The command of ${source} is not run to complete a name.`)
       const {prepareSecretCommand} = await import('./secret_commands.js')
-      return {isToken, source, obtain: this.#once(layer, await prepareSecretCommand(layer, key, this.seconds))}
+      return {
+        isToken,
+        source,
+        obtain: this.#once(layer, await prepareSecretCommand(this.context, layer, key, this.seconds)),
+      }
     }
     const file = findSetting([layer], 'password_file')
     const text = file ? readFirstLine(file.value, file.source) : `${layer.values[key]}`

@@ -1,8 +1,8 @@
-import type {ConnectionFlags} from '../cli/parser/flags.js'
-import {withoutSecrets} from '../cli/parser/masking.js'
-import {parseSwitch} from '../cli/parser/variables.js'
+import {withoutSecrets} from '../lib/redact.js'
+import type {Context} from '../output/context.js'
 import {Logins, type UrlSource} from './credentials.js'
-import {findSetting, type Key, type Layer, type Sourced} from './layers.js'
+import {findSetting, type Key, type Layer, parseSwitch, type Sourced} from './layers.js'
+import type {ConnectionOptions} from './options.js'
 import {locateConfig} from './profiles.js'
 import {findProxy} from './proxies.js'
 import {
@@ -30,10 +30,11 @@ export interface Effective {
  *
  * @throws as `resolveSettings` does
  */
-export async function effectiveSettings(flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<Effective[]> {
+export async function effectiveSettings(flags: ConnectionOptions, context: Context): Promise<Effective[]> {
+  const {env} = context
   const asked = findGivenConfig(flags, env)
-  const layers = await readLayers(flags, env)
-  const profile = await findProfile(flags, env)
+  const layers = await readLayers(flags, context)
+  const profile = await findProfile(flags, context)
   const urlSources = findUrls(layers)
   const serving = findServingLayers(layers, urlSources)
   const {insecure: _, ...tls} = findTlsFiles(layers, serving)
@@ -42,7 +43,7 @@ export async function effectiveSettings(flags: ConnectionFlags, env: NodeJS.Proc
     {setting: 'config', value: file, origin: asked?.source ?? builtIn},
     profile && {setting: 'profile', value: profile.value, origin: profile.source},
   ]
-  for (const urlSource of urlSources) rows.push(...(await describeUrl(urlSource, serving, env)))
+  for (const urlSource of urlSources) rows.push(...(await describeUrl(urlSource, serving, context)))
   rows.push(
     describeSetting('endpoint_order', findSetting(layers, 'endpoint_order') ?? {value: 'given'}),
     describeSetting('cacert', tls.cacert),
@@ -77,12 +78,12 @@ function describeSetting(setting: Key, found: Found | undefined): Effective | un
 }
 
 /** A URL, with its credentials and its proxy. */
-async function describeUrl(urlSource: UrlSource, serving: readonly Layer[], env: NodeJS.ProcessEnv) {
+async function describeUrl(urlSource: UrlSource, serving: readonly Layer[], context: Context) {
   const {url} = urlSource.address
   const value = `${url.origin}${url.pathname.replace(/\/$/, '')}`
   const origin = urlSource.layer?.values.url ? urlSource.layer.source('url') : urlSource.layer?.source('node')
-  const {username, secret} = await new Logins().choose(serving, urlSource)
-  const proxy = findProxy(url, findSetting(serving, 'proxy'), env)
+  const {username, secret} = await new Logins(context).choose(serving, urlSource)
+  const proxy = findProxy(url, findSetting(serving, 'proxy'), context.env)
   return [
     describeSetting('url', {value, ...(origin !== undefined && {source: origin})}),
     secret?.isToken ? describeSetting('token', hideSecret(secret)) : describeSetting('username', username),
@@ -98,7 +99,7 @@ function describePassword(username: string, secret: {source: string} | undefined
   return username === 'guest' ? {value: ''} : {value: '', source: 'asked for at a terminal'}
 }
 
-function describeTraceHttp(flags: ConnectionFlags, env: NodeJS.ProcessEnv): Effective {
+function describeTraceHttp(flags: ConnectionOptions, env: NodeJS.ProcessEnv): Effective {
   const name = 'RMQCTL_TRACE_HTTP'
   const isOn = flags['trace-http'] ?? parseSwitch(name, env[name] ?? '')
   const origin = flags['trace-http'] !== undefined ? '--trace-http' : env[name] ? name : builtIn

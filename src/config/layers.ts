@@ -1,7 +1,6 @@
 import {dirname, resolve} from 'node:path'
-import {isSecretName} from '../cli/parser/masking.js'
-import {parseSwitch} from '../cli/parser/variables.js'
 import {ConfigError, type ToolError, UsageError} from '../lib/errors.js'
+import {isSecretName} from '../lib/redact.js'
 
 /** The keys of a profile, and the kind of value that each takes. */
 const kinds = {
@@ -188,4 +187,11 @@ function fromToml(key: Key, source: string, value: unknown): unknown {
       if (isText(value)) return value
       throw new ConfigError(`${source} must be a string.`)
   }
+}
+
+/** Reads `1`, `true`, `0` or `false`. An empty text is false. @throws ConfigError (78) that names `source` */
+export function parseSwitch(source: string, text: string): boolean {
+  if (/^(1|true)$/i.test(text)) return true
+  if (/^(0|false|)$/i.test(text)) return false
+  throw new ConfigError(`${source} must be 1 or true, or 0 or false.`)
 }

@@ -1,8 +1,8 @@
 import {homedir} from 'node:os'
 import {isAbsolute, join, resolve} from 'node:path'
 import {ConfigError} from '../lib/errors.js'
+import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
-import {remark} from '../output/streams.js'
 import {type Layer, profileLayer} from './layers.js'
 import type {Rabbitmqadmin} from './rabbitmqadmin/file.js'
 import {isTable, parseToml} from './toml.js'
@@ -18,8 +18,6 @@ export const currentKey = 'current_profile'
 
 /** The profiles of a config file, and those of rabbitmqadmin. */
 export class Profiles {
-  static readonly #warned = new Set<string>()
-
   readonly tables: ReadonlyMap<string, unknown>
   /** The profile of `config use`. */
   readonly current?: string
@@ -28,7 +26,7 @@ export class Profiles {
   constructor(
     readonly file: string,
     content: Readonly<Record<string, unknown>>,
-    private readonly env: NodeJS.ProcessEnv,
+    private readonly context: Context,
   ) {
     const {[currentKey]: current, ...tables} = content
     const isNamed = typeof current === 'string'
@@ -38,7 +36,7 @@ export class Profiles {
 
   /** The profile that counts if --profile names none: that of RMQCTL_PROFILE, else of `config use`, else `default`. */
   get usual(): GivenValue | undefined {
-    if (this.env.RMQCTL_PROFILE) return {value: this.env.RMQCTL_PROFILE, source: 'RMQCTL_PROFILE'}
+    if (this.context.env.RMQCTL_PROFILE) return {value: this.context.env.RMQCTL_PROFILE, source: 'RMQCTL_PROFILE'}
     if (this.current !== undefined) return {value: this.current, source: currentKey}
     // That of rabbitmqadmin must be named.
     return this.tables.has('default') ? {value: 'default', source: 'built in'} : undefined
@@ -57,17 +55,14 @@ export class Profiles {
     if (!others.names.includes(value))
       throw new ConfigError(`${named} is neither in ${this.file} nor in ${others.file}.`)
     const {layer, warnings} = others.profile(value)
-    for (const warning of warnings) {
-      if (!Profiles.#warned.has(warning)) remark(`Warning: ${warning}`)
-      Profiles.#warned.add(warning)
-    }
+    for (const warning of warnings) this.context.io.warnOnce(`Warning: ${warning}`)
     return layer
   }
 
   /** The profiles of rabbitmqadmin. A profile of ours with the same name comes first. */
   async others(): Promise<Rabbitmqadmin | undefined> {
     const {readRabbitmqadmin} = await import('./rabbitmqadmin/file.js')
-    return readRabbitmqadmin(this.env)
+    return readRabbitmqadmin(this.context.env)
   }
 
   #own(name: string): Layer | undefined {
@@ -84,19 +79,19 @@ export class Profiles {
  */
 export async function readProfiles(
   given: GivenValue | undefined,
-  env: NodeJS.ProcessEnv,
+  context: Context,
   mayBeMissing = given === undefined,
 ): Promise<Profiles> {
-  const file = locateConfig(given, env)
+  const file = locateConfig(given, context.env)
   let text: string
   try {
     text = readTextFileSync(file)
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException
-    if (mayBeMissing && (code === 'ENOENT' || code === 'ENOTDIR')) return new Profiles(file, {}, env)
+    if (mayBeMissing && (code === 'ENOENT' || code === 'ENOTDIR')) return new Profiles(file, {}, context)
     throw new ConfigError(`The file ${file}${given ? ` of ${given.source}` : ''} cannot be read (${code}).`)
   }
-  return new Profiles(file, await parseToml(text, file), env)
+  return new Profiles(file, await parseToml(text, file), context)
 }
 
 /** The path of the config file, which need not exist. */

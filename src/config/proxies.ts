@@ -1,16 +1,9 @@
-import {withoutUserinfo} from '../cli/parser/masking.js'
+import type {HttpProxy} from '../client/http/options.js'
+import {isLoopback} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
+import {withoutUserinfo} from '../lib/redact.js'
 import type {Sourced} from './layers.js'
 import {readUserinfo} from './urls.js'
-
-export interface HttpProxy {
-  /** Without user and password. */
-  url: URL
-  /** The value of the header `proxy-authorization`. */
-  authorization?: string
-  /** The option, variable or key that names it. */
-  source: string
-}
 
 /**
  * Finds the proxy for a URL: the one in the settings, or else that of `http_proxy`, HTTP_PROXY, `https_proxy` or HTTPS_PROXY. An
@@ -33,9 +26,6 @@ export function findProxy(
   const refuse = setting?.layer.refuse ?? ((message: string) => new ConfigError(message))
   return parseProxy(text, source, (problem) => refuse(`The proxy ${withoutUserinfo(text)} of ${source} ${problem}.`))
 }
-
-/** Whether a host name or address is this machine. */
-export const isLoopback = (host: string) => /^(localhost|.*\.localhost|127\.\d+\.\d+\.\d+|\[?::1\]?)\.?$/i.test(host)
 
 /** `proxy:3128` means http, as in other tools. */
 function parseProxy(text: string, source: string, refuse: (problem: string) => Error): HttpProxy {

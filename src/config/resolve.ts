@@ -1,34 +1,15 @@
-import type {ConnectionFlags} from '../cli/parser/flags.js'
-import {parseSwitch} from '../cli/parser/variables.js'
-import {isForPeople, remark, stderr} from '../output/streams.js'
-import {type Lazy, type Login, Logins, type UrlSource} from './credentials.js'
-import {findSetting, type Layer, type Sourced} from './layers.js'
+import type {ClientOptions} from '../client/http/failover.js'
+import type {Target, Tls} from '../client/http/options.js'
+import type {Context} from '../output/context.js'
+import {Logins, type UrlSource} from './credentials.js'
+import {findSetting, type Layer, parseSwitch, type Sourced} from './layers.js'
 import {fullName, nodeNameBesideUrl} from './node_name.js'
-import {findProxy, type HttpProxy} from './proxies.js'
+import type {ConnectionOptions} from './options.js'
+import {findProxy} from './proxies.js'
 import {findNode, findServingLayers, findTlsFiles, findUrls, readLayers} from './sources.js'
-import type {Tls, TlsFiles} from './tls.js'
-
-/** One address of the management API, with its credentials. */
-export interface Target {
-  /** Without user and password. The path is the prefix before `/api`, without a trailing slash. */
-  url: URL
-  login: Lazy<Login>
-  /** Whether the path replaces `/api`. */
-  standsForApi?: boolean
-  tls: Tls
-  /** The files that `tls` was read from. */
-  files?: TlsFiles
-  proxy?: HttpProxy
-}
 
 /** The settings in force, from all layers. */
-export interface Settings {
-  /** At least one, in the order of use. All belong to the same cluster. */
-  targets: Target[]
-  /** In whole seconds, for all requests together. */
-  timeout?: number
-  /** How often to repeat a request that can safely be repeated. */
-  retries: number
+export interface Settings extends ClientOptions {
   vhost: string
   /** Whether the user named the virtual host. */
   hasVhost?: true
@@ -59,19 +40,20 @@ export interface NamedNode {
  * @throws UsageError for a wrong option, ConfigError for any other wrong value, file or profile
  */
 export async function resolveSettings(
-  flags: ConnectionFlags,
-  env: NodeJS.ProcessEnv,
+  flags: ConnectionOptions,
+  context: Context,
   isUnattended = false,
 ): Promise<Settings> {
-  const layers = await readLayers(flags, env)
+  const {env} = context
+  const layers = await readLayers(flags, context)
   const url = findSetting(layers, 'url')
   const hasUrl = url !== undefined
   const {profile} = url?.layer ?? {}
-  if (!isUnattended) warnOfUnusedUrl(layers, env)
+  if (!isUnattended) warnOfUnusedUrl(layers, context)
   const node = resolveNode(findNode(layers), hasUrl)
   const urlSources = findUrls(layers)
   const timeout = findSetting(layers, 'timeout')?.value
-  const targets = await resolveTargets(layers, urlSources, new Logins(timeout, isUnattended), env)
+  const targets = await resolveTargets(layers, urlSources, new Logins(context, timeout, isUnattended), context)
   const order = findSetting(layers, 'endpoint_order')
   return {
     targets: order ? await arrangeTargets(targets, order, env) : targets,
@@ -89,10 +71,10 @@ export async function resolveSettings(
 }
 
 /** Whoever names a profile in one variable and a URL in another learns which one counts. */
-function warnOfUnusedUrl(layers: readonly Layer[], env: NodeJS.ProcessEnv): void {
+function warnOfUnusedUrl(layers: readonly Layer[], {env, io}: Context): void {
   const [first, second] = layers.filter(({values}) => values.url)
-  if (first?.kind === 'environment' && second && env.RMQCTL_PROFILE && isForPeople(stderr()))
-    remark('Warning: RMQCTL_URL counts more than the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.')
+  if (first?.kind === 'environment' && second && env.RMQCTL_PROFILE && io.stderr.isInteractive)
+    io.warn('Warning: RMQCTL_URL counts more than the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.')
 }
 
 /** @throws ToolError (65) for an invalid name */
@@ -109,17 +91,17 @@ async function resolveTargets(
   layers: readonly Layer[],
   urlSources: readonly UrlSource[],
   logins: Logins,
-  env: NodeJS.ProcessEnv,
+  context: Context,
 ): Promise<Target[]> {
   const serving = findServingLayers(layers, urlSources)
   const isTls = ({address}: UrlSource) => address.url.protocol === 'https:'
   const plain: Tls = {rejectUnauthorized: true}
   const files = findTlsFiles(layers, serving)
-  const tls = urlSources.some(isTls) ? await loadFiles(files) : plain
+  const tls = urlSources.some(isTls) ? await (await import('./tls.js')).loadTls(files, context) : plain
   const targets: Target[] = []
   for (const urlSource of urlSources) {
     const {url} = urlSource.address
-    const proxy = findProxy(url, findSetting(serving, 'proxy'), env)
+    const proxy = findProxy(url, findSetting(serving, 'proxy'), context.env)
     const login = await logins.find(serving, urlSource)
     const {standsForApi, ignoresNames} = urlSource.layer ?? {}
     const own = isTls(urlSource) ? {...tls, ...(ignoresNames && {checkServerIdentity: () => undefined})} : plain
@@ -133,11 +115,6 @@ async function resolveTargets(
     })
   }
   return targets
-}
-
-async function loadFiles(files: TlsFiles): Promise<Tls> {
-  const {loadTls} = await import('./tls.js')
-  return loadTls(files)
 }
 
 async function arrangeTargets(targets: Target[], order: Sourced<string>, env: NodeJS.ProcessEnv): Promise<Target[]> {

@@ -3,7 +3,9 @@ import {dirname, resolve} from 'node:path'
 import {ConfigError, TimedOut} from '../lib/errors.js'
 import {expectTrusted} from '../lib/file_owners.js'
 import {plainWords} from '../lib/shell_split.js'
+import type {Context} from '../output/context.js'
 import {decodeText} from '../output/input.js'
+import type {Io} from '../output/io.js'
 import type {Layer} from './layers.js'
 
 /** Long enough for a user who must touch a security key. */
@@ -17,6 +19,7 @@ const outputLimit = 100_000
  * @throws ConfigError for shell syntax, and when other users may write the config file
  */
 export async function prepareSecretCommand(
+  {io}: Context,
   layer: Layer,
   key: 'password_command' | 'token_command',
   seconds = usualSeconds,
@@ -26,7 +29,7 @@ export async function prepareSecretCommand(
   const [program = '', ...args] = splitCommand(values[key] ?? [], source)
   await expectTrusted(file, `${source} is not run`)
   const path = resolveProgram(program, file)
-  return () => run(path, args, source, Math.min(seconds, usualSeconds))
+  return () => run(io, path, args, source, Math.min(seconds, usualSeconds))
 }
 
 /** A path is relative to the config file. A name without a slash is looked up in PATH later. */
@@ -50,9 +53,9 @@ function split(command: string | readonly string[], source: string): readonly st
 }
 
 /** The command must not read our standard input, which may hold data. Its stderr is shown only at a terminal. */
-async function run(program: string, args: readonly string[], source: string, seconds: number): Promise<string> {
+async function run(io: Io, program: string, args: readonly string[], source: string, seconds: number): Promise<string> {
   const {spawn} = await import('node:child_process')
-  const child = spawn(program, args, {stdio: ['ignore', 'pipe', process.stderr.isTTY ? 'inherit' : 'ignore']})
+  const child = spawn(program, args, {stdio: ['ignore', 'pipe', io.root.stderr.isTTY ? 'inherit' : 'ignore']})
   const end = () => {
     child.kill('SIGKILL')
     // A child process of the command may still hold the pipe open.

@@ -1,39 +1,40 @@
-import type {ConnectionFlags} from '../cli/parser/flags.js'
+import type {TlsFiles} from '../client/http/options.js'
 import {UsageError} from '../lib/errors.js'
+import type {Context} from '../output/context.js'
 import {serves, type UrlSource} from './credentials.js'
 import {environmentLayer, findSetting, flagLayer, type Layer, type Sourced} from './layers.js'
 import {fullName} from './node_name.js'
+import type {ConnectionOptions} from './options.js'
 import {type GivenValue, readProfiles} from './profiles.js'
-import type {TlsFiles} from './tls.js'
 import {parseUrl} from './urls.js'
 
 /**
  * Options, the profile of --profile, variables, and the usual profile: the first one counts.
  * @throws UsageError for several profiles: `fleet/run.ts` splits them up wherever they are supported
  */
-export async function readLayers(flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<Layer[]> {
+export async function readLayers(flags: ConnectionOptions, context: Context): Promise<Layer[]> {
   if (new Set([flags.profile].flat()).size > 1) throw new UsageError('--profile can name only one cluster here')
-  const profiles = await readProfiles(findGivenConfig(flags, env), env)
+  const profiles = await readProfiles(findGivenConfig(flags, context.env), context)
   const upper = byFlag(flags, 'profile')
   const {usual} = profiles
   const layers = [
     flagLayer(flags),
     upper && (await profiles.find(upper)),
-    environmentLayer(env),
+    environmentLayer(context.env),
     usual && (await profiles.find(usual)),
   ]
   return layers.filter((layer) => layer !== undefined)
 }
 
 /** The profile that was asked for, or the usual one. */
-export const findProfile = async (flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<GivenValue | undefined> =>
-  byFlag(flags, 'profile') ?? (await readProfiles(findGivenConfig(flags, env), env)).usual
+export const findProfile = async (flags: ConnectionOptions, context: Context): Promise<GivenValue | undefined> =>
+  byFlag(flags, 'profile') ?? (await readProfiles(findGivenConfig(flags, context.env), context)).usual
 
 /** The config file of --config or RMQCTL_CONFIG. */
-export const findGivenConfig = (flags: ConnectionFlags, env: NodeJS.ProcessEnv): GivenValue | undefined =>
+export const findGivenConfig = (flags: ConnectionOptions, env: NodeJS.ProcessEnv): GivenValue | undefined =>
   byFlag(flags, 'config') ?? byVariable(env, 'RMQCTL_CONFIG')
 
-function byFlag(flags: ConnectionFlags, flag: 'config' | 'profile'): GivenValue | undefined {
+function byFlag(flags: ConnectionOptions, flag: 'config' | 'profile'): GivenValue | undefined {
   const value = [flags[flag] ?? []].flat().at(-1)
   return value === undefined ? undefined : {value, source: `--${flag}`}
 }

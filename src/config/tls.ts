@@ -1,39 +1,14 @@
 import {createPrivateKey, X509Certificate} from 'node:crypto'
+import type {Tls, TlsFile, TlsFiles} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
+import type {Context} from '../output/context.js'
 import {readTextFile} from '../output/input.js'
 
-/** Options of Node's `tls.connect`. */
-export interface Tls {
-  /** Always set, so that NODE_TLS_REJECT_UNAUTHORIZED has no effect. */
-  rejectUnauthorized: boolean
-  /** In PEM. Replaces the built-in root certificates. */
-  ca?: string
-  cert?: string
-  key?: string
-  passphrase?: string
-  /** Accepts a trusted certificate for another host. */
-  checkServerIdentity?: () => undefined
-  /** Asks the user for the passphrase of the key. */
-  unlock?: () => Promise<string>
-}
-
-/** A file, and the option, variable or key that names it. */
-export interface TlsFile {
-  value: string
-  source: string
-}
-
-export interface TlsFiles {
-  cacert?: TlsFile | undefined
-  cert?: TlsFile | undefined
-  /** By default the file of the certificate, as with curl. */
-  key?: TlsFile | undefined
-  passphrase?: TlsFile | undefined
-  insecure: boolean
-}
-
 /** @throws ConfigError for a file that cannot be read or used, and for a key that does not match the certificate */
-export async function loadTls({cacert, cert, key = cert, passphrase, insecure}: TlsFiles): Promise<Tls> {
+export async function loadTls(
+  {cacert, cert, key = cert, passphrase, insecure}: TlsFiles,
+  context: Context,
+): Promise<Tls> {
   const tls: Tls = {rejectUnauthorized: !insecure}
   if (cacert) {
     tls.ca = await read(cacert)
@@ -42,10 +17,10 @@ export async function loadTls({cacert, cert, key = cert, passphrase, insecure}: 
   if (cert && key) {
     tls.cert = await read(cert)
     tls.key = key === cert ? tls.cert : await read(key)
-    const isLocked = isEncrypted(tls.key) && !passphrase && process.stdin.isTTY && process.stderr.isTTY
+    const isLocked = isEncrypted(tls.key) && !passphrase && context.io.canPrompt
     const check = (secret?: string) => checkPair({cert, key, passphrase}, `${tls.cert}`, `${tls.key}`, secret)
     let asked: Promise<string> | undefined
-    if (isLocked) tls.unlock = () => (asked ??= askPassphrase(key, check))
+    if (isLocked) tls.unlock = () => (asked ??= askPassphrase(context, key, check))
     else check(passphrase?.value)
     if (passphrase) tls.passphrase = passphrase.value
   } else if (key) {
@@ -71,9 +46,9 @@ function parseCertificates({value, source}: TlsFile, pem: string): X509Certifica
 
 const isEncrypted = (pem: string) => /ENCRYPTED/.test(pem)
 
-async function askPassphrase({value}: TlsFile, check: (secret: string) => void): Promise<string> {
-  const {askUnseen} = await import('../output/prompt.js')
-  const secret = (await askUnseen(`Passphrase of ${value}: `)) ?? ''
+async function askPassphrase(context: Context, {value}: TlsFile, check: (secret: string) => void): Promise<string> {
+  const {promptForSecret} = await import('../output/prompt.js')
+  const secret = (await promptForSecret(context, `Passphrase of ${value}: `)) ?? ''
   check(secret)
   return secret
 }

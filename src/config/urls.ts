@@ -1,4 +1,4 @@
-import {withoutUserinfo} from '../cli/parser/masking.js'
+import {withoutUserinfo} from '../lib/redact.js'
 import type {Layer} from './layers.js'
 
 export interface Address {

@@ -1,8 +1,9 @@
-import type {ConnectionFlags} from '../cli/parser/flags.js'
 import {ConfigError, UsageError} from '../lib/errors.js'
 import {expectTrusted} from '../lib/file_owners.js'
+import type {Context} from '../output/context.js'
 import {findSetting, type Layer, type Sourced} from './layers.js'
 import {fullName, nodeNameBesideUrl} from './node_name.js'
+import type {ConnectionOptions} from './options.js'
 import {findNode, readLayers} from './sources.js'
 import {namesNode, type Places, parseTemplate, type Template} from './via_template.js'
 
@@ -21,8 +22,8 @@ export interface Via {
  *
  * @throws UsageError or ConfigError for a template or a node that cannot be used
  */
-export async function readVia(flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<Via | undefined> {
-  const layers = await readLayers(flags, env)
+export async function readVia(flags: ConnectionOptions, context: Context): Promise<Via | undefined> {
+  const layers = await readLayers(flags, context)
   const via = findSetting(layers, 'via')
   if (!via) return undefined
   const template = parseTemplate(via)

@@ -3,13 +3,8 @@ import {Float} from './float.js'
 /** Makes a number of what the JSON of the broker has, where fractions are objects. */
 export const numberOf = (value: unknown): number => (value instanceof Float ? value.value : Number(value))
 
-let thousands: Intl.NumberFormat | undefined
-
-/** Makes the formatter when it is first used, since that takes 15 ms. */
-function withSeparators(value: number | bigint): string {
-  thousands ??= new Intl.NumberFormat('en-US')
-  return thousands.format(value)
-}
+/** V8 creates the formatter on first use, which takes 15 ms, and then reuses it. */
+const withSeparators = (value: number | bigint): string => value.toLocaleString('en-US')
 
 /** Such as `12,408`; empty if the broker does not say. */
 export const count = (value: number | bigint | undefined): string => (value === undefined ? '' : withSeparators(value))

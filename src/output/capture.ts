@@ -1,21 +1,34 @@
-import {AsyncLocalStorage} from 'node:async_hooks'
 import {Readable} from 'node:stream'
 
-import {Redactor} from './redactor.js'
-import {type Output, redactor, redirect, type Streams} from './streams.js'
+import type {Context} from './context.js'
+import {type Input, Io, type Output} from './io.js'
 
-/** Collects the output of a command instead of printing it. Standard input is empty. */
-export class Capture implements Streams {
+interface CaptureOptions {
+  /** The stream that the output is printed on later. It is laid out for that stream, but without colours. */
+  target?: Output
+  /** Opens standard input, which is empty by default. */
+  openStdin?: () => Input
+}
+
+const pipe = {isTTY: false, isInteractive: false, canRedraw: false}
+
+/** Buffers the output of a nested command. */
+export class Capture {
+  /** The context to run the command in. */
+  readonly context: Context
+  stderr = ''
   readonly #chunks: Uint8Array[] = []
-  err = ''
-  readonly redactor = new Redactor(redactor())
-  readonly stdout: Output
-  readonly stderr: Output = {isTTY: false, isPlain: true, isBuffered: true, write: (text) => (this.err += text)}
 
-  /** @param target the stream that the output is printed on later: it is laid out for that, but without colours */
-  constructor({isTTY, columns}: Pick<Output, 'isTTY' | 'columns'> = {isTTY: false}) {
-    const write = (chunk: string | Uint8Array) => this.#chunks.push(Buffer.from(chunk))
-    this.stdout = {isTTY, isPlain: true, isBuffered: true, columns, write}
+  constructor(parent: Context, {target, openStdin = () => Readable.from([])}: CaptureOptions = {}) {
+    const buffered = {hasColor: false, isBuffered: true}
+    const streams = {
+      get stdin() {
+        return openStdin()
+      },
+      stdout: {...pipe, ...target, ...buffered, write: (chunk) => this.#chunks.push(Buffer.from(chunk))} as Output,
+      stderr: {...pipe, ...buffered, write: (text) => (this.stderr += text)} as Output,
+    }
+    this.context = {...parent, io: new Io(streams, parent.io.options, parent.io)}
   }
 
   /** What was written to stdout, byte for byte. */
@@ -24,19 +37,7 @@ export class Capture implements Streams {
   }
 
   /** The same as text, for commands that print no payloads. */
-  get out(): string {
+  get stdout(): string {
     return this.bytes.toString()
   }
-
-  get stdin(): Readable {
-    return Readable.from([])
-  }
-}
-
-const storage = new AsyncLocalStorage<Capture>()
-
-/** Runs a function and sends its output to `capture`. */
-export function captured<T>(capture: Capture, run: () => Promise<T>): Promise<T> {
-  redirect(() => storage.getStore())
-  return storage.run(capture, run)
 }

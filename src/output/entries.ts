@@ -1,4 +1,4 @@
-import type {Output} from './streams.js'
+import type {Output} from './io.js'
 import {wrap} from './width.js'
 
 /** The width to wrap text at. In a pipe each entry stays on one line, so that grep finds it whole. */

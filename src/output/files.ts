@@ -2,22 +2,21 @@ import {randomUUID} from 'node:crypto'
 import {rmSync, type Stats} from 'node:fs'
 import {type FileHandle, lstat, open, realpath, rename, rm, stat, writeFile} from 'node:fs/promises'
 import {dirname, join} from 'node:path'
-
-import {whenInterrupted} from './signals.js'
+import type {Shutdown} from './signals.js'
 
 /**
  * Writes all of a file or nothing: the text goes to a temporary file, which then replaces the old one. Only the owner
  * can read a new file; a replaced file keeps its mode and, if root writes it, its owner. A symbolic link is replaced
  * and its target stays as it is. Pipes and devices are written to directly.
  */
-export async function replaceFile(path: string, text: string): Promise<void> {
+export async function replaceFile(shutdown: Shutdown, path: string, text: string): Promise<void> {
   const target = await stat(path).catch(() => undefined)
   const folder = dirname(path)
   if ((target && !target.isFile()) || isSystemFolder(await realpath(folder))) return writeFile(path, text, {flag: 'a'})
   const old = await lstat(path).catch(() => undefined)
   const replaced = old?.isFile() ? old : undefined
   const beside = join(folder, `.rmqctl-${randomUUID()}`)
-  const stopWatching = whenInterrupted(() => rmSync(beside, {force: true}))
+  const stopWatching = shutdown.addHook(() => rmSync(beside, {force: true}))
   try {
     const handle = await open(beside, 'wx', 0o600)
     try {

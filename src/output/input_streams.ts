@@ -4,20 +4,20 @@ import {open, readFile} from 'node:fs/promises'
 import type {Readable} from 'node:stream'
 import {buffer} from 'node:stream/consumers'
 import {decodeText, decodeUtf8, encodingOf, fromUtf16, withoutBom} from './input.js'
-import {stdin} from './streams.js'
+import type {Io} from './io.js'
 
 type Chunks = AsyncIterable<Buffer | string> | Iterable<Buffer>
 
 /** Reads standard input to its end, as `decodeText` decodes it. @throws NotText */
-export const readStdinText = async (): Promise<string> => decodeText(await readBytes('-'), 'standard input')
+export const readStdinText = async (io: Io): Promise<string> => decodeText(await readBytes(io, '-'), 'standard input')
 
 /** Opens a file, or standard input for `-`, for `splitLines` or `readTextLines`. @throws the error of the file system */
-export const openInput = async (path: string): Promise<Readable> =>
-  path === '-' ? stdin() : (await open(path)).createReadStream()
+export const openInput = async (io: Io, path: string): Promise<Readable> =>
+  path === '-' ? io.stdin : (await open(path)).createReadStream()
 
 /** Reads a message payload, which is never decoded, from a file or from standard input (`-`). @throws the error of the file system */
-export async function readBytes(path: string): Promise<Buffer> {
-  return path === '-' ? buffer(stdin()) : readFile(path)
+export async function readBytes(io: Io, path: string): Promise<Buffer> {
+  return path === '-' ? buffer(io.stdin) : readFile(path)
 }
 
 /**

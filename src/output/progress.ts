@@ -1,99 +1,91 @@
-import {fstatSync, type Stats} from 'node:fs'
-
+import {isStdoutPiped, terminationSignals} from './signals.js'
 import {cellForTerminal} from './terminal.js'
 
-/** Nobody wants to read about something that is over in a moment, nor about a broker that is only a little slow. */
-const quietMs = {work: 1000, answer: 3000}
+/** How long an activity runs before it is shown. */
+const delayMs = {work: 1000, response: 3000}
 
 const refreshMs = 200
 
 /** Something that may take long. */
 export interface Activity {
-  /** Whether the program does it, or waits for an answer. */
-  kind: 'work' | 'answer'
-  /** Says how far it is, or what it waits for. Nothing is shown for an empty text. */
+  /** Whether rmqctl is working, or waiting for a response. */
+  kind: 'work' | 'response'
+  /** Says how far it is, or what it waits for. An empty text is not shown. */
   describe: () => string
 }
 
-interface Begun extends Activity {
-  since: number
-}
+/** The last line of the terminal, which shows what is taking long. It is cleared before other output, and at the end. */
+export class ProgressLine {
+  /** The running activities with their start times, the oldest first. */
+  readonly #activities = new Map<Activity, number>()
+  #timer: NodeJS.Timeout | undefined
+  #isShown = false
+  /** Whether a prompt occupies the last line. */
+  #isLineOpen = false
+  /** Whether another program reads stdout. It may write to the same terminal at any time. */
+  #hasReader = false
 
-/** All that goes on now, the oldest first. */
-const activities = new Set<Begun>()
+  constructor(private readonly stream: {readonly columns?: number | undefined; write(text: string): unknown}) {}
 
-let timer: NodeJS.Timeout | undefined
-let isShown = false
-/** Whether the last line belongs to others: to a prompt, or to a program that reads our output. */
-let isTaken = false
-let hasReader = false
-
-/**
- * Shows what goes on in the last line of the terminal while some work takes long. The line makes room for other output,
- * and is gone at the end.
- */
-export async function follow<T>(activity: Activity, work: () => Promise<T>): Promise<T> {
-  const begun = {...activity, since: Date.now()}
-  activities.add(begun)
-  timer ??= setInterval(show, refreshMs).unref()
-  try {
-    return await work()
-  } finally {
-    activities.delete(begun)
-    if (activities.size === 0) {
-      clearInterval(timer)
-      timer = undefined
-      hide()
+  async track<T>(activity: Activity, work: () => Promise<T>): Promise<T> {
+    this.#activities.set(activity, Date.now())
+    this.#timer ??= setInterval(() => this.#draw(), refreshMs).unref()
+    try {
+      return await work()
+    } finally {
+      this.#activities.delete(activity)
+      if (this.#activities.size === 0) {
+        clearInterval(this.#timer)
+        this.#timer = undefined
+        this.#clear()
+      }
     }
   }
-}
 
-function show(): void {
-  const text = [describeOldest('work'), describeOldest('answer')].filter(Boolean).join('. ')
-  if (text === '' || isTaken) {
-    hide()
-    return
+  /** Must be called before any other output, which begins where the line was. */
+  clearBefore(isTerminal: boolean, output: string | Uint8Array): void {
+    this.#clear()
+    this.#hasReader ||= !isTerminal && isStdoutPiped()
+    this.#isLineOpen = isTerminal && output.at(-1) !== '\n'
   }
-  if (!isShown) for (const signal of signals) process.prependListener(signal, end)
-  isShown = true
-  const shown = cellForTerminal(text).slice(0, (process.stderr.columns || 80) - 1)
-  // The terminal must not wrap the line, even if it has wide characters.
-  process.stderr.write(`\r\u001b[K\u001b[?7l${shown}\u001b[?7h`)
-}
 
-function hide(): void {
-  if (!isShown) return
-  isShown = false
-  for (const signal of signals) process.off(signal, end)
-  process.stderr.write('\r\u001b[K')
-}
-
-/** Only the oldest: the commands of a batch are work too. */
-function describeOldest(kind: Activity['kind']): string | undefined {
-  for (const {kind: own, since, describe} of activities) {
-    const ms = Date.now() - since
-    const text = own === kind && ms >= quietMs[kind] ? describe().replace(/\.$/, '').replaceAll('\n', ' ') : ''
-    if (text !== '') return `${text} (${Math.floor(ms / 1000)} s)`
+  #draw(): void {
+    const text = [this.#describeOldest('work'), this.#describeOldest('response')].filter(Boolean).join('. ')
+    if (text === '' || this.#isLineOpen || this.#hasReader) {
+      this.#clear()
+      return
+    }
+    if (!this.#isShown) {
+      for (const name of terminationSignals) process.prependListener(name, this.#onSignal)
+      process.on('exit', this.#clear)
+    }
+    this.#isShown = true
+    const line = cellForTerminal(text).slice(0, (this.stream.columns || 80) - 1)
+    // The terminal must not wrap the line, even if it has wide characters.
+    this.stream.write(`\r\u001b[K\u001b[?7l${line}\u001b[?7h`)
   }
-  return undefined
-}
 
-const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+  readonly #clear = (): void => {
+    if (!this.#isShown) return
+    this.#isShown = false
+    for (const name of terminationSignals) process.off(name, this.#onSignal)
+    process.off('exit', this.#clear)
+    this.stream.write('\r\u001b[K')
+  }
 
-/** Removes the line before a signal ends the program, or before others who listen to the signal write something. */
-function end(signal: NodeJS.Signals): void {
-  hide()
-  if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
-}
+  /** Only the oldest is shown, because the commands of a batch are activities too. */
+  #describeOldest(wanted: Activity['kind']): string | undefined {
+    for (const [{kind, describe}, startedAt] of this.#activities) {
+      const elapsedMs = Date.now() - startedAt
+      const text = kind === wanted && elapsedMs >= delayMs[kind] ? describe().replace(/\.$/, '') : ''
+      if (text !== '') return `${text.replaceAll('\n', ' ')} (${Math.floor(elapsedMs / 1000)} s)`
+    }
+    return undefined
+  }
 
-process.on('exit', hide)
-
-const isPipe = (stats: Stats) => stats.isFIFO() || stats.isSocket()
-
-/** Must be called before any other output, which begins where the line was. */
-export function makeRoom(isTerminal: boolean, output: string | Uint8Array): void {
-  hide()
-  // Whoever reads a pipe may write to the same terminal at any time.
-  hasReader ||= !isTerminal && isPipe(fstatSync(1))
-  isTaken = hasReader || (isTerminal && output.at(-1) !== '\n')
+  /** Clears the line before the signal ends the process, or before other listeners write something. */
+  readonly #onSignal = (name: NodeJS.Signals): void => {
+    this.#clear()
+    if (process.listenerCount(name) === 0) process.kill(process.pid, name)
+  }
 }

@@ -1,31 +1,35 @@
 import {createInterface} from 'node:readline'
 import {Writable} from 'node:stream'
+
+import type {Context} from './context.js'
 import {readTextLines} from './input_streams.js'
-import {whenInterrupted} from './signals.js'
-import {printLine, stdin, tell} from './streams.js'
 
 /**
- * Reads a password from stdin: the first line of a pipe, trimmed as the original trims it, or a line typed at a terminal,
- * which does not show it.
+ * Reads a password from stdin: the first line of a pipe, trimmed as rabbitmqctl trims it, or a line typed at a terminal
+ * without echo.
  *
- * @param prompt is always printed at a terminal; for a pipe, as in the original, only if not `isQuiet`
+ * @param prompt is always printed at a terminal; for a pipe, as in rabbitmqctl, only if not `isQuiet`
  * @returns undefined if stdin ends before a line
  * @throws NotText (65)
  */
-export async function readPassword(prompt: string, isQuiet: boolean): Promise<string | undefined> {
-  const [password] = (await readSecrets([prompt], isQuiet)) ?? []
+export async function readPassword(context: Context, prompt: string, isQuiet: boolean): Promise<string | undefined> {
+  const [password] = (await readSecrets(context, [prompt], isQuiet)) ?? []
   return password
 }
 
 /** Reads one secret after the other, each as `readPassword` does. @returns undefined if stdin ends before the last */
-export async function readSecrets(prompts: readonly string[], isQuiet: boolean): Promise<string[] | undefined> {
-  const input = stdin()
-  const pipe = input.isTTY ? undefined : readTextLines(input, 'standard input')
+export async function readSecrets(
+  context: Context,
+  prompts: readonly string[],
+  isQuiet: boolean,
+): Promise<string[] | undefined> {
+  const {stdin} = context.io
+  const pipe = stdin.isTTY ? undefined : readTextLines(stdin, 'standard input')
   const secrets: string[] = []
   try {
     for (const prompt of prompts) {
-      if (pipe && !isQuiet) printLine(prompt)
-      const secret = pipe ? (await pipe.next()).value?.trim() : await askUnseen(prompt)
+      if (pipe && !isQuiet) context.io.log(prompt)
+      const secret = pipe ? (await pipe.next()).value?.trim() : await promptForSecret(context, prompt)
       if (secret === undefined) return undefined
       secrets.push(secret)
     }
@@ -38,23 +42,23 @@ export async function readSecrets(prompts: readonly string[], isQuiet: boolean):
 /** Whether a text is Base64, as the hash of a password is. */
 export const isBase64 = (text: string) => /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(text)
 
-/** Asks at a terminal without showing the answer. The prompt goes to stderr, since stdout is for results. Ctrl-C ends the program. */
-export function askUnseen(prompt: string): Promise<string | undefined> {
-  const nowhere = new Writable({write: (_chunk, _encoding, done) => done()})
-  // From here on the terminal does not show what is typed, so the prompt must follow.
-  const line = createInterface({input: process.stdin, output: nowhere, terminal: true})
-  // Otherwise the terminal would not show what is typed after an interruption.
-  const stopWatching = whenInterrupted(() => line.close())
-  tell(prompt)
+/** Prompts at a terminal without echo. The prompt goes to stderr, since stdout is for results. Ctrl-C ends the process. */
+export function promptForSecret({io, shutdown}: Context, prompt: string): Promise<string | undefined> {
+  const discard = new Writable({write: (_chunk, _encoding, done) => done()})
+  // This turns echo off, so the prompt must follow.
+  const reader = createInterface({input: io.root.stdin, output: discard, terminal: true})
+  // Otherwise echo would stay off after an interruption.
+  const removeHook = shutdown.addHook(() => reader.close())
+  io.notify(prompt)
   return new Promise((resolve) => {
-    line.once('SIGINT', () => process.kill(process.pid, 'SIGINT'))
-    line.once('line', (answer) => {
-      resolve(answer.trim())
-      line.close()
+    reader.once('SIGINT', () => process.kill(process.pid, 'SIGINT'))
+    reader.once('line', (line) => {
+      resolve(line.trim())
+      reader.close()
     })
-    line.once('close', () => {
-      stopWatching()
-      tell('\n')
+    reader.once('close', () => {
+      removeHook()
+      io.notify('\n')
       resolve(undefined)
     })
   })

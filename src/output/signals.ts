@@ -1,110 +1,112 @@
-import {writeFileSync} from 'node:fs'
+import {fstatSync, writeFileSync} from 'node:fs'
 
-import {type Exit, exitCodes, ToolError} from '../lib/errors.js'
-import {complain, isPiped} from './streams.js'
+import {exitCodes} from '../lib/errors.js'
 
-const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+export const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const deferrableSignals = ['SIGINT', 'SIGTERM'] as const
 
-/** Functions to call before the program ends early. */
-const endings = new Set<Ending>()
+type ShutdownHook = () => void | Promise<void>
 
-type Ending = () => void | Promise<void>
-
-/**
- * Calls a function if the program is interrupted by a signal or because its output is closed. The program then ends as
- * usual, after all promises that the functions return.
- *
- * @returns a function that cancels this
- */
-export function whenInterrupted(ending: Ending): () => void {
-  if (endings.size === 0) for (const signal of signals) process.on(signal, interrupt)
-  endings.add(ending)
-  return () => {
-    endings.delete(ending)
-    if (endings.size === 0) for (const signal of signals) process.off(signal, interrupt)
-  }
-}
-
-/** Ends with the signal itself, so that the shell sees which one it was. */
-function interrupt(signal: NodeJS.Signals): void {
-  // A second signal ends the program at once.
-  for (const each of signals) process.off(each, interrupt)
-  finish(() => process.kill(process.pid, signal))
-}
-
-/** @param end ends the program */
-function finish(end: () => void): void {
-  const promises = [...endings].map((ending) => ending()).filter((promise) => promise instanceof Promise)
-  endings.clear()
-  if (promises.length === 0) end()
-  else void Promise.allSettled(promises).then(end)
-}
-
-/** Lets the work under way finish after the first SIGINT or SIGTERM. The second one ends the program. */
-export class Interrupt {
-  name: NodeJS.Signals | undefined
-  readonly #listen = (name: NodeJS.Signals) => {
-    this.name = name
-    this.release()
-    this.tell()
-  }
-
-  constructor(private readonly tell: () => void) {
-    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, this.#listen)
-  }
-
-  release(): void {
-    for (const signal of ['SIGINT', 'SIGTERM']) process.off(signal, this.#listen)
-  }
-
-  /** Ends the program by the same signal, so that a shell sees why it ended. */
-  end(): void {
-    if (this.name) process.kill(process.pid, this.name)
-  }
-}
-
-let isGuarded = false
-
-/** Ends the program if nobody reads its output any more, or if the disk is full. */
-export function guardOutput(): void {
-  if (isGuarded) return
-  isGuarded = true
-  if (!process.stdout.isTTY && !isPiped()) process.stdout._write = writeWhole
-  process.stdout.on('error', endForOutput)
-  // Nobody reads stderr any more, so there is nothing to report.
-  process.stderr.on('error', () => {})
-}
-
-/** Ends the program because its output cannot be written. */
-export function endForOutput(error: NodeJS.ErrnoException): void {
-  const isClosed = error.code === 'EPIPE'
-  finish(() => {
-    if (!isClosed)
-      complain(
-        new ToolError(`the output cannot be written: ${reasons[error.code ?? ''] ?? error.code}.`, 'output').report,
-      )
-    end(isClosed ? 'closedPipe' : 'output')
-  })
-}
-
-/**
- * Writes to a file. Node.js itself reports success if the disk takes only a part. After an error the stream waits for ever,
- * until the program has ended.
- */
-const writeWhole: NodeJS.WriteStream['_write'] = (chunk, _encoding, done) => {
-  try {
-    writeFileSync(1, chunk)
-  } catch (error) {
-    return endForOutput(error as Error)
-  }
-  done()
-}
-
-const end = (exit: Exit) => process.exit(exitCodes[exit])
-
-const reasons: Record<string, string> = {
+const outputErrorReasons: Record<string, string> = {
   ENOSPC: 'no space is left on the device',
   EDQUOT: 'the disk quota is exceeded',
   EFBIG: 'the file is too large',
   EIO: 'the terminal or device is gone',
+}
+
+/**
+ * Ends the process early: after a signal, or when stdout cannot be written. It listens for signals only while that is
+ * needed, because a listener keeps Ctrl-C from ending a busy event loop.
+ */
+export class Shutdown {
+  readonly #hooks = new Set<ShutdownHook>()
+  readonly #controller = new AbortController()
+  readonly signal = this.#controller.signal
+
+  /**
+   * Registers a function to call before the process ends early. The process waits for the promise that it returns.
+   * @returns a function that removes the hook
+   */
+  addHook(hook: ShutdownHook): () => void {
+    if (this.#hooks.size === 0) for (const name of terminationSignals) process.on(name, this.#onSignal)
+    this.#hooks.add(hook)
+    return () => {
+      this.#hooks.delete(hook)
+      if (this.#hooks.size === 0) this.#stopListening()
+    }
+  }
+
+  /**
+   * Makes the first SIGINT or SIGTERM abort `signal` instead of ending the process, so that the work in flight can finish.
+   * The second one ends the process. Call `reraise` after the work.
+   *
+   * @returns a function that cancels this
+   */
+  defer(onAbort: () => void): () => void {
+    const abort = (name: NodeJS.Signals) => {
+      cancel()
+      this.#controller.abort(name)
+      onAbort()
+    }
+    const cancel = () => {
+      for (const name of deferrableSignals) process.off(name, abort)
+    }
+    if (!this.signal.aborted) for (const name of deferrableSignals) process.on(name, abort)
+    return cancel
+  }
+
+  /** Ends the process by the signal that was deferred, if any, so that a shell sees why it ended. */
+  reraise(): void {
+    if (this.signal.aborted) process.kill(process.pid, this.signal.reason)
+  }
+
+  /** Ends the process if the reader of stdout is gone or the disk is full. Call it once. */
+  watchOutput(): void {
+    if (!process.stdout.isTTY && !isStdoutPiped()) process.stdout._write = this.#writeFully
+    process.stdout.on('error', (error) => this.failOutput(error))
+    // An error of stderr cannot be reported anywhere.
+    process.stderr.on('error', () => {})
+  }
+
+  /** Ends the process because stdout cannot be written. */
+  failOutput({code = ''}: NodeJS.ErrnoException): void {
+    this.#runHooks(() => {
+      if (code === 'EPIPE') process.exit(exitCodes.closedPipe)
+      process.stderr.write(`Error: the output cannot be written: ${outputErrorReasons[code] ?? code}.\n`)
+      process.exit(exitCodes.output)
+    })
+  }
+
+  readonly #onSignal = (name: NodeJS.Signals): void => {
+    // A second signal ends the process at once.
+    this.#stopListening()
+    this.#runHooks(() => process.kill(process.pid, name))
+  }
+
+  #stopListening(): void {
+    for (const name of terminationSignals) process.off(name, this.#onSignal)
+  }
+
+  #runHooks(exit: () => void): void {
+    const pending = [...this.#hooks].map((hook) => hook()).filter((result) => result instanceof Promise)
+    this.#hooks.clear()
+    if (pending.length === 0) exit()
+    else void Promise.allSettled(pending).then(exit)
+  }
+
+  /** Node.js reports success if the disk takes only a part of a chunk. After an error, the stream blocks until the process ends. */
+  readonly #writeFully: NodeJS.WriteStream['_write'] = (chunk, _encoding, done) => {
+    try {
+      writeFileSync(1, chunk)
+    } catch (error) {
+      return this.failOutput(error as Error)
+    }
+    done()
+  }
+}
+
+/** Whether stdout goes to another program, which may end before it has read all of it. */
+export function isStdoutPiped(): boolean {
+  const stats = fstatSync(1)
+  return stats.isFIFO() || stats.isSocket()
 }

@@ -1,9 +1,11 @@
 import {inspect} from 'node:util'
 
 import {afterEach, expect} from 'vitest'
-import {HttpClient} from '../../src/client/http/client.js'
+import type {HttpClient} from '../../src/client/http/client.js'
 import type {Limits} from '../../src/client/http/endpoint.js'
+import {connect} from '../../src/config/connect.js'
 import {ToolError} from '../../src/lib/errors.js'
+import {testContext} from './context.js'
 import {Servers} from './servers.js'
 import {type More, settings} from './settings.js'
 
@@ -41,7 +43,7 @@ export function connections() {
   })
 
   function open(url: string | readonly string[], more: More = {}, limits: Partial<Limits> = {}): HttpClient {
-    const client = HttpClient.connect(settings(url, more), limits)
+    const client = connect(testContext().io, settings(url, more), limits)
     clients.push(client)
     return client
   }

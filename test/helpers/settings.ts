@@ -1,4 +1,5 @@
-import type {Settings, Target} from '../../src/config/resolve.js'
+import type {Target} from '../../src/client/http/options.js'
+import type {Settings} from '../../src/config/resolve.js'
 
 export type More = Partial<Settings> & {username?: string; password?: string; login?: Target['login']} & Partial<
     Omit<Target, 'url' | 'login'>

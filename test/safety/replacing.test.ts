@@ -12,6 +12,7 @@ import {Job} from '../../src/operations/recreate/journal.js'
 import {removeRemains} from '../../src/operations/recreate/orphaned_queue.js'
 import {api} from '../helpers/broker/api.js'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
+import {testContext} from '../helpers/context.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
 import {startNodes} from '../helpers/live/own_brokers.js'
 import {makeVhost, sendTo} from '../helpers/live/send.js'
@@ -290,7 +291,10 @@ describe('apply --replace', {timeout: 600_000}, () => {
       await sleep(1000)
     }
     const clients = [1, 2].map(() => HttpClient.connect(settings(broker.url, {password: broker.password})))
-    expect(await Promise.all(clients.map((client) => Job.finishLeft(client, finish)))).toEqual([true, true])
+    expect(await Promise.all(clients.map((client) => Job.finishLeft(client, testContext().io, finish)))).toEqual([
+      true,
+      true,
+    ])
     await Promise.all(clients.map((client) => client.close()))
     expect(finished).toBe(1)
     expect(await send('GET', '/queues/%2F?columns=name')).toEqual([])

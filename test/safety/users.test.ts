@@ -8,6 +8,7 @@ import {describeTarget} from '../../src/operations/migrate/clusters.js'
 import {translate} from '../../src/operations/migrate/definitions.js'
 import {api} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
+import {testContext} from '../helpers/context.js'
 import {passOn} from '../helpers/front.js'
 import {sendTo} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -107,7 +108,10 @@ describe('if the API does not list password hashes', () => {
 
   it('migrate copies the hashes', async () => {
     const client = HttpClient.connect(
-      await resolveSettings({}, {RMQCTL_URL: (await redacting(omitHash)).url, XDG_CONFIG_HOME: '/nonexistent'}),
+      await resolveSettings(
+        {},
+        testContext({RMQCTL_URL: (await redacting(omitHash)).url, XDG_CONFIG_HOME: '/nonexistent'}),
+      ),
     )
     onTestFinished(client.close)
     const {password_hash: hash} = await getAlice()

@@ -5,18 +5,6 @@ import type {Row, Term} from '../../lib/erlang/term.js'
 import type {Exit} from '../../lib/errors.js'
 import type {FormatOptions, ListOptions} from '../../output/formatters/formatter.js'
 import {type FormatterName, formatter, machineReadable} from '../../output/formatters/index.js'
-import {
-  isAscii,
-  isForPeople,
-  print,
-  printLine,
-  printRedacted,
-  redactor,
-  remark,
-  showsColor,
-  stdout,
-  withProgress,
-} from '../../output/streams.js'
 import {fold} from '../../output/terminal.js'
 import {globals, meaningless, tableSwitches} from '../parser/flags.js'
 import type {Runnable} from '../parser/load.js'
@@ -118,14 +106,14 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
     if (route === 'via') return this.callNode()
     for (const name of Object.keys(meaningless))
       if (this.invocation.options.has(name) && !this.ctor.flags?.[name])
-        remark(`Warning: --${name} means nothing over HTTP and is ignored.`)
+        this.io.warn(`Warning: --${name} means nothing over HTTP and is ignored.`)
     this.validate()
     if (this.rehearsal && route === 'local') return
     await this.prepare()
     const banner = this.fullBanner()
     if (banner !== undefined) this.printBanner(banner)
     if (this.isDryRun) return this.preview()
-    await withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
+    await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
   }
 
   /** Chooses what serves the command. */
@@ -138,7 +126,7 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
     const {words, source, stdin} = call ?? (await this.planCall())
     if (this.rehearsal) return
     const {run} = await import('../via/run.js')
-    await run(words, source, stdin)
+    await run(this.context.env, words, source, stdin)
   }
 
   /**
@@ -151,7 +139,7 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
     const {planCall} = await import('../via/call.js')
     const secretAt = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
     const {invocation, givenFlags: flags, rehearsal} = this
-    const call = await planCall({invocation, flags, secretAt, reason})
+    const call = await planCall(this.context, {invocation, flags, secretAt, reason})
     if (rehearsal) rehearsal.call = call
     return call
   }
@@ -207,32 +195,32 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   }
 
   protected sayBanner(banner: string): void {
-    printLine(isForPeople(stdout()) ? fold(banner, stdout().columns || undefined) : banner)
+    this.io.log(this.io.stdout.isInteractive ? fold(banner, this.io.stdout.columns || undefined) : banner)
   }
 
   protected async printValue(term: Term): Promise<void> {
-    printRedacted(await this.valueText(term))
+    this.io.printRedacted(await this.valueText(term))
   }
 
   /** A value in the wanted format, with its line feed. */
   protected async valueText(term: Term): Promise<string> {
-    return (await formatter(this.formatterName)).value(redactor().term(term), this.formatOptions)
+    return (await formatter(this.formatterName)).value(this.io.redactor.term(term), this.formatOptions)
   }
 
   protected async printRows(rows: Iterable<Row>): Promise<void> {
-    await this.printRedactedRows(redactor().rows(rows))
+    await this.printRedactedRows(this.io.redactor.rows(rows))
   }
 
   /** Prints rows that were redacted already. */
   protected async printRedactedRows(rows: Iterable<Row>): Promise<void> {
-    printRedacted((await formatter(this.formatterName)).rows(rows, this.formatOptions))
+    this.io.printRedacted((await formatter(this.formatterName)).rows(rows, this.formatOptions))
   }
 
   /** Prints a result in the form that suits the format: text for people, one object for JSON, or rows. */
   protected async printResultAs({text, markdown, object, rows}: Result): Promise<void> {
     const name = this.formatterName
-    if (name === 'string' || name === 'aligned') print(text)
-    else if (name === 'markdown' && markdown !== undefined) print(markdown)
+    if (name === 'string' || name === 'aligned') this.io.print(text)
+    else if (name === 'markdown' && markdown !== undefined) this.io.print(markdown)
     else if (name === 'json' || name === 'yaml' || name === 'erlang') await this.printValue(object)
     else await this.printRows(rows)
   }
@@ -240,21 +228,28 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   protected get formatterName(): FormatterName {
     const {defaultFormatter: name} = this.statics
     if (this.flags.formatter) return this.flags.formatter.toLowerCase() as FormatterName
-    return isForPeople(stdout()) && (name === 'table' || name === 'pretty_table') ? 'aligned' : name
+    return this.io.stdout.isInteractive && (name === 'table' || name === 'pretty_table') ? 'aligned' : name
   }
 
   protected get formatOptions(): FormatOptions {
     return {
       headers: this.flags['table-headers'] && !this.flags.silent,
       padToHeader: this.flags['pad-to-header'],
-      terminal: stdout().isTTY === true,
-      color: showsColor(stdout()),
+      terminal: this.io.stdout.isTTY === true,
+      color: this.io.stdout.hasColor,
       list: this.formatterName === 'aligned' ? this.listOptions : undefined,
     }
   }
 
   protected get listOptions(): ListOptions {
     const banner = this.isQuiet ? undefined : this.fullBanner()
-    return {width: stdout().columns, isAscii: isAscii(), columns: {}, key: [], isChosen: false, banner}
+    return {
+      width: this.io.stdout.columns,
+      isAscii: this.io.options.isAscii,
+      columns: {},
+      key: [],
+      isChosen: false,
+      banner,
+    }
   }
 }

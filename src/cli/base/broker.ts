@@ -4,7 +4,6 @@ import * as overview from '../../client/api/overview.js'
 import type {Settings} from '../../config/resolve.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError} from '../../lib/errors.js'
-import {announce, isForPeople, remark, stdout, writeAnnounced} from '../../output/streams.js'
 import type {Route} from './base.js'
 import {ConnectedCommand} from './connected.js'
 import type {ErrorTexts} from './error_texts.js'
@@ -33,7 +32,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
     if (isViaAlways) return 'via'
     if (hasVia && !this.flags['print-curl'] && !this.sharedHttp && !this.avoidsNodeTool) {
       const {NodeFallback} = await import('./node_fallback.js')
-      this.fallback = new NodeFallback((reason) => this.planCall(reason))
+      this.fallback = new NodeFallback(this.io, (reason) => this.planCall(reason))
     }
     return 'http'
   }
@@ -65,7 +64,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
       if (!planned) throw error
       await this.callNode(planned)
     } finally {
-      writeAnnounced()
+      this.io.flushDeferredLine()
     }
   }
 
@@ -88,7 +87,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
   /** The same, with a warning if the command goes on. @param outcome such as `; printed empty` */
   protected async warnOfGap(gap: string, outcome = ''): Promise<void> {
     await this.preferNodeTool(gap)
-    remark(`Warning: the management API ${gap}${outcome}.`)
+    this.io.warn(`Warning: the management API ${gap}${outcome}.`)
   }
 
   /**
@@ -99,9 +98,9 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
   protected override sayBanner(banner: string): void {
     const {profile} = this.settings ?? {}
     const name = this.statics.verifyWith === undefined ? (profile === 'default' ? undefined : profile) : this.brokerName
-    const isNamed = name !== undefined && isForPeople(stdout())
+    const isNamed = name !== undefined && this.io.stdout.isInteractive
     const text = isNamed ? `${banner.replace(/ ?\.\.\.$/, '')} on ${name} ...` : banner
-    if (this.fallback?.isAvailable) announce(text)
+    if (this.fallback?.isAvailable) this.io.deferLine(text)
     else super.sayBanner(text)
   }
 
@@ -109,6 +108,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
     if (!this.client) throw error
     const {explainError} = await import('./explain_error.js')
     throw await explainError(error, {
+      stderr: this.io.stderr,
       texts: this.statics.errorTexts,
       verifyWith: this.statics.verifyWith,
       client: this.client,
@@ -121,7 +121,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   /** The original's commands say nothing more. */
   protected override async preview(): Promise<void> {
-    if (this.isOwn) remark('Nothing was done, because of --dry-run.')
+    if (this.isOwn) this.io.warn('Nothing was done, because of --dry-run.')
   }
 
   /** The node of -n, or else the one that answers. */
@@ -135,7 +135,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
       return await this.node()
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
-      remark(`Warning: the command succeeded, but the name of the node is unknown: ${error.message}`)
+      this.io.warn(`Warning: the command succeeded, but the name of the node is unknown: ${error.message}`)
       return ''
     }
   }

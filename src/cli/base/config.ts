@@ -14,7 +14,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
 
   /** Reads the config file. @throws ConfigError */
   protected profiles({mayBeMissing = false} = {}): Promise<Profiles> {
-    return readProfiles(findGivenConfig(this.flags, process.env), process.env, mayBeMissing)
+    return readProfiles(findGivenConfig(this.flags, this.context.env), this.context, mayBeMissing)
   }
 
   /** Without rows, it prints an empty list for programs and nothing for people. */

@@ -33,8 +33,8 @@ export abstract class ConfigEdit<T extends typeof Command> extends ConfigCommand
   }
 
   protected override async work(): Promise<void> {
-    await rewrite(this.file, async (text) => {
-      await this.expect(new Profiles(this.file, await parseToml(text, this.file), process.env))
+    await rewrite(this.context.shutdown, this.file, async (text) => {
+      await this.expect(new Profiles(this.file, await parseToml(text, this.file), this.context))
       return this.edit(text)
     })
     if (this.wantsObject) await this.printValue(termMap({result: 'ok', profile: this.args.profile, file: this.file}))

@@ -1,11 +1,9 @@
 import type {Command} from '@oclif/core/command'
-import {HttpClient} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
 import type {Limits} from '../../client/http/endpoint.js'
-import type {ClientSettings} from '../../client/http/failover.js'
+import {connect, createHooks} from '../../config/connect.js'
 import {resolveNode, resolveSettings, type Settings} from '../../config/resolve.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
-import {whenInterrupted} from '../../output/signals.js'
-import {complain} from '../../output/streams.js'
 import {connection} from '../parser/flags.js'
 import {lastValue} from '../parser/invocation.js'
 import type {Runnable} from '../parser/load.js'
@@ -29,7 +27,7 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
   declare protected flags: CommandFlags<T> & {vhost: string}
   protected client!: HttpClient
   /** Set already when the command runs as part of another one. */
-  settings?: ClientSettings
+  settings?: Settings
   /** The client of a batch, whose connections its commands share. */
   sharedHttp?: HttpClient
   /** The value of --vhost, without the virtual host of the settings. */
@@ -76,7 +74,7 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
 
   /** Finds out which cluster the command acts on, and as which user. */
   protected findSettings(): Promise<Settings> {
-    return resolveSettings(this.flags, process.env)
+    return resolveSettings(this.flags, this.context)
   }
 
   protected override async route(): Promise<Route> {
@@ -93,10 +91,13 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
     this.expectTime()
   }
 
-  private connect(settings: ClientSettings): void {
+  private connect(settings: Settings): void {
     const {limits} = this.statics
     const canShare = Object.keys(limits).length === 0
-    this.client = this.sharedHttp && canShare ? this.sharedHttp.share(settings) : HttpClient.connect(settings, limits)
+    this.client =
+      this.sharedHttp && canShare
+        ? this.sharedHttp.share({...settings, hooks: createHooks(this.io, settings)})
+        : connect(this.io, settings, limits)
     if (!this.sharedHttp) this.reportInterruption()
   }
 
@@ -105,9 +106,9 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
     const {changes} = this.client
     changes.onFirst = async () => {
       const {retryAdvice, summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
-      this.stopWatching = whenInterrupted(() => {
+      this.stopWatching = this.context.shutdown.addHook(() => {
         const advice = changes.underWay.size > 0 ? ` ${retryAdvice(this.statics.verifyWith)}` : ''
-        complain(summarizeChanges(changes) + advice)
+        this.io.error(summarizeChanges(changes) + advice)
       })
     }
   }
@@ -134,12 +135,14 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
     if (seconds === undefined || this.rehearsal) return this.work()
     if (this.sharedHttp) throw new UsageError('--watch has no end: leave it out here')
     const {watch} = await import('../../output/screen/watch.js')
-    const {client, settings} = this
+    const {client, settings, context} = this
     const isJson = this.formatterName === 'json'
-    await watch(seconds, isJson, () => {
-      this.client = settings ? client.share(settings) : client
+    await watch(context, seconds, isJson, (child) => {
+      this.context = child
+      this.client = settings ? client.share({...settings, hooks: createHooks(child.io, settings)}) : client
       return this.work()
     }).finally(() => {
+      this.context = context
       this.client = client
     })
   }

@@ -1,7 +1,8 @@
 import type {Term} from '../../lib/erlang/term.js'
 import type {FormatterName} from '../../output/formatters/index.js'
+import type {Io} from '../../output/io.js'
+import {bold} from '../../output/io.js'
 import {type Section, sectionsText} from '../../output/sections.js'
-import {bold, isForPeople, print, remark, stdout} from '../../output/streams.js'
 import {forTerminal} from '../../output/terminal.js'
 
 /** The description of a node or a cluster, in the three forms that it is printed in. */
@@ -20,34 +21,36 @@ export const describeGaps = ({gaps}: Report): string => `does not tell ${gaps.jo
 
 /** @param printValue prints a term in the format that the user asked for */
 export async function printReport(
+  io: Io,
   report: Report,
   format: FormatterName,
   printValue: (term: Term) => Promise<void>,
 ): Promise<void> {
   const isText = format === 'string' || format === 'table'
-  if (isText && isForPeople(stdout())) return printForPeople(report.sections)
-  if (report.gaps.length > 0) remark(`Warning: the management API ${describeGaps(report)}.`)
+  if (isText && io.stdout.isInteractive) return printForPeople(io, report.sections)
+  if (report.gaps.length > 0) io.warn(`Warning: the management API ${describeGaps(report)}.`)
   if (format === 'json' || format === 'yaml') await printValue(report.object)
   else if (format === 'erlang') await printValue(report.term)
-  else if (isText) printSections(report.sections)
+  else if (isText) printSections(io, report.sections)
   else await printValue(sectionsText(report.sections))
 }
 
-function printSections(sections: readonly Section[]): void {
-  const line = stdout().isTTY ? forTerminal : undefined
-  print(`${sectionsText(sections, bold(stdout()), line)}\n`)
+function printSections(io: Io, sections: readonly Section[]): void {
+  const line = io.stdout.isTTY ? forTerminal : undefined
+  io.print(`${sectionsText(sections, bold(io.stdout), line)}\n`)
 }
 
 /** Leaves out the lines without a value, such as `OS: `, and names them in one line. */
-function printForPeople(sections: readonly Section[]): void {
+function printForPeople(io: Io, sections: readonly Section[]): void {
   const isEmpty = (line: string) => line.endsWith(': ')
   const missing = sections.flatMap(({lines}) => lines.filter(isEmpty)).map((line) => line.slice(0, -': '.length))
   printSections(
+    io,
     sections.map(({heading, lines}) => ({
       heading,
       lines: lines.filter((line) => !isEmpty(line)).map((line) => line.replaceAll(': , ', ': unknown, ')),
     })),
   )
   if (missing.length > 0)
-    remark(`\nNot known to the management API: ${missing.join(', ')}. With --via, the node itself tells them.`)
+    io.warn(`\nNot known to the management API: ${missing.join(', ')}. With --via, the node itself tells them.`)
 }

@@ -96,7 +96,7 @@ export abstract class EncryptionCommand<T extends typeof Command> extends LocalC
     expectUsable(this.flags)
     const given = [this.args.value, this.args.passphrase].filter((word) => word !== undefined)
     const missing = ['Value to encode: ', 'Passphrase: '].slice(given.length)
-    const read = missing.length === 0 ? [] : await readSecrets(missing, this.isQuiet)
+    const read = missing.length === 0 ? [] : await readSecrets(this.context, missing, this.isQuiet)
     if (!read) throw new ToolError('not_enough_args', 'unavailable', {layout: 'block'})
     const [value = '', passphrase = ''] = [...given, ...read]
     const result = await this.convert(value, passphrase).catch((error: Error) => {

@@ -3,11 +3,12 @@ import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {retryAdvice} from '../../client/http/unknown_outcomes.js'
 import {BrokerError, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
-import {isForPeople, stderr} from '../../output/streams.js'
+import type {Output} from '../../output/io.js'
 import type {ErrorTexts} from './error_texts.js'
 
 /** What a command knows that its errors should say. */
 export interface ErrorContext {
+  stderr: Output
   texts: ErrorTexts
   verifyWith: string | undefined
   /** Missing when the command failed before it had a client. */
@@ -29,7 +30,7 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   if (error instanceof NodeNotRunning) return withNodeAdvice(error, context)
   if (!(error instanceof BrokerError)) return error
   const worded = await toOriginalText(error, context)
-  const isMisspelt = error instanceof VhostNotFound && client && isForPeople(stderr()) && !context.wantsObject
+  const isMisspelt = error instanceof VhostNotFound && client && context.stderr.isInteractive && !context.wantsObject
   return isMisspelt ? vhosts.withSimilarName(client, error.subject, worded) : worded
 }
 

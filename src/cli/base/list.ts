@@ -7,8 +7,8 @@ import {byBytesOf} from '../../lib/byte_order.js'
 import type {Row} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import {at, type Columns, chosenColumns, column, toRow} from '../../output/columns.js'
+import type {Context} from '../../output/context.js'
 import {type FormatterName, formatter} from '../../output/formatters/index.js'
-import {isForPeople, remark, stdout} from '../../output/streams.js'
 import {arranging} from '../parser/flags.js'
 import type {Selection} from '../views/conditions.js'
 import {BrokerCommand} from './broker.js'
@@ -82,7 +82,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
   protected override fullBanner() {
     const text = super.fullBanner()
     // The original's limit of 60 seconds is of no interest to people.
-    const banner = isForPeople(stdout()) ? text?.replace(/^Timeout: .*\n/, '') : text
+    const banner = this.io.stdout.isInteractive ? text?.replace(/^Timeout: .*\n/, '') : text
     return this.isEverywhere ? banner?.replace(/ (for|in|on) vhost .*/, ' in all virtual hosts ...') : banner
   }
 
@@ -126,9 +126,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
     if (this.collect) return this.collect(all)
     const shown = await this.arranged(all)
     const noVhost = shown.length === 0 ? await this.describeMissingVhost() : undefined
-    if (noVhost !== undefined) return remark(noVhost)
+    if (noVhost !== undefined) return this.io.warn(noVhost)
     if (shown.length === 0) await this.explainEmptiness(needs)
-    else if (missing) remark(`Warning: the management API ${missing}; printed empty.`)
+    else if (missing) this.io.warn(`Warning: the management API ${missing}; printed empty.`)
     if (shown.length === 0 && !isStreamed) await this.printValue([])
     else await this.printItems(shown, (item) => this.row(names, item))
   }
@@ -141,8 +141,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
     return [...new Set([this.statics.key, ...read.map((each) => each?.needs ?? [])].flat())]
   }
 
-  /** Prints the items of several clusters as one list. Each has its profile as a member. */
-  async printTogether(items: readonly R[]): Promise<void> {
+  /** Prints the items of several clusters as one list, in the context of the caller. Each has its profile as a member. */
+  async printTogether(context: Context, items: readonly R[]): Promise<void> {
+    this.context = context
     const names = [...new Set(['profile', ...this.printedColumns])]
     const all = await this.arranged(items)
     if (all.length === 0) await this.printValue([])
@@ -237,7 +238,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
     this.hint = isForPeople ? await this.findHint(needs) : undefined
     if (this.hint !== undefined) return
     const user = await session.whoami(this.client)
-    if (!session.seesAll(user)) remark(`Note: the list holds only what user '${user.name}' may see.`)
+    if (!session.seesAll(user)) this.io.warn(`Note: the list holds only what user '${user.name}' may see.`)
   }
 
   /** Tells people why a list is empty: they may see nothing, or look in the wrong virtual host. */

@@ -12,7 +12,6 @@ import {Comparison} from '../../operations/definitions/plan/comparison.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 import {describeTarget, OldCluster} from '../../operations/migrate/clusters.js'
 import {translate} from '../../operations/migrate/definitions.js'
-import {printLine, remark} from '../../output/streams.js'
 import {vhost} from '../parser/flags.js'
 import {PlanCommand} from './plan.js'
 
@@ -54,13 +53,13 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
 
   protected override findSettings(): Promise<Settings> {
     const {to} = this.sides
-    return to === undefined ? super.findSettings() : resolveCluster(to, this.flags, process.env)
+    return to === undefined ? super.findSettings() : resolveCluster(to, this.flags, this.context)
   }
 
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined}
-    this.old = await OldCluster.connect(String(this.sides.from), flags, this.rehearsal?.recorder)
+    this.old = await OldCluster.connect(this.context, String(this.sides.from), flags, this.rehearsal?.recorder)
   }
 
   override async finally() {
@@ -70,8 +69,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
 
   /** Says what was done. If a program reads the output, the sentence is kept out of it. */
   protected printEnd(sentence: string): void {
-    if (this.formatterName === 'json') remark(sentence)
-    else printLine(sentence)
+    if (this.formatterName === 'json') this.io.warn(sentence)
+    else this.io.log(sentence)
   }
 
   /** All virtual hosts, unless --vhost names one. What the new cluster has already may belong to somebody else, and stays. */
@@ -79,7 +78,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
     const {'queue-type': type} = this.sides
     const target = await describeTarget(this.client, type)
     const {definitions, notes} = await translate(this.old.client, target, this.askedVhost)
-    const wanted = await toWanted(this.old.name, definitions, {defaultVhost: '/'})
+    const wanted = await toWanted(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const leaves = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
     const comparison = await Comparison.of(this.client, {...wanted, notes}, {leaves})
     for (const change of comparison.left) notes.push(stayingNote(change))

@@ -1,7 +1,7 @@
 import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
-import {remark, takeBack} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 import type {NodeCall} from '../via/call.js'
 
 /** Hands a command over to the node's own tool (--via) when the management API lacks something or does not answer. */
@@ -13,7 +13,10 @@ export class NodeFallback {
   readonly #planCall: (reason: string) => Promise<NodeCall>
 
   /** @param planCall works out what to tell the tool. Throws a ToolError when the tool cannot run this command. */
-  constructor(planCall: (reason: string) => Promise<NodeCall>) {
+  constructor(
+    private readonly io: Io,
+    planCall: (reason: string) => Promise<NodeCall>,
+  ) {
     this.#planCall = planCall
   }
 
@@ -32,7 +35,7 @@ export class NodeFallback {
       return await this.#planCall(reason)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
-      remark(`Note: the node's own tool cannot do it: ${error.message}`)
+      this.io.warn(`Note: the node's own tool cannot do it: ${error.message}`)
       this.isAvailable = false
       return undefined
     }
@@ -45,8 +48,8 @@ export class NodeFallback {
     const planned = reason === undefined ? undefined : await this.plan(reason, client)
     if (!planned) return undefined
     // The tool prints a banner of its own.
-    takeBack()
-    if (!isMissing) remark(`Note: ${reason}, so the node's own tool does it.`)
+    this.io.deferLine(undefined)
+    if (!isMissing) this.io.warn(`Note: ${reason}, so the node's own tool does it.`)
     return planned
   }
 }

@@ -3,9 +3,13 @@ import {format} from 'node:util'
 import {Command} from '@oclif/core/command'
 import type {Input, ParserOutput} from '@oclif/core/interfaces'
 import {AlreadyReported, exitCodes, findExit, ToolError} from '../../lib/errors.js'
-import {complain, printLine, remark} from '../../output/streams.js'
+import type {Context} from '../../output/context.js'
+import {createContext} from '../../output/context.js'
+import type {Io} from '../../output/io.js'
+import {built} from '../parser/built.js'
 import type {Invocation} from '../parser/invocation.js'
-import type {CommandClass, Runnable} from '../parser/load.js'
+import type {CommandClass, CommandConfig, Runnable} from '../parser/load.js'
+import {createCommand} from '../parser/load.js'
 import {readValues} from '../parser/values.js'
 
 /** Leaves only some members of a type of oclif for use. The compiler refuses the others, which rmqctl does not have. */
@@ -21,12 +25,13 @@ type Output = Record<string, unknown>
 export abstract class OclifCommand extends Command {
   declare config: Only<Config, 'bin' | 'runCommand' | 'version'>
   protected readonly invocation: Invocation
+  protected context: Context
 
   constructor(argv: string[], config: Config) {
     super(argv, config)
-    // `createCommand` passes it, since oclif's own Config takes longer to load than everything else.
-    const invocation = config as unknown as Invocation
+    const {invocation, context} = config as unknown as CommandConfig
     this.invocation = invocation
+    this.context = context
     this.config = {
       bin: invocation.tool.name,
       get version() {
@@ -38,10 +43,16 @@ export abstract class OclifCommand extends Command {
 
   static override run = runClass
 
+  protected get io(): Io {
+    return this.context.io
+  }
+
   /** Runs another command on the same broker. */
   private async runOther(id: string, words: string[]): Promise<never> {
-    const {prepareCommand} = await import('../parser/prepare.js')
-    const other = await prepareCommand(id, words)
+    const {parseNested} = await import('../parser/prepare.js')
+    const {context} = this
+    const {Class, invocation} = await parseNested(context, this.invocation.manifest.registry, {id, argv: words})
+    const other = createCommand(Class, {invocation, context})
     this.lead(other)
     return (await other.start()) as never
   }
@@ -80,27 +91,30 @@ export abstract class OclifCommand extends Command {
     words?: string[],
   ): Promise<Only<ParserOutput<F, B, A>, 'args' | 'argv' | 'flags'>> {
     const Class = options as unknown as CommandClass
-    const {readWords} = await import('../parser/prepare.js')
-    const invocation = words ? await readWords(this.invocation.command?.id ?? '', words, Class) : this.invocation
+    const {parseNested} = await import('../parser/prepare.js')
+    const {manifest, command} = this.invocation
+    const {invocation} = words
+      ? await parseNested(this.context, manifest.registry, {id: command?.id ?? '', argv: words, Class})
+      : {invocation: this.invocation}
     const {args, flags} = await readValues(invocation, Class)
     return {args, flags, argv: [...invocation.args]} as never
   }
 
   override log(message = '', ...values: unknown[]): void {
-    printLine(format(message, ...values))
+    this.io.log(format(message, ...values))
   }
 
   override logToStderr(message = '', ...values: unknown[]): void {
-    complain(format(message, ...values))
+    this.io.error(format(message, ...values))
   }
 
   protected override logJson(json: unknown): void {
-    printLine(JSON.stringify(json, null, 2))
+    this.io.log(JSON.stringify(json, null, 2))
   }
 
   /** Prints nothing if a script has called rmqctl by the name of an original tool. */
   override warn(input: Error | string): Error | string {
-    remark(`Warning: ${textOf(input)}`)
+    this.io.warn(`Warning: ${textOf(input)}`)
     return input
   }
 
@@ -111,7 +125,7 @@ export abstract class OclifCommand extends Command {
     const exitCode = exit || exitCodes.unavailable
     const error = new ToolError(textOf(input), findExit(exitCode), {exitCode, cause: input})
     if (exit !== false) throw error
-    complain(error.report)
+    this.io.error(error.report)
   }
 
   override exit(exitCode = 0): never {
@@ -131,10 +145,12 @@ export abstract class OclifCommand extends Command {
 
 /** Runs the command that it is called on, as in `ListQueues.run()`. @throws ToolError */
 async function runClass(this: unknown, words: string[] = process.argv.slice(2)): Promise<never> {
-  const {findId, prepareCommand} = await import('../parser/prepare.js')
+  const {findId, parseNested} = await import('../parser/prepare.js')
   const Class = this as CommandClass
-  const command = await prepareCommand(Class.id ?? (await findId(Class)), words, Class)
-  return (await command.start()) as never
+  const context = createContext()
+  const id = Class.id ?? (await findId(built, Class))
+  const {invocation} = await parseNested(context, built, {id, argv: words, Class})
+  return (await createCommand(Class, {invocation, context}).start()) as never
 }
 
 const textOf = (input: Error | string) => (input instanceof Error ? input.message : input)

@@ -18,8 +18,6 @@ import {needsOf} from '../../operations/definitions/report/report.js'
 import {finishLeft} from '../../operations/recreate/index.js'
 import {listLeft} from '../../operations/recreate/journal.js'
 import {Unfinished} from '../../operations/recreate/rollback.js'
-import {Interrupt} from '../../output/signals.js'
-import {remark} from '../../output/streams.js'
 import {writeText} from '../flags/definition_files.js'
 import {BrokerCommand} from './broker.js'
 
@@ -65,7 +63,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
       throw error
     })
     if (!isOnlyPlanned && (await this.finishEarlierRun())) this.comparison = await this.compare()
-    for (const note of this.comparison.notes) remark(`Note: ${note}.`)
+    for (const note of this.comparison.notes) this.io.warn(`Note: ${note}.`)
   }
 
   /** Whether the command has to wait for an unfinished replacement in a virtual host. */
@@ -76,14 +74,16 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
   /** An earlier run must not block the work of users with fewer rights, nor work elsewhere while it waits for a node. */
   private async finishEarlierRun(): Promise<boolean> {
     try {
-      return await finishLeft(this.client)
+      return await finishLeft(this.client, this.io)
     } catch (error) {
       if (error instanceof Unfinished && !(await listLeft(this.client)).some(({vhost}) => this.dependsOn(vhost))) {
-        remark(`Warning: an earlier run in another virtual host is unfinished: ${error.message}`)
+        this.io.warn(`Warning: an earlier run in another virtual host is unfinished: ${error.message}`)
         return false
       }
       if (!(error instanceof ToolError) || error.exit !== 'noPermission') throw error
-      remark(`Warning: this user cannot finish an earlier run, which an administrator has to do: ${error.message}`)
+      this.io.warn(
+        `Warning: this user cannot finish an earlier run, which an administrator has to do: ${error.message}`,
+      )
       return false
     }
   }
@@ -118,19 +118,22 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
     await expectAccess(client, changes)
     if (!this.rehearsal) await this.writeUndo()
     const caller = await session.whoami(client)
-    const interrupt = new Interrupt(() => remark('Finishing the changes under way; interrupt again to end at once.'))
-    const goesOn = () => interrupt.name === undefined
+    const {shutdown, signal} = this.context
+    const stopDeferring = shutdown.defer(() =>
+      this.io.warn('Finishing the changes under way; interrupt again to end at once.'),
+    )
     await carryOut(client, changes, {
       name: caller.name,
       isAdministrator: session.isAdministrator(caller),
       allowsLoss: this.planOptions['allow-data-loss'],
-      goesOn,
+      signal,
+      io: this.io,
     })
     if (!this.rehearsal) await verify(client, comparison, caller.name)
-    hideSecrets(changes, comparison.secrets)
+    hideSecrets(this.io.redactor, changes, comparison.secrets)
     await this.printPlan()
-    interrupt.release()
-    interrupt.end()
+    stopDeferring()
+    shutdown.reraise()
     this.expectDone()
   }
 
@@ -144,6 +147,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
         'dataError',
       )
     await writeText(
+      this.context,
       file,
       await definitionsText(await undoOf(this.client, this.comparison.plan.changes), /\.json$/i.test(file)),
     )
@@ -154,7 +158,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
   }
 
   protected async printPlan() {
-    await this.printResultAs(planResult(this.comparison, this.missing, this.isQuiet))
+    await this.printResultAs(planResult(this.io.stdout, this.comparison, this.missing, this.isQuiet))
   }
 
   /** @throws ToolError (2) before anything is changed */

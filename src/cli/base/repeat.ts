@@ -1,8 +1,8 @@
 import {setTimeout} from 'node:timers/promises'
 import {now} from '../../client/http/deadline.js'
 import {type Exit, ToolError} from '../../lib/errors.js'
-import {Capture, captured} from '../../output/capture.js'
-import type {Invocation} from '../parser/invocation.js'
+import {Capture} from '../../output/capture.js'
+import type {CommandConfig} from '../parser/load.js'
 import {type CommandClass, createCommand} from '../parser/load.js'
 import {BrokerCommand} from './broker.js'
 import {CheckCommand} from './check.js'
@@ -33,7 +33,7 @@ export function isQuestion(id: string, Class: CommandClass): boolean {
  */
 export async function repeatUntilPassed(
   Class: CommandClass,
-  invocation: Invocation,
+  {invocation, context}: CommandConfig,
   seconds: number,
   say: (reason: string) => void,
 ): Promise<Capture> {
@@ -44,10 +44,10 @@ export async function repeatUntilPassed(
     let waitMs = pauseMs
     const left = Math.max(1, Math.ceil((end - now()) / 1000))
     const options = new Map([...invocation.options, ['timeout', [`${left}`]]])
-    const command = createCommand(Class, {...invocation, options})
-    const capture = new Capture()
+    const capture = new Capture(context)
+    const command = createCommand(Class, {invocation: {...invocation, options}, context: capture.context})
     const start = now()
-    const error = await captured(capture, () => command.start()).catch((thrown: unknown) => thrown)
+    const error = await command.start().catch((thrown: unknown) => thrown)
     if (error === undefined) {
       passedAt ??= start
       const lasting = command instanceof CheckCommand ? command.secondsToLast : 0

@@ -1,5 +1,5 @@
 import {isAtLeast} from '../../client/api/versions.js'
-import {remark} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 import type {Manifest} from '../parser/manifest.js'
 
 /** A part of rabbitmqctl's report: a command, and the columns to list. */
@@ -18,11 +18,11 @@ export const without = ({id}: Part, why: string, vhost?: string) =>
   `Warning: the report is without ${nameOf(id)}${vhost === undefined ? '' : ` of vhost ${vhost}`}: ${why}`
 
 /** The parts of a report that can be run. Each other part is named in a warning. */
-export function findAvailable(parts: Part[], {names}: Manifest): Part[] {
+export function findAvailable(io: Io, parts: Part[], {names}: Manifest): Part[] {
   return parts.filter((part) => {
     const {id, isBeyondApi} = part
-    if (isBeyondApi) remark(without(part, "only the node's own tools know it."))
-    else if (!names[id]) remark(without(part, 'there is no such command.'))
+    if (isBeyondApi) io.warn(without(part, "only the node's own tools know it."))
+    else if (!names[id]) io.warn(without(part, 'there is no such command.'))
     return !isBeyondApi && names[id]
   })
 }

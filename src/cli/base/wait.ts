@@ -3,7 +3,7 @@ import {setTimeout} from 'node:timers/promises'
 import type {Command} from '@oclif/core/command'
 import {termMap} from '../../lib/erlang/term.js'
 import {TimedOut, ToolError} from '../../lib/errors.js'
-import {withProgress} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 import {NodeCommand} from './node.js'
 
 const pollMs = 500
@@ -13,10 +13,10 @@ const pollMs = 500
  *
  * @param findObstacle returns a sentence, or `undefined` when there is nothing more to wait for
  */
-export async function waitFor(findObstacle: () => Promise<string | undefined>): Promise<void> {
+export async function waitFor(io: Io, findObstacle: () => Promise<string | undefined>): Promise<void> {
   let latest = ''
   const describe = () => latest && `Waiting: ${latest}`
-  await withProgress({kind: 'work', describe}, async () => {
+  await io.withProgress({kind: 'work', describe}, async () => {
     for (let reason = await findObstacle(); reason !== undefined; reason = await findObstacle()) {
       latest = reason
       await setTimeout(pollMs)
@@ -35,7 +35,7 @@ export abstract class WaitCommand<T extends typeof Command> extends NodeCommand<
 
   protected override async work(): Promise<void> {
     try {
-      await waitFor(() => this.findObstacle())
+      await waitFor(this.io, () => this.findObstacle())
     } catch (error) {
       throw error instanceof TimedOut && error.limit === 'deadline' ? await this.stillWaitingError() : error
     }

@@ -1,11 +1,13 @@
+import {isOption} from '../../lib/redact.js'
+import type {Context} from '../../output/context.js'
 import {cellForTerminal} from '../../output/terminal.js'
 import {findCommand} from '../parser/find_command.js'
 import {argumentsOf, globals, optionsOf, originalOptionsOf} from '../parser/flags.js'
-import type {Invocation} from '../parser/invocation.js'
+import type {Invocation, Program} from '../parser/invocation.js'
 import {type CommandClass, loadCommand} from '../parser/load.js'
-import {commandsOf, readManifest} from '../parser/manifest.js'
-import {indexOfArgument, isOption, optionTyped, type Switches, scan} from '../parser/tokenize.js'
-import {describeTopic, type Tool} from '../parser/tools.js'
+import {commandsOf} from '../parser/manifest.js'
+import {indexOfArgument, optionTyped, type Switches, scan} from '../parser/tokenize.js'
+import {describeTopic} from '../parser/tools.js'
 import {readValues} from '../parser/values.js'
 import type {Offer} from './offer.js'
 import {type Place, valuesAt} from './values.js'
@@ -14,14 +16,16 @@ import {type Place, valuesAt} from './values.js'
  * Finds what the last word can become.
  * @throws ToolError for settings that cannot be used
  */
-export async function findCandidates(words: readonly string[], tool: Tool, env: NodeJS.ProcessEnv): Promise<Offer> {
+export async function findCandidates(context: Context, program: Program, words: readonly string[]): Promise<Offer> {
+  const {tool, manifest} = program
   const before = words.slice(0, -1)
   const start = words.at(-1) ?? ''
-  const found = await findCommand(before, {tool, manifest: readManifest(tool)})
-  const Class = found.command && (await loadCommand(found.command.id))
-  if (Class?.takesAll || found.command?.id === 'help') return findCandidates(await withoutCommand(words), tool, env)
+  const found = await findCommand(context, before, program)
+  const Class = found.command && (await loadCommand(manifest, found.command.id))
+  if (Class?.takesAll || found.command?.id === 'help')
+    return findCandidates(context, program, await withoutCommand(words))
   const options = !Class ? globals : tool.isOriginal ? originalOptionsOf(Class) : optionsOf(Class)
-  const offer = await offerAt({found, Class, options, before, start, env})
+  const offer = await offerAt({found, Class, options, before, start, context})
   const candidates = offer.candidates.filter(
     ({value}) => value !== '' && value.startsWith(start) && cellForTerminal(value) === value,
   )
@@ -37,13 +41,13 @@ interface Cursor {
   options: Switches
   before: readonly string[]
   start: string
-  env: NodeJS.ProcessEnv
+  context: Context
 }
 
-async function offerAt({found, Class, options, before, start, env}: Cursor): Promise<Offer> {
+async function offerAt({found, Class, options, before, start, context}: Cursor): Promise<Offer> {
   const given = await scan(found.words, options)
   const {flags} = await readValues({args: [], options: given.options}, {args: {}, flags: options})
-  const place = {id: found.command?.id ?? '', Class, flags, env}
+  const place = {id: found.command?.id ?? '', Class, flags, context}
   const hasEnded = before.includes('--')
   const last = before.at(-1) ?? ''
   const open = !hasEnded && isOption(last) ? optionTyped(last, options) : undefined

@@ -1,7 +1,11 @@
+import {Readable} from 'node:stream'
+
 import {exitCodes} from '../../lib/errors.js'
 import {maxOf} from '../../lib/numbers.js'
+import type {Context} from '../../output/context.js'
+import {Io} from '../../output/io.js'
 import {measureWidth} from '../../output/width.js'
-import {toolNamed} from '../parser/tools.js'
+import type {Program} from '../parser/invocation.js'
 import {findCandidates} from './candidates.js'
 import type {Candidate, Offer} from './offer.js'
 import {quoteFor, readLine} from './shell_line.js'
@@ -19,34 +23,31 @@ const nothing: Offer = {candidates: []}
  * @param words the words after the program's name; the last one is to be completed. If bash asks, they are in `COMP_LINE`,
  * and the only word is the text that bash will replace.
  */
-export async function answerShell(words: readonly string[], program: string, env = process.env): Promise<number> {
-  const {write} = process.stderr
-  // Nothing may appear beside what somebody is typing.
-  process.stderr.write = () => true
-  try {
-    const {lines, offer} = await (env.COMP_LINE === undefined ? answerWords : answerBash)(words, program, env)
-    const directive = (offer.isOpen ? noSpace : 0) + (offer.isFile ? 0 : noFiles)
-    process.stdout.write([...lines, `:${directive}\n`].join('\n'))
-  } finally {
-    process.stderr.write = write
-  }
+export async function answerShell(context: Context, program: Program, words: readonly string[]): Promise<number> {
+  const {io, env} = context
+  // Nothing may appear beside what the user is typing.
+  const discard = {...io.stderr, isTTY: false, write: () => {}}
+  const silent = {...context, io: new Io({stdin: Readable.from([]), stdout: discard, stderr: discard}, io.options)}
+  const find = (words: readonly string[]) => findCandidates(silent, program, words).catch(() => nothing)
+  const {lines, offer} = await (env.COMP_LINE === undefined ? answerWords : answerBash)(words, find, env)
+  const directive = (offer.isOpen ? noSpace : 0) + (offer.isFile ? 0 : noFiles)
+  io.stdout.write([...lines, `:${directive}\n`].join('\n'))
   return exitCodes.success
 }
 
-const find = (words: readonly string[], program: string, env: NodeJS.ProcessEnv) =>
-  findCandidates(words, toolNamed(program), env).catch(() => nothing)
+type Find = (words: readonly string[]) => Promise<Offer>
 
-async function answerWords(words: readonly string[], program: string, env: NodeJS.ProcessEnv) {
-  const offer = await find(words.length > 0 ? words : [''], program, env)
+async function answerWords(words: readonly string[], find: Find) {
+  const offer = await find(words.length > 0 ? words : [''])
   const lines = offer.candidates.map(({value, summary}) => (summary ? `${value}\t${summary}` : value))
   return {lines, offer}
 }
 
 /** bash prints answers as they are, and replaces only a part of the word. */
-async function answerBash([replaced = '']: readonly string[], program: string, env: NodeJS.ProcessEnv) {
+async function answerBash([replaced = '']: readonly string[], find: Find, env: NodeJS.ProcessEnv) {
   const line = [...(env.COMP_LINE ?? '')].slice(0, Number(env.COMP_POINT ?? Number.POSITIVE_INFINITY))
   const {words, isRedirected} = readLine(line.join(''))
-  const offer = isRedirected ? {...nothing, isFile: true} : await find(words.slice(1), program, env)
+  const offer = isRedirected ? {...nothing, isFile: true} : await find(words.slice(1))
   const kept = readLine(line.slice(0, line.length - [...replaced].length).join(''))
   const start = kept.words.at(-1)?.length ?? 0
   const answers = offer.candidates.map(({value, summary}) => ({

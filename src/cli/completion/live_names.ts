@@ -1,6 +1,7 @@
 import {listNames, type NameKind} from '../../client/api/names.js'
-import {HttpClient} from '../../client/http/client.js'
+import {connect} from '../../config/connect.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
+import type {Context} from '../../output/context.js'
 import {NameCache} from './name_cache.js'
 
 /** How long somebody who has pressed Tab waits in all. `RMQCTL_TAB_MS` changes it. */
@@ -11,7 +12,7 @@ const leastMs = 200
 interface Place {
   start: string
   flags: Record<string, unknown>
-  env: NodeJS.ProcessEnv
+  context: Context
 }
 
 /**
@@ -19,12 +20,13 @@ interface Place {
  *
  * @throws ToolError for settings that cannot be used; a password that only a person or a program knows is one of these
  */
-export async function liveNames(kind: NameKind, {start, flags, env}: Place): Promise<readonly string[]> {
-  const settings = await resolveSettings(flags, env, true)
+export async function liveNames(kind: NameKind, {start, flags, context}: Place): Promise<readonly string[]> {
+  const {io, env} = context
+  const settings = await resolveSettings(flags, context, true)
   const cache = await NameCache.open(env, await describe(settings, kind))
   if (cache.isFresh(start)) return cache.namesFor(start)
   const timeout = Math.max((Number(env.RMQCTL_TAB_MS) || defaultMs) - performance.now(), leastMs) / 1000
-  const client = HttpClient.connect({...settings, retries: 0, traceHttp: false, timeout})
+  const client = connect(io, {...settings, retries: 0, timeout})
   try {
     const names = await listNames(client, kind, settings.vhost, start)
     await cache.keep(start, names)

@@ -3,6 +3,7 @@ import {keys} from '../../config/layers.js'
 import {readProfiles} from '../../config/profiles.js'
 import {findGivenConfig} from '../../config/sources.js'
 import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
+import type {Context} from '../../output/context.js'
 import {formatterNames} from '../../output/formatters/index.js'
 import type {CommandClass} from '../parser/load.js'
 import {liveNames} from './live_names.js'
@@ -13,7 +14,7 @@ export interface Place {
   id: string
   Class: CommandClass | undefined
   flags: Record<string, unknown>
-  env: NodeJS.ProcessEnv
+  context: Context
 }
 
 /** The value of an argument or an option that is to be completed. */
@@ -99,7 +100,7 @@ export async function valuesAt(wanted: Wanted): Promise<Offer> {
   return offer(await liveNames(objects, wanted))
 }
 
-async function listProfiles({flags, env}: Place): Promise<string[]> {
-  const profiles = await readProfiles(findGivenConfig(flags, env), env)
+async function listProfiles({flags, context}: Place): Promise<string[]> {
+  const profiles = await readProfiles(findGivenConfig(flags, context.env), context)
   return [...new Set([...profiles.tables.keys(), ...((await profiles.others())?.names ?? [])])]
 }

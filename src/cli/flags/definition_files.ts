@@ -3,9 +3,11 @@ import {existsSync} from 'node:fs'
 import * as Flags from '@oclif/core/flags'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
 import {findMistake, isTooDeep, type JsonObject, parseGiven} from '../../lib/json.js'
+import type {Context} from '../../output/context.js'
 import {replaceFile} from '../../output/files.js'
 import {NotText, readTextFile} from '../../output/input.js'
 import {readStdinText} from '../../output/input_streams.js'
+import type {Io} from '../../output/io.js'
 
 export const formatFlag = {
   format: Flags.string({
@@ -31,15 +33,15 @@ export function expectThere(path: string, what: 'File' | 'Directory'): void {
 }
 
 /** @throws ToolError (65) */
-export async function writeText(path: string, text: string): Promise<void> {
-  await replaceFile(path, text).catch((error: unknown) => {
+export async function writeText({shutdown}: Context, path: string, text: string): Promise<void> {
+  await replaceFile(shutdown, path, text).catch((error: unknown) => {
     throw fileError(error, path, 'write to')
   })
 }
 
 /** Reads a file, or standard input. @throws ToolError (65) */
-export async function readText(path: string | undefined): Promise<string> {
-  if (path === undefined) return readStdinText()
+export async function readText(io: Io, path: string | undefined): Promise<string> {
+  if (path === undefined) return readStdinText(io)
   const text = await readTextFile(path).catch((error: unknown) => {
     throw error instanceof NotText ? error : fileError(error, path, 'read from')
   })

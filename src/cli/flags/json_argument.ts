@@ -4,7 +4,7 @@ import {prettyAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {isTooDeep, type Json, type JsonObject, parseGiven} from '../../lib/json.js'
-import {speaksAsOriginal} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 
 const jsonError = (message: string) => new ToolError(message, 'unavailable', {layout: 'block'})
 const decodingError = () => jsonError('JSON decoding error. Reason: badarg')
@@ -13,11 +13,11 @@ const decodingError = () => jsonError('JSON decoding error. Reason: badarg')
  * Reads a JSON value from the command line. The original's error is that of 3.10.8, which does not quote the value.
  * @throws ToolError (69)
  */
-export async function parseJsonArgument(text: string): Promise<Json> {
+export async function parseJsonArgument(io: Io, text: string): Promise<Json> {
   try {
     return (await parseGiven(text)) as Json
   } catch {
-    throw speaksAsOriginal() ? decodingError() : await explainedError(text)
+    throw io.options.isCompatibilityMode ? decodingError() : await explainedError(text)
   }
 }
 
@@ -27,9 +27,9 @@ export async function parseJsonArgument(text: string): Promise<Json> {
  * @param what a noun with its article, such as `The definition of a policy`
  * @throws ToolError (69) with the text of the broker's release
  */
-export async function parseObjectArgument(client: HttpClient, text: string, what: string): Promise<JsonObject> {
-  const value = await parseJsonArgument(text).catch(async (error) => {
-    if (!speaksAsOriginal()) throw error
+export async function parseObjectArgument(client: HttpClient, io: Io, text: string, what: string): Promise<JsonObject> {
+  const value = await parseJsonArgument(io, text).catch(async (error) => {
+    if (!io.options.isCompatibilityMode) throw error
     throw (await overview.majorRelease(client)) < 4 ? decodingError() : quotingError(text)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject

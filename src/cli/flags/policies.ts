@@ -6,6 +6,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {propertyList} from '../../lib/erlang/term.js'
 import {type JsonObject, stringify} from '../../lib/json.js'
 import {type Columns, fields} from '../../output/columns.js'
+import type {Io} from '../../output/io.js'
 import {integer} from '../parser/flags.js'
 import {parseObjectArgument} from './json_argument.js'
 
@@ -32,10 +33,11 @@ export const policyFlags = {
 /** The API answers 500 if the definition is not an object, so this is checked first. */
 export async function parsePolicy(
   client: HttpClient,
+  io: Io,
   {pattern, definition}: {pattern: string; definition: string},
   {priority, 'apply-to': applyTo}: {priority: number | bigint; 'apply-to': string},
 ): Promise<Policy> {
-  const settings = await parseObjectArgument(client, definition, 'The definition of a policy')
+  const settings = await parseObjectArgument(client, io, definition, 'The definition of a policy')
   return {pattern, definition: settings, priority, 'apply-to': applyTo}
 }
 

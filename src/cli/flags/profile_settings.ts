@@ -6,9 +6,10 @@ import {expectKey, readAssignments} from '../../config/assignments.js'
 import {checkProfile} from '../../config/check.js'
 import type {Changes} from '../../config/file/edits.js'
 import {secretKeys} from '../../config/layers.js'
+import type {ConnectionOptions} from '../../config/options.js'
 import {UsageError} from '../../lib/errors.js'
+import type {Context} from '../../output/context.js'
 import {readPassword} from '../../output/prompt.js'
-import type {ConnectionFlags} from '../parser/flags.js'
 import {secret} from '../parser/masking.js'
 
 export const settingArgs = {
@@ -29,7 +30,7 @@ export const settingFlags = {
   }),
 }
 
-type SettingFlags = ConnectionFlags & {ask?: string | undefined}
+type SettingFlags = ConnectionOptions & {ask?: string | undefined}
 
 /**
  * @param words such as `username=alice`
@@ -51,8 +52,8 @@ export function readSettings(
 }
 
 /** Adds the secret that --ask names, from standard input or a terminal. */
-export async function addSecret(changes: Changes, key: string, profile: string): Promise<Changes> {
-  const secret = await readPassword(`${key} of the profile ${JSON.stringify(profile)}: `, true)
+export async function addSecret(context: Context, changes: Changes, key: string, profile: string): Promise<Changes> {
+  const secret = await readPassword(context, `${key} of the profile ${JSON.stringify(profile)}: `, true)
   if (!secret) throw new UsageError(`standard input has no ${key}.`)
   return new Map([...changes, [key, secret]])
 }
@@ -63,6 +64,7 @@ export async function addSecret(changes: Changes, key: string, profile: string):
  * @throws UsageError for a changed value that can never be used
  */
 export async function checkSettings(
+  context: Context,
   changes: Changes,
   current: Readonly<Record<string, unknown>>,
   profile: string,
@@ -70,7 +72,7 @@ export async function checkSettings(
 ): Promise<string[]> {
   const merged = Object.entries({...current, ...Object.fromEntries(changes)})
   const table = Object.fromEntries(merged.filter(([, value]) => value !== undefined))
-  const findings = await checkProfile(table, profile, file)
+  const findings = await checkProfile(context, table, profile, file)
   const broken = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
   if (broken) throw new UsageError(broken.message)
   return findings.flatMap(({verdict, message}) => (verdict === 'ok' ? [] : [message]))

@@ -7,6 +7,7 @@ import {ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject, parseGiven} from '../../lib/json.js'
 import {NotText} from '../../output/input.js'
 import {openInput, readBytes, readTextLines, splitLines} from '../../output/input_streams.js'
+import type {Io} from '../../output/io.js'
 import {parsePairs} from './pairs.js'
 
 interface Options {
@@ -25,13 +26,13 @@ interface Options {
 export type Given = Message & {queue?: string | undefined; line?: number}
 
 /** The messages that a command line describes, one after the other, so that an endless pipe is published as it comes. */
-export async function* messagesFrom(payload: string | undefined, options: Options): AsyncGenerator<Given> {
+export async function* messagesFrom(io: Io, payload: string | undefined, options: Options): AsyncGenerator<Given> {
   const {from} = options
   if (from !== undefined) {
     // One wrong line must not leave half of a backup published.
     if (from !== '-' && (await stat(from).catch(() => undefined))?.isFile())
-      for await (const _ of recorded(from, options));
-    yield* recorded(from, options)
+      for await (const _ of recorded(io, from, options));
+    yield* recorded(io, from, options)
     return
   }
   const template = {
@@ -41,11 +42,11 @@ export async function* messagesFrom(payload: string | undefined, options: Option
   }
   const file = options.file ?? (payload === '-' ? '-' : undefined)
   if (!options['each-line']) {
-    const bytes = file === undefined ? Buffer.from(payload ?? '') : await bytesOf(file)
+    const bytes = file === undefined ? Buffer.from(payload ?? '') : await bytesOf(io, file)
     yield {...template, ...encoded(bytes)}
     return
   }
-  const input = file === undefined ? [Buffer.from(payload ?? '')] : await openFile(file)
+  const input = file === undefined ? [Buffer.from(payload ?? '')] : await openFile(io, file)
   for await (const line of splitLines(input)) yield {...template, ...encoded(line)}
 }
 
@@ -70,10 +71,10 @@ const encoded = (bytes: Buffer): Pick<Message, 'payload' | 'payload_encoding'> =
     ? {payload: bytes.toString(), payload_encoding: 'string'}
     : {payload: bytes.toString('base64'), payload_encoding: 'base64'}
 
-async function* recorded(file: string, options: Options): AsyncGenerator<Given> {
+async function* recorded(io: Io, file: string, options: Options): AsyncGenerator<Given> {
   let number = 0
   try {
-    for await (const text of readTextLines(await openFile(file), '--from')) {
+    for await (const text of readTextLines(await openFile(io, file), '--from')) {
       number++
       if (text.trim() !== '') yield {...(await readRecord(text, number, options)), line: number}
     }
@@ -119,11 +120,11 @@ async function readRecord(text: string, line: number, options: Options): Promise
   }
 }
 
-const bytesOf = (file: string): Promise<Buffer> =>
-  readBytes(file).catch((error) => Promise.reject(unreadable(file, error)))
+const bytesOf = (io: Io, file: string): Promise<Buffer> =>
+  readBytes(io, file).catch((error) => Promise.reject(unreadable(file, error)))
 
-const openFile = (file: string): Promise<Readable> =>
-  openInput(file).catch((error) => Promise.reject(unreadable(file, error)))
+const openFile = (io: Io, file: string): Promise<Readable> =>
+  openInput(io, file).catch((error) => Promise.reject(unreadable(file, error)))
 
 const unreadable = (file: string, {code}: NodeJS.ErrnoException) =>
   new ToolError(`the file ${file} cannot be read (${code}).`, 'dataError')

@@ -1,4 +1,4 @@
-import {print, stdout} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 import type {Invocation} from '../parser/invocation.js'
 import type {Tool} from '../parser/tools.js'
 import type {Pages} from './pages.js'
@@ -8,6 +8,6 @@ export const pagesOf = async ({isOriginal}: Tool): Promise<Pages> =>
   isOriginal ? (await import('./original.js')).original : (await import('./own.js')).own
 
 /** Prints the help of the command that was called. */
-export async function printHelp({tool, command}: Pick<Invocation, 'tool' | 'command'>): Promise<void> {
-  if (command) print(`${(await pagesOf(tool)).command(tool, command, stdout())}\n`)
+export async function printHelp(io: Io, {tool, command}: Pick<Invocation, 'tool' | 'command'>): Promise<void> {
+  if (command) io.print(`${(await pagesOf(tool)).command(tool, command, io.stdout)}\n`)
 }

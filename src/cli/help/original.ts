@@ -1,4 +1,4 @@
-import {bold} from '../../output/streams.js'
+import {bold} from '../../output/io.js'
 import {shared} from '../parser/flags.js'
 import {commandsOf} from '../parser/manifest.js'
 import type {Switches} from '../parser/tokenize.js'
@@ -8,7 +8,7 @@ import type {Pages} from './pages.js'
 
 /** The pages as RabbitMQ's tools lay them out. */
 export const original: Pages = {
-  start: (invocation, stream) => original.commands(invocation, stream),
+  start: ({io}, invocation) => original.commands(invocation, io.stderr),
 
   commands(invocation, stream) {
     const {name} = invocation.tool

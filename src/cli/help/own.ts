@@ -1,8 +1,10 @@
 import {effectiveSettings} from '../../config/effective.js'
 import {findUrls, readLayers} from '../../config/sources.js'
 import {type Exit, exitCodes, ToolError} from '../../lib/errors.js'
+import type {Context} from '../../output/context.js'
 import {columnOf, type Entry, entries, paragraph, widthOf} from '../../output/entries.js'
-import {bold, type Output} from '../../output/streams.js'
+import type {Output} from '../../output/io.js'
+import {bold} from '../../output/io.js'
 import {connection, consent, general, globals} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
 import {type Command, commandsOf} from '../parser/manifest.js'
@@ -29,7 +31,8 @@ const first = [
 
 /** The pages under rmqctl's own name: short, and wrapped for the terminal. */
 export const own: Pages = {
-  async start(invocation, stream) {
+  async start(context, invocation) {
+    const stream = context.io.stderr
     const {manifest, tool, topic} = invocation
     if (topic !== tool.topic) return own.commands(invocation, stream)
     const commands = first.map((id) => [id, shortSummary(manifest.commands[id]?.summary)] as const)
@@ -37,7 +40,7 @@ export const own: Pages = {
     return [
       paragraph('rmqctl administers RabbitMQ over its management API.', width),
       entries(commands, width),
-      paragraph(await describeConnection(invocation), width),
+      paragraph(await describeConnection(context, invocation), width),
       entries(
         [
           ['rmqctl help', 'All commands'],
@@ -137,15 +140,15 @@ export function optionsPage(stream: Output): string {
 const shortSummary = (summary = '') => summary.split(':')[0] ?? ''
 
 /** Says where commands would connect, without connecting. */
-async function describeConnection({options}: Invocation): Promise<string> {
+async function describeConnection(context: Context, {options}: Invocation): Promise<string> {
   try {
     const {flags} = await readValues({args: [], options}, {args: {}, flags: globals})
-    const settings = await effectiveSettings(flags, process.env)
+    const settings = await effectiveSettings(flags, context)
     const valueIn = (setting: string) => settings.find((each) => each.setting === setting)?.value
     const [url, ...others] = settings.filter(({setting}) => setting === 'url').map(({value}) => value)
     const more = others.length > 0 ? ` (and ${others.length} more)` : ''
     const user = valueIn('username')
-    const [source] = findUrls(await readLayers(flags, process.env))
+    const [source] = findUrls(await readLayers(flags, context))
     const profile = source?.layer?.profile
     const from = profile === undefined ? '' : `, with the profile ${profile}`
     return `Commands go to ${url}${more}${user === undefined ? ' with a token' : ` as ${user}`}${from}.`

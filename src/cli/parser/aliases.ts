@@ -1,7 +1,7 @@
 import {ConfigError} from '../../lib/errors.js'
 import {expectTrusted} from '../../lib/file_owners.js'
 import {readTextFileSync} from '../../output/input.js'
-import {complain} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 import {globals, optionsOf} from './flags.js'
 import type {Invocation} from './invocation.js'
 import {lookUp} from './manifest.js'
@@ -17,9 +17,9 @@ import {indexOfArgument, type Switches, scan} from './tokenize.js'
  * @throws ConfigError (78) if a quote is not closed, if the alias contains --yes or --allow-data-loss, or if it names a
  * program and others may write the file
  */
-export async function expandAlias(invocation: Invocation, file: string): Promise<Invocation | undefined> {
+export async function expandAlias(io: Io, invocation: Invocation, file: string): Promise<Invocation | undefined> {
   const {manifest, tool, typed, name, nameLength} = invocation
-  const text = readAliases(file)[name]
+  const text = readAliases(io, file)[name]
   if (text === undefined) return undefined
   const meaning = split(text)
   if (!meaning) throw new ConfigError(`The alias ${name} in ${file} has a quote that is not closed.`)
@@ -50,12 +50,12 @@ export async function expandAlias(invocation: Invocation, file: string): Promise
 }
 
 /** The text of each alias by its name; none if the file cannot be read. */
-function readAliases(file: string): Record<string, string> {
+function readAliases(io: Io, file: string): Record<string, string> {
   let text = ''
   try {
     text = readTextFileSync(file)
   } catch (error) {
-    complain(`Error reading aliases file ${file}: ${`${(error as NodeJS.ErrnoException).code}`.toLowerCase()}`)
+    io.error(`Error reading aliases file ${file}: ${`${(error as NodeJS.ErrnoException).code}`.toLowerCase()}`)
   }
   const entries = text.split(/\r?\n/).flatMap((line): [string, string][] => {
     const at = line.indexOf('=')

@@ -1,4 +1,4 @@
-import {withoutUserinfo} from './masking.js'
+import {withoutUserinfo} from '../../lib/redact.js'
 import type {Options} from './tokenize.js'
 
 /** The options that say where to connect and as whom, except for passwords and tokens. */

@@ -1,4 +1,6 @@
+import type {Context} from '../../output/context.js'
 import {globals} from './flags.js'
+import type {Program} from './invocation.js'
 import {type Invocation, lastValue} from './invocation.js'
 import {lookUp} from './manifest.js'
 import {scan} from './tokenize.js'
@@ -10,8 +12,9 @@ import {scan} from './tokenize.js'
  * @throws ConfigError (78) for an alias with a quote that is not closed
  */
 export async function findCommand(
+  context: Context,
   typed: readonly string[],
-  {manifest, tool}: Pick<Invocation, 'manifest' | 'tool'>,
+  {manifest, tool}: Program,
 ): Promise<Invocation> {
   const {args, options} = await scan(typed, globals)
   const {rest, ...named} = lookUp(manifest, tool, args)
@@ -26,8 +29,8 @@ export async function findCommand(
     args: rest,
     options,
   }
-  const aliases = lastValue(options, 'aliases-file') ?? process.env.RABBITMQ_CLI_ALIASES_FILE
+  const aliases = lastValue(options, 'aliases-file') ?? context.env.RABBITMQ_CLI_ALIASES_FILE
   if (named.command || named.name === '' || aliases === undefined) return invocation
   const {expandAlias} = await import('./aliases.js')
-  return (await expandAlias(invocation, aliases)) ?? invocation
+  return (await expandAlias(context.io, invocation, aliases)) ?? invocation
 }

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import type {ArgInput, FlagInput, InferredFlags} from '@oclif/core/interfaces'
+import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 
 /** Options that every command takes, as rabbitmqctl's do; names and letters are its own. */
 export const general = {
@@ -88,11 +88,6 @@ export const connection = {
   }),
   'trace-http': Flags.boolean({summary: 'Print the method, URL, status and time of each request to stderr'}),
 }
-
-type Inferred = InferredFlags<typeof connection & Pick<typeof general, 'node' | 'vhost' | 'timeout'>>
-
-/** The flags of the connection as oclif gives them; one that was not given is missing or undefined. */
-export type ConnectionFlags = {[F in keyof Inferred]?: Inferred[F] | undefined}
 
 /** For what is only shown otherwise: a change of many objects, or on several clusters. Only rmqctl's own name has it. */
 export const consent = {

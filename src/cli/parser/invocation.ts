@@ -26,6 +26,9 @@ export interface Invocation {
   readonly options: Options
 }
 
+/** Which tool was called, and the commands that it has. */
+export type Program = Pick<Invocation, 'manifest' | 'tool'>
+
 /** The last value that was given for an option. */
 export const lastValue = (options: Options, name: string): string | undefined => {
   const given = options.get(name)

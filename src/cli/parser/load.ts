@@ -1,7 +1,8 @@
 import type {ArgInput, Config} from '@oclif/core/interfaces'
+import type {Context} from '../../output/context.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 import type {Invocation} from './invocation.js'
-import {registry} from './manifest.js'
+import type {Manifest} from './manifest.js'
 import type {Switches} from './tokenize.js'
 
 /** A command that is ready to run. */
@@ -41,16 +42,18 @@ export interface CommandClass {
   new (argv: string[], config: Config): Runnable
 }
 
-const loaded = new Map<string, CommandClass>()
+/** What a command is created with. It stands in for oclif's `Config`, which takes longer to load than everything else. */
+export interface CommandConfig {
+  invocation: Invocation
+  context: Context
+}
 
 /** Loads the class of a command from the command's own file. */
-export async function loadCommand(id: string): Promise<CommandClass> {
-  const Class = loaded.get(id) ?? ((await registry().importCommand(id))?.default as CommandClass)
+export async function loadCommand({registry}: Pick<Manifest, 'registry'>, id: string): Promise<CommandClass> {
+  const Class = (await registry.importCommand(id))?.default as CommandClass
   Class.id = id
-  loaded.set(id, Class)
   return Class
 }
 
-/** The invocation stands in for oclif's `Config`, which takes longer to load than everything else. */
-export const createCommand = (Class: CommandClass, invocation: Invocation): Runnable =>
-  new Class([...invocation.args], invocation as unknown as Config)
+export const createCommand = (Class: CommandClass, config: CommandConfig): Runnable =>
+  new Class([...config.invocation.args], config as unknown as Config)

@@ -1,5 +1,4 @@
 import type {Exit} from '../../lib/errors.js'
-import {built} from './built.js'
 import type {Tool} from './tools.js'
 
 /** A command in the manifest. It is enough to find the command and to print its help, without loading its file. */
@@ -51,6 +50,7 @@ export interface Command {
 
 /** All commands, as the build has listed them. */
 export interface Manifest {
+  readonly registry: Registry
   readonly version: string
   readonly commands: Record<string, Entry>
   /** The aliases of each command by its id. */
@@ -67,24 +67,17 @@ export interface Registry {
   importCommand(id: string): Promise<{default: unknown}> | undefined
 }
 
-let current: Registry = built
-
-export const registry = (): Registry => current
-
-export function setRegistry(other: Registry): void {
-  current = other
-}
-
 /**
  * Reads the list of a tool's commands. RabbitMQ's tools lack those that only rmqctl has. To run a command, only the names are
  * needed: the rest is read when it is first used.
  */
-export function readManifest(tool: Tool): Manifest {
-  const {names, own} = registry().readNames()
+export function readManifest(registry: Registry, tool: Tool): Manifest {
+  const {names, own} = registry.readNames()
   if (tool.isOriginal) for (const id of own) delete names[id]
   let whole: Pick<Manifest, 'version' | 'commands'> | undefined
-  const all = () => (whole ??= registry().readManifest())
+  const all = () => (whole ??= registry.readManifest())
   return {
+    registry,
     names,
     get version() {
       return all().version

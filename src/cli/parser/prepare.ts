@@ -1,37 +1,39 @@
 import {ToolError, UsageError} from '../../lib/errors.js'
+import type {Context} from '../../output/context.js'
 import {findCommand} from './find_command.js'
 import type {Invocation} from './invocation.js'
-import {type CommandClass, createCommand, loadCommand, type Runnable} from './load.js'
-import {readManifest} from './manifest.js'
+import {type CommandClass, loadCommand} from './load.js'
+import {type Registry, readManifest} from './manifest.js'
 import {readOptions} from './read_options.js'
 import {toolNamed} from './tools.js'
 
-/**
- * Reads words for a command that the program itself runs, as if they had been typed after `rmqctl`.
- *
- * @param id the command's id, such as `diagnostics:check_alarms`
- * @param Class has other arguments and options than the command
- */
-export async function readWords(id: string, words: readonly string[], Class?: CommandClass): Promise<Invocation> {
-  const tool = toolNamed('rmqctl')
-  const found = await findCommand([...id.split(':'), ...words], {tool, manifest: readManifest(tool)})
-  if (!found.command) throw new ToolError(`there is no command '${id}'`, 'usage')
-  const invocation = await readOptions(found, Class ?? (await loadCommand(found.command.id)))
-  // `main` obeys these before it runs a command.
-  const early = ['help', 'print-curl'].find((name) => invocation.options.has(name))
-  if (early) throw new UsageError(`--${early} has no effect here`)
-  return invocation
+interface NestedCommand {
+  /** Such as `diagnostics:check_alarms`. */
+  id: string
+  argv: readonly string[]
+  /** Replaces the class of the command, and so its arguments and flags. */
+  Class?: CommandClass
 }
 
-/** Makes a command that the program itself runs, from the same parameters. */
-export async function prepareCommand(id: string, words: readonly string[], Class?: CommandClass): Promise<Runnable> {
-  const invocation = await readWords(id, words, Class)
-  return createCommand(Class ?? (await loadCommand(invocation.command?.id ?? id)), invocation)
+/** Parses the command line of a command that rmqctl itself runs, as if it had been typed after `rmqctl`. */
+export async function parseNested(
+  context: Context,
+  registry: Registry,
+  {id, argv, Class: Replacement}: NestedCommand,
+): Promise<{Class: CommandClass; invocation: Invocation}> {
+  const tool = toolNamed('rmqctl')
+  const found = await findCommand(context, [...id.split(':'), ...argv], {tool, manifest: readManifest(registry, tool)})
+  if (!found.command) throw new ToolError(`there is no command '${id}'`, 'usage')
+  const Class = Replacement ?? (await loadCommand(found.manifest, found.command.id))
+  const invocation = await readOptions(found, Class, context.env)
+  // `main` handles these before it runs a command.
+  const unsupported = ['help', 'print-curl'].find((name) => invocation.options.has(name))
+  if (unsupported) throw new UsageError(`--${unsupported} has no effect here`)
+  return {Class, invocation}
 }
 
 /** Finds the id of a command by its class. */
-export async function findId(Class: CommandClass): Promise<string> {
-  for (const id of Object.keys(readManifest(toolNamed('rmqctl')).names))
-    if ((await loadCommand(id)) === Class) return id
+export async function findId(registry: Registry, Class: CommandClass): Promise<string> {
+  for (const id of Object.keys(registry.readNames().names)) if ((await loadCommand({registry}, id)) === Class) return id
   throw new TypeError(`${Class.name} is no command of the build.`)
 }

@@ -1,10 +1,11 @@
 import {UsageError} from '../../lib/errors.js'
+import {withoutSecrets} from '../../lib/redact.js'
 import {type FormatterName, formatterNames} from '../../output/formatters/index.js'
 import {expectNode, expectOneMatch, withOwnOptions} from './flag_aliases.js'
 import {argumentsOf, globals, optionsOf, originalOptionsOf} from './flags.js'
 import {type Invocation, lastValue} from './invocation.js'
 import type {CommandClass} from './load.js'
-import {isShown, mask, withoutSecrets} from './masking.js'
+import {isShown, mask} from './masking.js'
 import {type Options, optionTyped, type Switches, scan, type Words} from './tokenize.js'
 import {isDryRunByVariable} from './variables.js'
 
@@ -14,7 +15,11 @@ import {isDryRunByVariable} from './variables.js'
  *
  * @throws UsageError; ConfigError (78) for an invalid RMQCTL_DRY_RUN
  */
-export async function readOptions(invocation: Invocation, Class: CommandClass): Promise<Invocation> {
+export async function readOptions(
+  invocation: Invocation,
+  Class: CommandClass,
+  env: NodeJS.ProcessEnv,
+): Promise<Invocation> {
   if (Class.takesAll && invocation.args.length > 0) return {...invocation, options: new Map()}
   const words = invocation.tool.isOriginal ? invocation.words : withOwnOptions(invocation.words, optionsOf(Class))
   const {options: general} = words === invocation.words ? invocation : await scan(words, globals)
@@ -33,7 +38,7 @@ export async function readOptions(invocation: Invocation, Class: CommandClass): 
     if (!invocation.tool.isOriginal) expectNode(options, definitions)
     expectOneMatch(words, options)
     checkCount(Class, given, options)
-    if (isDryRunByVariable(Class, process.env)) options.set('dry-run', true)
+    if (isDryRunByVariable(Class, env)) options.set('dry-run', true)
   }
   return {...invocation, args: Class.ignoresMore ? [] : given, options}
 }

@@ -1,8 +1,11 @@
 import {exitCodes, ToolError, UnexpectedResponse, UsageError} from '../../lib/errors.js'
-import {type Capture, captured} from '../../output/capture.js'
-import {bold, complain, print, stderr} from '../../output/streams.js'
+import {withoutSecrets} from '../../lib/redact.js'
+import type {Context} from '../../output/context.js'
+import type {Io} from '../../output/io.js'
+import {bold} from '../../output/io.js'
 import type {Invocation} from './invocation.js'
-import {mask, withoutSecrets} from './masking.js'
+import type {CommandConfig} from './load.js'
+import {mask} from './masking.js'
 import {usageOf} from './usage.js'
 
 /**
@@ -13,6 +16,7 @@ import {usageOf} from './usage.js'
  * @returns the exit code
  */
 export async function reportError(
+  {io, env}: Context,
   error: unknown,
   invocation: Pick<Invocation, 'tool' | 'typed'> | Invocation,
   isAlone = true,
@@ -20,42 +24,40 @@ export async function reportError(
   const {tool, typed} = invocation
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
     if (!tool.isOriginal) {
-      complain(await (await import('./usage_errors.js')).describeUsageError(error, invocation))
+      io.error(await (await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
       return error.exitCode
     }
     const {command, nameLength, aliasArguments} = invocation
     const given = mask(typed, command, nameLength - aliasArguments).join(' ')
-    const usage = usageOf(tool, command, bold(stderr()))
-    complain(`${error.heading}: ${withoutSecrets(error.message)}\nArguments given:\n\t${given}\n`, usage)
+    const usage = usageOf(tool, command, bold(io.stderr))
+    io.error(`${error.heading}: ${withoutSecrets(error.message)}\nArguments given:\n\t${given}\n`, usage)
     return error.exitCode
   }
   if (error instanceof ToolError) {
     // The broker repeats values that it refuses, such as a URI with its password.
-    if (error.report !== '') complain(withoutSecrets(error.report))
+    if (error.report !== '') io.error(withoutSecrets(error.report))
     if (!tool.isOriginal && isAlone) {
       const options = 'options' in invocation ? invocation.options : undefined
-      const advice = (await import('./usage_errors.js')).connectionAdvice(error, options)
-      if (advice) complain(advice)
+      const advice = (await import('./usage_errors.js')).connectionAdvice(error, env, options)
+      if (advice) io.error(advice)
     }
     if (error instanceof UnexpectedResponse && error.cause && typed.includes('--print-stacktrace'))
-      printStack(error.cause)
+      printStack(io, error.cause)
     return error.exitCode
   }
   const message = withoutSecrets(error instanceof Error ? error.message : `${error}`)
-  complain(`Error: this is a bug in ${tool.name}: ${message}`)
-  if (typed.includes('--print-stacktrace')) printStack(error)
-  else complain('Add --print-stacktrace to see where it happened.')
+  io.error(`Error: this is a bug in ${tool.name}: ${message}`)
+  if (typed.includes('--print-stacktrace')) printStack(io, error)
+  else io.error('Add --print-stacktrace to see where it happened.')
   return exitCodes.software
 }
 
-/** Runs a command whose output is collected, with the text of an error. @returns the exit code */
-export const runCaptured = (capture: Capture, invocation: Invocation, start: () => Promise<void>): Promise<number> =>
-  captured(capture, () =>
-    start().then(
-      () => exitCodes.success,
-      (error) => reportError(error, invocation, false),
-    ),
+/** Runs a nested command, and reports its error in its own context. @returns the exit code */
+export const runNested = ({context, invocation}: CommandConfig, start: () => Promise<void>): Promise<number> =>
+  start().then(
+    () => exitCodes.success,
+    (error) => reportError(context, error, invocation, false),
   )
 
-const printStack = (error: unknown) =>
-  print(`Stack trace: \n\n${withoutSecrets((error instanceof Error && error.stack) || String(error))}\n`)
+const printStack = (io: Io, error: unknown) =>
+  io.print(`Stack trace: \n\n${withoutSecrets((error instanceof Error && error.stack) || String(error))}\n`)

@@ -1,4 +1,5 @@
 import type {FlagInput, OptionFlag} from '@oclif/core/interfaces'
+import {isOption} from '../../lib/redact.js'
 
 /** Definitions of options by their names, as oclif has them. */
 export type Switches = FlagInput
@@ -17,8 +18,6 @@ export interface Words {
 }
 
 type Word = string | undefined
-
-const negativeNumber = /^-\d/
 
 /**
  * Reads a command line as rabbitmqctl reads it, which is by the strict rules of Elixir's OptionParser: `--name value`,
@@ -96,10 +95,6 @@ function splitAtEquals(word: string): [typed: string, inline: Word] {
   const at = word.indexOf('=')
   return at === -1 ? [word, undefined] : [word.slice(0, at), word.slice(at + 1)]
 }
-
-/** Whether a word looks like an option; `-`, `- x` and negative numbers do not. */
-export const isOption = (word: string): boolean =>
-  word.startsWith('-') && word !== '-' && !word.startsWith('- ') && !negativeNumber.test(word)
 
 /** An option whose help shows `[<value>]` may be given without one. */
 const valueOfBare = ({helpValue}: OptionFlag<unknown>): Word =>

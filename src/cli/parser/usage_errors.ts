@@ -1,12 +1,12 @@
 import type {ToolError, UsageError} from '../../lib/errors.js'
+import {withoutSecrets} from '../../lib/redact.js'
 import {shellWords} from '../../lib/shell_quote.js'
 import {paragraph, widthOf} from '../../output/entries.js'
-import {stderr} from '../../output/streams.js'
+import type {Output} from '../../output/io.js'
 import {connectionWords} from './connection_args.js'
 import {globals} from './flags.js'
 import type {Invocation} from './invocation.js'
 import {commandsOf} from './manifest.js'
-import {withoutSecrets} from './masking.js'
 import {type Options, optionTyped} from './tokenize.js'
 import {callOf} from './usage.js'
 
@@ -51,13 +51,13 @@ export async function describeUnknown(
 }
 
 /** For a wrong command line: what is wrong, what to do if that can be guessed, and the usage in one line. */
-export async function describeUsageError(error: UsageError, invocation: Invocation): Promise<string> {
+export async function describeUsageError(stream: Output, error: UsageError, invocation: Invocation): Promise<string> {
   const {tool, command} = invocation
   const advice = await adviceFor(error, invocation)
   return [
     `Error: ${withoutSecrets(inOneLine(error.message))}`,
     ...(advice ? [advice] : []),
-    ...(command ? [paragraph(`Usage: ${callOf(tool, command)}`, widthOf(stderr()), 2)] : []),
+    ...(command ? [paragraph(`Usage: ${callOf(tool, command)}`, widthOf(stream), 2)] : []),
   ].join('\n')
 }
 
@@ -80,10 +80,14 @@ async function adviceFor(error: UsageError, {command, args}: Invocation): Promis
 }
 
 /** For a broker that accepts no connections. On the first call ever, nothing says where it is. */
-export function connectionAdvice({message}: ToolError, options: Options = new Map()): string | undefined {
+export function connectionAdvice(
+  {message}: ToolError,
+  env: NodeJS.ProcessEnv,
+  options: Options = new Map(),
+): string | undefined {
   if (!/^\S+ refused the connection: is the broker running/.test(message)) return undefined
   const doctor = `'rmqctl ${shellWords([...connectionWords(options), 'doctor'])}' checks a connection step by step.`
-  const isUnset = message.startsWith('http://localhost:15672 ') && !process.env.RMQCTL_URL
+  const isUnset = message.startsWith('http://localhost:15672 ') && !env.RMQCTL_URL
   return isUnset
     ? `Is the broker elsewhere? Name it with --url, or for all commands:
   export RMQCTL_URL=https://mq.example:15671 RMQCTL_USERNAME=alice RMQCTL_PASSWORD_FILE=~/.mq-password

@@ -1,3 +1,4 @@
+import {parseSwitch} from '../../config/layers.js'
 import {ConfigError} from '../../lib/errors.js'
 import type {CommandClass} from './load.js'
 
@@ -14,13 +15,6 @@ export const withoutVariable = [
 ] as const
 
 const variableOf = (option: string) => `RMQCTL_${option.toUpperCase().replaceAll('-', '_')}`
-
-/** Reads `1`, `true`, `0` or `false`. An empty text is false. @throws ConfigError (78) that names `source` */
-export function parseSwitch(source: string, text: string): boolean {
-  if (/^(1|true)$/i.test(text)) return true
-  if (/^(0|false|)$/i.test(text)) return false
-  throw new ConfigError(`${source} must be 1 or true, or 0 or false.`)
-}
 
 /**
  * Whether RMQCTL_DRY_RUN is on.

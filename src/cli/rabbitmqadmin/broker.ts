@@ -1,8 +1,7 @@
 import type {HttpClient} from '../../client/http/client.js'
-import {whenInterrupted} from '../../output/signals.js'
-import {complain, printLine} from '../../output/streams.js'
+import type {Context} from '../../output/context.js'
 import {type Configuration, isOn} from './configuration.js'
-import {connect} from './connection.js'
+import {openConnection} from './connection.js'
 import {explainFailure} from './explain_failure.js'
 import {Failure} from './failures.js'
 
@@ -31,6 +30,7 @@ export class Broker {
   readonly #requestTimeout: number
 
   private constructor(
+    readonly context: Context,
     readonly client: HttpClient,
     readonly settings: Settings,
     requestTimeout: number,
@@ -38,8 +38,8 @@ export class Broker {
     this.#requestTimeout = requestTimeout
   }
 
-  static async connect(configuration: Configuration, env: NodeJS.ProcessEnv): Promise<Broker> {
-    const {client, vhost, requestTimeout} = await connect(configuration, env)
+  static async connect(configuration: Configuration, context: Context): Promise<Broker> {
+    const {client, vhost, requestTimeout} = await openConnection(configuration, context)
     const {values} = configuration
     const settings = {
       format: values.format ?? 'table',
@@ -51,7 +51,7 @@ export class Broker {
       hasDepth: values.depth !== undefined,
       isVerbose: isOn(values.verbose ?? 'True'),
     }
-    return new Broker(client, settings, requestTimeout)
+    return new Broker(context, client, settings, requestTimeout)
   }
 
   /** The host that answers, for messages. */
@@ -61,7 +61,7 @@ export class Broker {
 
   /** Prints a remark, unless `--quiet` is given. */
   say(sentence: string): void {
-    if (this.settings.isVerbose) printLine(sentence)
+    if (this.settings.isVerbose) this.context.io.log(sentence)
   }
 
   /**
@@ -86,7 +86,7 @@ export class Broker {
     let stopWatching = () => {}
     changes.onFirst = async () => {
       const {summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
-      stopWatching = whenInterrupted(() => complain(summarizeChanges(changes)))
+      stopWatching = this.context.shutdown.addHook(() => this.context.io.error(summarizeChanges(changes)))
     }
     return () => stopWatching()
   }

@@ -4,7 +4,6 @@ import {withoutStatistics} from '../../client/api/statistics.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
-import {print} from '../../output/streams.js'
 import type {Broker} from './broker.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
 import {Refusal} from './failures.js'
@@ -53,7 +52,7 @@ async function printObjects(
       ? [await client.get<JsonObject>(at, query)]
       : client.list<JsonObject>(at, {...query, ...(noun === 'queues' && liveTotals(columns, settings.sort))}),
   )
-  print(await formatList(items, format, {...settings, columns, json}))
+  broker.context.io.print(await formatList(items, format, {...settings, columns, json}))
 }
 
 /** Has the broker leave its statistics alone, if neither the columns nor the order need them. */

@@ -1,10 +1,12 @@
 import {existsSync} from 'node:fs'
 import {devNull} from 'node:os'
-import {HttpClient} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
+import {connect} from '../../config/connect.js'
+import type {ConnectionOptions} from '../../config/options.js'
 import {profileV1} from '../../config/rabbitmqadmin/v1.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
-import {complain, remark} from '../../output/streams.js'
-import type {ConnectionFlags} from '../parser/flags.js'
+import type {Context} from '../../output/context.js'
+import type {Io} from '../../output/io.js'
 import type {Configuration} from './configuration.js'
 import {Failure} from './failures.js'
 import type {Values} from './options.js'
@@ -21,18 +23,18 @@ export interface Connection {
  * Connects as the original does: to localhost as guest, unless the options or the file say otherwise. If neither of them says
  * where to connect, but the settings of rmqctl have a URL (`RMQCTL_URL`, a profile), those settings are used.
  */
-export async function connect(configuration: Configuration, env: NodeJS.ProcessEnv): Promise<Connection> {
+export async function openConnection(configuration: Configuration, context: Context): Promise<Connection> {
   const requestTimeout = parseTimeout(configuration.values)
-  const {flags, ignoresNames} = convert(configuration)
-  const shared = saysWhere(configuration) ? undefined : await resolveShared(flags, configuration.values, env)
-  const settings = shared ?? (await resolveOwn(flags, env))
+  const {flags, ignoresNames} = convert(context.io, configuration)
+  const shared = saysWhere(configuration) ? undefined : await resolveShared(flags, configuration.values, context)
+  const settings = shared ?? (await resolveOwn(flags, context))
   const idleMs = requestTimeout * 1000
   return {
-    client: HttpClient.connect(ignoresNames ? acceptOtherNames(settings) : settings, {
+    client: connect(context.io, ignoresNames ? acceptOtherNames(settings) : settings, {
       idleMs,
       connectMs: Math.min(idleMs, 10_000),
     }),
-    vhost: shared && (shared.vhost !== '/' || env.RMQCTL_VHOST) ? shared.vhost : undefined,
+    vhost: shared && (shared.vhost !== '/' || context.env.RMQCTL_VHOST) ? shared.vhost : undefined,
     requestTimeout,
   }
 }
@@ -50,41 +52,45 @@ function parseTimeout({request_timeout: text = '120'}: Values): number {
 }
 
 /** Converts the options and the file to options of rmqctl. */
-function convert({file = '', node, values}: Configuration): {flags: ConnectionFlags; ignoresNames: boolean} {
+function convert(io: Io, {file = '', node, values}: Configuration): {flags: ConnectionOptions; ignoresNames: boolean} {
   const {vhost: _, declare_vhost: __, request_timeout: ___, ...connection} = values
   if (!/\d/.test(values.port ?? '0')) throw new Failure(`The port must be a number, not '${values.port}'.`)
   const section = new Map(Object.entries({username: 'guest', password: 'guest', ...connection}))
-  if (values.base_uri !== undefined) section.set('base_uri', withoutPath(values.base_uri))
+  if (values.base_uri !== undefined) section.set('base_uri', withoutPath(io, values.base_uri))
   const {layer, warnings} = profileV1(section, {profile: node, file})
-  for (const warning of warnings) remark(`Warning: ${warning}`)
-  return {flags: layer.values as ConnectionFlags, ignoresNames: layer.ignoresNames === true}
+  for (const warning of warnings) io.warn(`Warning: ${warning}`)
+  return {flags: layer.values as ConnectionOptions, ignoresNames: layer.ignoresNames === true}
 }
 
-function withoutPath(uri: string): string {
+function withoutPath(io: Io, uri: string): string {
   const [, address, path = ''] = /^([^/]*\/\/[^/]*)(.*)$/s.exec(uri) ?? []
   if (address === undefined) throw new Failure('The base URI must be a URI such as http://guest:guest@localhost:15672.')
   if (path.length > 1)
-    complain('WARNING: path in --base-uri is ignored. Please specify --vhost and/or --path-prefix separately.\n')
+    io.error('WARNING: path in --base-uri is ignored. Please specify --vhost and/or --path-prefix separately.\n')
   return address
 }
 
 /** Resolves the settings of rmqctl, with user, password and TLS of our options. Returns nothing if they have no URL. */
 async function resolveShared(
-  {url: _, username: __, password: ___, ...tls}: ConnectionFlags,
+  {url: _, username: __, password: ___, ...tls}: ConnectionOptions,
   {username, password}: Values,
-  env: NodeJS.ProcessEnv,
+  context: Context,
 ): Promise<Settings | undefined> {
   // Any user will do here: this must not ask for a password that may not be needed.
-  const {hasUrl} = await resolveSettings({username: 'guest', password: 'guest'}, env)
-  return hasUrl ? resolveSettings({...tls, username, password}, env) : undefined
+  const {hasUrl} = await resolveSettings({username: 'guest', password: 'guest'}, context)
+  return hasUrl ? resolveSettings({...tls, username, password}, context) : undefined
 }
 
 /** The variables and profiles of rmqctl have no say here, and neither have proxies, which the original does not know. */
-function resolveOwn(flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<Settings> {
+function resolveOwn(flags: ConnectionOptions, context: Context): Promise<Settings> {
+  const {env} = context
   const {HOME, RMQCTL_TRACE_HTTP, RMQCTL_RETRIES} = env
   const isTls = flags.url?.some((url) => url.startsWith('https:'))
   const cacert = flags.cacert ?? (isTls ? findSystemCertificates(env) : undefined)
-  return resolveSettings({...flags, cacert}, {HOME, RMQCTL_TRACE_HTTP, RMQCTL_RETRIES, RMQCTL_CONFIG: devNull})
+  return resolveSettings(
+    {...flags, cacert},
+    {...context, env: {HOME, RMQCTL_TRACE_HTTP, RMQCTL_RETRIES, RMQCTL_CONFIG: devNull}},
+  )
 }
 
 /** Finds the CA certificates of this machine, which the original trusts. Node.js has a list of its own. */

@@ -12,9 +12,11 @@ export async function exportDefinitions(broker: Broker, words: readonly string[]
   const file = expectFile(words)
   const at = pathOf(broker)
   const definitions = await broker.send(at, (client) => client.get<JsonObject>(at))
-  await replaceFile(file, await stringify(definitions)).catch(({code}: NodeJS.ErrnoException) => {
-    throw new Failure(`The file ${file} cannot be written (${code}).`)
-  })
+  await replaceFile(broker.context.shutdown, file, await stringify(definitions)).catch(
+    ({code}: NodeJS.ErrnoException) => {
+      throw new Failure(`The file ${file} cannot be written (${code}).`)
+    },
+  )
   broker.say(`Exported definitions for ${broker.host} to "${file}"`)
 }
 

@@ -1,6 +1,7 @@
 import {exitCodes, rabbitmqadminExitCodes, ToolError} from '../../lib/errors.js'
-import {complain, print} from '../../output/streams.js'
-import {withoutSecrets} from '../parser/masking.js'
+import {withoutSecrets} from '../../lib/redact.js'
+import type {Context} from '../../output/context.js'
+import type {Io} from '../../output/io.js'
 import {isDryRunSet} from '../parser/variables.js'
 import {Broker} from './broker.js'
 import {commands} from './commands.js'
@@ -18,29 +19,30 @@ const version = '4.0.5'
  * Runs a command line of rabbitmqadmin, version 1.
  * @returns the exit code
  */
-export async function runRabbitmqadmin(argv: readonly string[]): Promise<number> {
+export async function runRabbitmqadmin(context: Context, argv: readonly string[]): Promise<number> {
   try {
-    await run(argv)
+    await run(context, argv)
     return exitCodes.success
   } catch (error) {
-    return reportFailure(error)
+    return reportFailure(context.io, error)
   }
 }
 
-async function run(argv: readonly string[]): Promise<void> {
+async function run(context: Context, argv: readonly string[]): Promise<void> {
+  const {io, env} = context
   const {values: typed, words} = parseCommandLine(withoutScriptName(argv))
-  if (typed.help) return print(optionHelp())
-  if (typed.version) return print(`rabbitmqadmin ${version}\n`)
-  const configuration = configure(typed, process.env)
-  if (isOn(configuration.values.bash_completion)) return print(completionScript(Object.keys(commands)))
+  if (typed.help) return io.print(optionHelp())
+  if (typed.version) return io.print(`rabbitmqadmin ${version}\n`)
+  const configuration = configure(typed, env)
+  if (isOn(configuration.values.bash_completion)) return io.print(completionScript(Object.keys(commands)))
   const [verb, ...rest] = words
   if (verb === undefined) throw new Refusal('Action not specified')
-  if (verb === 'help') return print(help(rest))
+  if (verb === 'help') return io.print(help(rest))
   const command = Object.hasOwn(commands, verb) ? commands[verb] : undefined
   if (!command) throw new Refusal(`Action ${verb} not understood`)
-  if (isDryRunSet(process.env) && verb !== 'list' && verb !== 'show')
+  if (isDryRunSet(env) && verb !== 'list' && verb !== 'show')
     throw new Failure(`RMQCTL_DRY_RUN is set, and rabbitmqadmin has no dry run: ${verb} was not run.`)
-  const broker = await Broker.connect(configuration, process.env)
+  const broker = await Broker.connect(configuration, context)
   try {
     await command(broker, rest)
   } finally {
@@ -55,14 +57,14 @@ function withoutScriptName(argv: readonly string[]): string[] {
   return argv.filter((_, i) => at === -1 || i < at || i >= at + length)
 }
 
-function reportFailure(error: unknown): number {
+function reportFailure(io: Io, error: unknown): number {
   if (error instanceof Refusal || error instanceof Failure) {
-    complain(withoutSecrets(error.report))
+    io.error(withoutSecrets(error.report))
     return error.exitCode
   }
   const message = error instanceof Error ? error.message : String(error)
   const isOurs = !(error instanceof ToolError)
-  complain(
+  io.error(
     withoutSecrets(new Failure(isOurs ? `This is a fault of rmqctl: ${message}` : withOwnOptions(message)).report),
   )
   return rabbitmqadminExitCodes.failure

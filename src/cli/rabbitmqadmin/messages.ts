@@ -4,10 +4,10 @@ import {expectList, expectObject} from '../../client/http/validate.js'
 import type {JsonObject} from '../../lib/json.js'
 import {counted} from '../../lib/text.js'
 import {Keepsakes} from '../../operations/messages/backup/recovery_buffer.js'
-import {deliver} from '../../output/delivery.js'
+import type {Context} from '../../output/context.js'
+import {flushDurably} from '../../output/delivery.js'
 import {readBytes} from '../../output/input_streams.js'
-import {whenInterrupted} from '../../output/signals.js'
-import {complain, print} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 import type {Broker} from './broker.js'
 import {Failure, Refusal} from './failures.js'
 import {expectFormat, formatList} from './formats.js'
@@ -18,20 +18,21 @@ import {fillIn, parseWords} from './words.js'
 export async function publishMessage(broker: Broker, words: readonly string[]): Promise<void> {
   const body = await parseWords(words, objects.publish, broker.settings)
   const path = fillIn(objects.publish.path, body)
-  const message = 'payload' in body ? body : {...body, payload: await readBase64(), payload_encoding: 'base64'}
+  const message =
+    'payload' in body ? body : {...body, payload: await readBase64(broker.context.io), payload_encoding: 'base64'}
   const {value, source} = await broker.send(path, (client) => client.submit(path, message))
   const {routed} = expectObject<{routed: boolean}>(value, {routed: 'boolean'}, source)
   broker.say(routed ? 'Message published' : 'Message published but NOT routed')
 }
 
-const readBase64 = async () => (await readBytes('-')).toString('base64')
+const readBase64 = async (io: Io) => (await readBytes(io, '-')).toString('base64')
 
 /** Older releases, such as 4.0, fail at other words with an error of the server. */
 const ackModes = ['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false']
 
 /** Prints messages, or writes the payload of one to a file. */
 export async function getMessages(broker: Broker, words: readonly string[]): Promise<void> {
-  const {settings} = broker
+  const {settings, context} = broker
   const format = expectFormat(settings.format)
   const body = await parseWords(words, objects.get, settings)
   const path = fillIn(objects.get.path, body)
@@ -46,10 +47,10 @@ export async function getMessages(broker: Broker, words: readonly string[]): Pro
   const output = async (request: Get) => {
     const messages = file ? await writePayload(String(file), request) : await request()
     const columns = file ? ['routing_key', 'exchange', 'message_count', 'payload_bytes', 'redelivered'] : []
-    print(await formatList(messages, format, {...settings, columns}))
+    context.io.print(await formatList(messages, format, {...settings, columns}))
   }
   if (String(ackmode).endsWith('_requeue_true')) await output(get)
-  else await withRecoveryFile(String(body.queue), get, output)
+  else await withRecoveryFile(context, String(body.queue), get, output)
 }
 
 type Get = () => Promise<JsonObject[]>
@@ -58,14 +59,19 @@ type Get = () => Promise<JsonObject[]>
  * Saves removed messages to a file if their output fails or is interrupted. They are not read before they are removed,
  * as by `get_messages`: scripts that share a queue rely on the single request to get each message once.
  */
-async function withRecoveryFile(queue: string, get: Get, output: (get: Get) => Promise<void>): Promise<void> {
+async function withRecoveryFile(
+  context: Context,
+  queue: string,
+  get: Get,
+  output: (get: Get) => Promise<void>,
+): Promise<void> {
   let removal: Promise<JsonObject[]> | undefined
   let saving: Promise<void> | undefined
-  const save = () => (saving ??= saveRemoved(queue, removal))
-  const release = whenInterrupted(save)
+  const save = () => (saving ??= saveRemoved(context.io, queue, removal))
+  const release = context.shutdown.addHook(save)
   try {
     await output(() => (removal = get()))
-    await deliver()
+    await flushDurably(context)
   } catch (error) {
     await save()
     throw error
@@ -76,7 +82,7 @@ async function withRecoveryFile(queue: string, get: Get, output: (get: Get) => P
   }
 }
 
-async function saveRemoved(queue: string, removal: Promise<JsonObject[]> | undefined): Promise<void> {
+async function saveRemoved(io: Io, queue: string, removal: Promise<JsonObject[]> | undefined): Promise<void> {
   const messages = (await removal?.catch(() => undefined)) ?? []
   const removed = new Keepsakes()
   removed.add(messages.map((message) => ({...message, queue}) as unknown as Received))
@@ -87,7 +93,7 @@ async function saveRemoved(queue: string, removal: Promise<JsonObject[]> | undef
     file === undefined
       ? `No copy can be saved, so here it is:\n${lines}`
       : `A copy is in ${file}, which rmqctl publish_message --from restores.`
-  complain(`The output may lack ${counted(count, 'message')} removed from '${queue}'. ${copy}`)
+  io.error(`The output may lack ${counted(count, 'message')} removed from '${queue}'. ${copy}`)
 }
 
 /** Opens the file first, so that no message is taken from its queue that then cannot be written. */

@@ -1,7 +1,7 @@
 import {expectOneLine} from '../../client/api/session.js'
 import {path} from '../../client/http/client.js'
 import {isObject, type Json, parseGiven} from '../../lib/json.js'
-import {withoutSecrets} from '../parser/masking.js'
+import {withoutSecrets} from '../../lib/redact.js'
 import {Refusal} from './failures.js'
 import type {Syntax} from './objects.js'
 

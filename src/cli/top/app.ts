@@ -1,15 +1,14 @@
 import type {ReadStream, WriteStream} from 'node:tty'
-
+import type {Context} from '../../output/context.js'
 import {type Listener, Session} from '../../output/screen/session.js'
 import {secondsBetween} from './monitor.js'
 import {type Choice, press, type Snapshot} from './state.js'
 import {draw, type Pace, rowsBeside} from './view.js'
 
 interface Options {
+  context: Context
   input: ReadStream
   output: WriteStream
-  hasColor: boolean
-  isAscii: boolean
   look(choice: Choice, rows: number): Promise<Snapshot>
 }
 
@@ -28,7 +27,7 @@ export class App implements Listener {
     private choice: Choice,
     private readonly options: Options,
   ) {
-    this.#session = new Session(options.input, options.output, this, options.hasColor)
+    this.#session = new Session(options.context, options.input, options.output, this)
   }
 
   /** Resolves when somebody ends the program. */
@@ -70,7 +69,9 @@ export class App implements Listener {
   redraw(): void {
     const {size} = this.#session
     const pace = {...this.#pace, seconds: this.#seconds}
-    this.#session.draw(draw(this.snapshot, this.choice, pace, {...size, isAscii: this.options.isAscii}))
+    this.#session.draw(
+      draw(this.snapshot, this.choice, pace, {...size, isAscii: this.options.context.io.options.isAscii}),
+    )
   }
 
   get #seconds(): number {

@@ -1,9 +1,8 @@
 import type {Via} from '../../config/via.js'
 import {ToolError} from '../../lib/errors.js'
+import {isOption, withoutSecrets} from '../../lib/redact.js'
 import {connection, consent} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
-import {withoutSecrets} from '../parser/masking.js'
-import {isOption} from '../parser/tokenize.js'
 import {originalOf} from '../parser/tools.js'
 
 /** A command line for one of RabbitMQ's own tools. */

@@ -1,9 +1,10 @@
+import type {ConnectionOptions} from '../../config/options.js'
 import {readVia} from '../../config/via.js'
 import {fillTemplate} from '../../config/via_template.js'
 import {ConfigError, ToolError} from '../../lib/errors.js'
-import type {ConnectionFlags} from '../parser/flags.js'
+import {wordsWithoutSecrets} from '../../lib/redact.js'
+import type {Context} from '../../output/context.js'
 import type {Invocation} from '../parser/invocation.js'
-import {wordsWithoutSecrets} from '../parser/masking.js'
 import {originalOf} from '../parser/tools.js'
 import {type ToolWords, writeWords} from './args.js'
 
@@ -17,7 +18,7 @@ export interface NodeCall extends ToolWords {
 
 interface Options {
   invocation: Invocation
-  flags: ConnectionFlags & {formatter?: string | undefined}
+  flags: ConnectionOptions & {formatter?: string | undefined}
   /** Index of the argument that is a secret, or -1. */
   secretAt: number
   /** Why the management API cannot do it, as the end of a sentence; missing if it can. */
@@ -25,10 +26,10 @@ interface Options {
 }
 
 /** @throws ToolError if no setting says how to reach the tool, or if it cannot do the command */
-export async function planCall({invocation, flags, secretAt, reason}: Options): Promise<NodeCall> {
+export async function planCall(context: Context, {invocation, flags, secretAt, reason}: Options): Promise<NodeCall> {
   const {topic, name} = invocation
   const tool = originalOf(topic)
-  const via = await readVia(flags, process.env)
+  const via = await readVia(flags, context)
   if (!via) {
     if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or via of a profile.')
     throw new ToolError(

@@ -23,7 +23,12 @@ const ignored = (): NodeJS.Signals[] => (isAtTerminal() ? ['SIGINT', 'SIGQUIT'] 
  * @param stdin a text to read instead of our stdin
  * @throws AlreadyReported if the program fails, ToolError if it cannot be started
  */
-export async function run(words: readonly string[], source: string, stdin?: string): Promise<void> {
+export async function run(
+  env: NodeJS.ProcessEnv,
+  words: readonly string[],
+  source: string,
+  stdin?: string,
+): Promise<void> {
   const [program = '', ...args] = words
   const passOn = (signal: NodeJS.Signals) => void child.kill(signal)
   const ignore = () => {}
@@ -32,7 +37,7 @@ export async function run(words: readonly string[], source: string, stdin?: stri
   for (const signal of ignored()) process.on(signal, ignore)
   const child = spawn(program, args, {
     stdio: [stdin === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
-    env: Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('RMQCTL_'))),
+    env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('RMQCTL_'))),
   })
   // A program that does not read its stdin closes it, which is no error.
   child.stdin?.on('error', () => {}).end(stdin)

@@ -1,7 +1,6 @@
 import {setTimeout} from 'node:timers/promises'
 
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {remark} from '../../output/streams.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {Outcome} from '../http/unknown_outcomes.js'
 import {type DefaultPermissions, getDefaultPermissions} from './default_users.js'
@@ -52,8 +51,8 @@ export async function withoutCreatorPermissions(
   }
   await resetAll()
   if (!defaults)
-    remark(
-      `Warning: the broker's configuration cannot be read, so any permissions that default_users gives user '${caller}' in new virtual hosts were removed.`,
+    client.warn(
+      `the broker's configuration cannot be read, so any permissions that default_users gives user '${caller}' in new virtual hosts were removed.`,
     )
 }
 

@@ -1,5 +1,5 @@
-import type {Login} from '../../config/credentials.js'
 import {ConfigError} from '../../lib/errors.js'
+import type {Login} from './options.js'
 
 const known = new WeakMap<Login, string>()
 

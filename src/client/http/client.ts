@@ -1,9 +1,10 @@
-import type {Login} from '../../config/credentials.js'
 import {HttpError, InvalidName, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {light, parse, stringify} from '../../lib/json.js'
 import type {Changes} from './changes.js'
 import type {Limits, Request} from './endpoint.js'
-import {type ClientSettings, Endpoints} from './failover.js'
+import type {ClientOptions, SharedOptions} from './failover.js'
+import {Endpoints} from './failover.js'
+import type {Login} from './options.js'
 import {type Answer, blockedError, isGatewayError, isHtml, isMarked, toError} from './response.js'
 import type {Outcome} from './unknown_outcomes.js'
 import {expectList, expectObject, type Shape} from './validate.js'
@@ -58,8 +59,7 @@ export class HttpClient {
   }
 
   /** A client with connections of its own, which it opens for the first request. */
-  static connect(settings: ClientSettings, limits?: Partial<Limits>): HttpClient {
-    limitNameLookups(settings.timeout)
+  static connect(settings: ClientOptions, limits?: Partial<Limits>): HttpClient {
     return new HttpClient(Endpoints.connect(settings, limits))
   }
 
@@ -81,6 +81,11 @@ export class HttpClient {
   /** The URL of the endpoint in use, without user and password, for messages. */
   get url(): string {
     return this.#endpoints.current.url
+  }
+
+  /** Passes a warning to the `onWarning` hook. */
+  warn(warning: string): void {
+    this.#endpoints.hooks.onWarning?.(warning)
   }
 
   /** Fetches an object. @param shape the members that the caller relies on */
@@ -170,14 +175,14 @@ export class HttpClient {
   }
 
   /** A client for another command, with the same connections and a deadline of its own. */
-  share(settings: ClientSettings): HttpClient {
+  share(settings: SharedOptions): HttpClient {
     return new HttpClient(this.#endpoints.share(settings), this.#terms)
   }
 
   /** A client with the same connections, whose requests end with TimedOut so many seconds after the first one. */
   within(timeout: number): HttpClient {
-    const {retries, recorder} = this.#endpoints
-    return new HttpClient(this.#endpoints.share({timeout, retries, recorder}), this.#terms)
+    const {retries, recorder, hooks} = this.#endpoints
+    return new HttpClient(this.#endpoints.share({timeout, retries, recorder, hooks}), this.#terms)
   }
 
   /** Closes the connections, also for clients made with `as`. Safe to call twice, or before any request. */
@@ -225,11 +230,6 @@ export class HttpClient {
       ? (await import('./unknown_outcomes.js')).withUnknownOutcome(error, request, answer.status !== 504)
       : error
   }
-}
-
-/** Node.js cannot stop looking for the address of a host, which takes 10 seconds if no name server answers. */
-function limitNameLookups(timeout = 10): void {
-  if (timeout < 10) process.env.RES_OPTIONS ??= `timeout:1 attempts:${timeout}`
 }
 
 /** Leaves out the members that the query did not ask for. */

@@ -1,5 +1,5 @@
-import type {HttpProxy} from '../../config/proxies.js'
 import {ConfigError, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
+import type {HttpProxy} from './options.js'
 
 /** A request whose connection has failed. */
 export interface Context {

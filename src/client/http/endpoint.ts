@@ -1,14 +1,12 @@
 import {hostname} from 'node:os'
 
 import type {Dispatcher} from 'undici'
-import type {Login} from '../../config/credentials.js'
-import {isLoopback} from '../../config/proxies.js'
-import type {Target} from '../../config/resolve.js'
 import {TimedOut} from '../../lib/errors.js'
-import {tell, withProgress} from '../../output/streams.js'
 import {authorizationHeader, describeLogin} from './auth.js'
 import {explainConnectionError, findErrorCode, proxyLoginError, tooLargeCodes} from './connection_errors.js'
 import {Clock, now, subtractElapsed, type Time} from './deadline.js'
+import type {ClientHooks, Login, Target} from './options.js'
+import {isLoopback} from './options.js'
 import {type Answer, isFromStoppingNode, toError} from './response.js'
 import {type Progress, roundTrip} from './round_trip.js'
 import {connect} from './transport.js'
@@ -56,7 +54,7 @@ export class Endpoint {
   readonly url: string
   readonly target: Target
   readonly #limits: Limits
-  readonly #trace: boolean
+  readonly #hooks: ClientHooks
   readonly #prefix: string
   hasAnswered = false
   /** The URL and the proxy, for messages. */
@@ -67,11 +65,11 @@ export class Endpoint {
   #passphrase: string | undefined
   #login: Login | undefined
 
-  constructor(target: Target, limits: Limits, trace: boolean) {
+  constructor(target: Target, limits: Limits, hooks: ClientHooks) {
     const {url, proxy} = target
     this.target = target
     this.#limits = limits
-    this.#trace = trace
+    this.#hooks = hooks
     this.#prefix = url.pathname === '/' ? '' : url.pathname
     this.url = `${url.origin}${this.#prefix}`
     this.#name = proxy ? `${this.url} (through the proxy ${proxy.url.origin})` : this.url
@@ -157,12 +155,13 @@ export class Endpoint {
   }
 
   #sendOnce(request: Request, time: Time | undefined, login: Login): Promise<Attempt> {
-    const describe = () => `Waiting for ${this.#name} to answer ${request.method} ${request.path.replace(/\?.*/, '')}`
-    return withProgress({kind: 'answer', describe}, () => this.#try(request, time, login))
+    const send = () => this.#try(request, time, login)
+    const description = `Waiting for ${this.#name} to answer ${request.method} ${request.path.replace(/\?.*/, '')}`
+    return this.#hooks.onRequest?.(description, send) ?? send()
   }
 
   async #try(request: Request, time: Time | undefined, login: Login): Promise<Attempt> {
-    const start = this.#trace ? now() : 0
+    const start = now()
     const clock = new Clock(time)
     const progress = {sent: false, answered: false}
     const isKnown = this.hasAnswered
@@ -194,10 +193,9 @@ export class Endpoint {
       return {error, isTooLarge: code !== undefined && tooLargeCodes.test(code), sent: progress.sent}
     } finally {
       clock.stop()
-      if (this.#trace) {
-        const {method, path} = request
-        tell(`${method} ${this.url}${path} ${outcome} ${Math.round(now() - start)} ms\n`)
-      }
+      this.#hooks.onResponse?.(
+        `${request.method} ${this.url}${request.path} ${outcome} ${Math.round(now() - start)} ms`,
+      )
     }
   }
 

@@ -1,21 +1,26 @@
 import {setTimeout} from 'node:timers/promises'
-import type {Login} from '../../config/credentials.js'
-import type {Settings} from '../../config/resolve.js'
 import {ConfigError, TimedOut, ToolError} from '../../lib/errors.js'
-import {tell} from '../../output/streams.js'
 import {Changes} from './changes.js'
 import {now, type Time} from './deadline.js'
 import {type Attempt, Endpoint, type Limits, type Request, usualLimits} from './endpoint.js'
+import type {ClientHooks, Login, Target} from './options.js'
 import type {Recorder} from './recorder.js'
 import {type Answer, isFromStoppingNode, isGatewayError, toError} from './response.js'
 
-export interface ClientSettings extends Settings {
-  /** Takes the requests of a command that must not change anything. */
+export interface ClientOptions {
+  /** At least one, in the order of use. All belong to the same cluster. */
+  targets: Target[]
+  /** In seconds, for all requests together. */
+  timeout?: number
+  /** How often to retry an idempotent request. */
+  retries: number
+  /** Records changes instead of sending them. */
   recorder?: Recorder | undefined
+  hooks?: ClientHooks
 }
 
-/** What clients with the same connections may do in their own way. */
-type OwnSettings = Pick<ClientSettings, 'timeout' | 'retries' | 'recorder'>
+/** The options in which clients that share their connections may differ. */
+export type SharedOptions = Omit<ClientOptions, 'targets'>
 
 /** What all commands that share the connections to a cluster know about it. */
 interface Cluster {
@@ -34,12 +39,18 @@ export class Endpoints {
   readonly recorder: Recorder | undefined
   #deadline: number | undefined
   readonly retries: number
+  readonly hooks: ClientHooks
   readonly changes = new Changes()
   /** The last few requests that succeeded, such as `GET /api/overview`. */
   answered: string[] = []
 
   /** @param isOwner whether `close` ends the connections */
-  private constructor(cluster: Cluster, {timeout, retries, recorder}: OwnSettings, idleMs: number, isOwner: boolean) {
+  private constructor(
+    cluster: Cluster,
+    {timeout, retries, recorder, hooks = {}}: SharedOptions,
+    idleMs: number,
+    isOwner: boolean,
+  ) {
     this.#cluster = cluster
     this.#isOwner = isOwner
     this.#timeout = timeout
@@ -47,19 +58,20 @@ export class Endpoints {
     this.#patienceMs = idleMs || Number.POSITIVE_INFINITY
     this.recorder = recorder
     this.retries = retries
+    this.hooks = hooks
   }
 
-  static connect(settings: ClientSettings, limits: Partial<Limits> = {}): Endpoints {
-    const {targets, traceHttp} = settings
+  static connect(settings: ClientOptions, limits: Partial<Limits> = {}): Endpoints {
+    const {targets, hooks = {}} = settings
     const all = {...usualLimits, ...limits}
-    const endpoints = targets.map((target) => new Endpoint(target, all, traceHttp))
+    const endpoints = targets.map((target) => new Endpoint(target, all, hooks))
     const [current] = endpoints
     if (!current) throw new TypeError('Settings name at least one target.')
     return new Endpoints({endpoints, current, hasWarned: false}, settings, all.idleMs, true)
   }
 
   /** The same endpoints and connections, for requests that have a time of their own. */
-  share(settings: OwnSettings): Endpoints {
+  share(settings: SharedOptions): Endpoints {
     return new Endpoints(this.#cluster, settings, usualLimits.idleMs, false)
   }
 
@@ -149,12 +161,14 @@ export class Endpoints {
       : [...this.#cluster.endpoints.slice(at), ...this.#cluster.endpoints.slice(0, at)]
   }
 
-  /** Warns once, at a terminal, about an unencrypted connection. */
+  /** Warns once about an unencrypted connection. */
   #warn({isOpen, url}: Endpoint, login: Login): void {
-    if (!isOpen || this.#cluster.hasWarned || !process.stderr.isTTY) return
+    if (!isOpen || this.#cluster.hasWarned) return
     this.#cluster.hasWarned = true
     const what = 'token' in login ? 'token' : 'password'
-    tell(`Warning: the ${what} is sent to ${url} without encryption: use https:// if the broker supports it.\n`)
+    this.hooks.onUnencrypted?.(
+      `the ${what} is sent to ${url} without encryption: use https:// if the broker supports it.`,
+    )
   }
 
   /**

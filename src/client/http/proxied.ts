@@ -3,8 +3,7 @@ import connect from 'undici/lib/api/api-connect.js'
 import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
 import ProxyAgent from 'undici/lib/dispatcher/proxy-agent.js'
-
-import type {HttpProxy} from '../../config/proxies.js'
+import type {HttpProxy} from './options.js'
 import {closingOnError, limitsOf, type ServerOptions, socketOptions} from './transport.js'
 
 // undici's main module gives this method to every dispatcher.

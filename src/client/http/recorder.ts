@@ -1,6 +1,6 @@
-import type {Login} from '../../config/credentials.js'
 import {describeLogin} from './auth.js'
 import type {Endpoint, Request} from './endpoint.js'
+import type {Login} from './options.js'
 import type {Answer} from './response.js'
 
 /** A request with all that is needed to send it. */

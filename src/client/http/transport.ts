@@ -1,8 +1,7 @@
 import type {Dispatcher} from 'undici'
 import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
-
-import type {Tls} from '../../config/tls.js'
+import type {Tls} from './options.js'
 
 export interface ServerOptions {
   url: URL

@@ -3,7 +3,6 @@ import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from 
 import {type Changes, withProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {ToolError} from '../../lib/errors.js'
-import {remark} from '../../output/streams.js'
 
 export default class Add extends ConfigEdit<typeof Add> {
   static override summary = 'Add a profile to the configuration file'
@@ -26,9 +25,10 @@ export default class Add extends ConfigEdit<typeof Add> {
   protected override async prepare() {
     const {ask, 'dry-run': isDryRun} = this.flags
     await super.prepare()
-    if (ask !== undefined && !isDryRun) this.changes = await addSecret(this.changes, ask, this.args.profile)
-    const warnings = await checkSettings(this.changes, {}, this.args.profile, this.file)
-    if (!this.isQuiet && !isDryRun) for (const warning of warnings) remark(`Warning: ${warning}`)
+    if (ask !== undefined && !isDryRun)
+      this.changes = await addSecret(this.context, this.changes, ask, this.args.profile)
+    const warnings = await checkSettings(this.context, this.changes, {}, this.args.profile, this.file)
+    if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 
   protected override banner() {

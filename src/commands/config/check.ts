@@ -21,7 +21,7 @@ export default class Check extends ConfigCommand<typeof Check> {
     const only = this.args.profile
     const isThere = only === undefined || profiles.tables.has(only) || (await profiles.others())?.names.includes(only)
     if (!isThere) throw new NoProfile(only, profiles.file)
-    const all = await checkProfiles(profiles)
+    const all = await checkProfiles(this.context, profiles)
     const findings = all.filter(({profile}) => only === undefined || profile === undefined || profile === only)
     await this.printTable(
       findings.map(({profile = '', setting = '', verdict, message}) => ({profile, setting, verdict, message})),

@@ -5,7 +5,6 @@ import {type Changes, withProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
 import {NoProfile} from '../../lib/errors.js'
-import {remark} from '../../output/streams.js'
 
 export default class Edit extends ConfigEdit<typeof Edit> {
   static override summary = 'Change settings of a profile'
@@ -34,10 +33,17 @@ export default class Edit extends ConfigEdit<typeof Edit> {
   protected override async prepare() {
     const {ask, 'dry-run': isDryRun} = this.flags
     await super.prepare()
-    if (ask !== undefined && !isDryRun) this.changes = await addSecret(this.changes, ask, this.args.profile)
+    if (ask !== undefined && !isDryRun)
+      this.changes = await addSecret(this.context, this.changes, ask, this.args.profile)
     const table = (await this.profiles()).tables.get(this.args.profile)
-    const warnings = await checkSettings(this.changes, isTable(table) ? table : {}, this.args.profile, this.file)
-    if (!this.isQuiet && !isDryRun) for (const warning of warnings) remark(`Warning: ${warning}`)
+    const warnings = await checkSettings(
+      this.context,
+      this.changes,
+      isTable(table) ? table : {},
+      this.args.profile,
+      this.file,
+    )
+    if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 
   protected override banner() {

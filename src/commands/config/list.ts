@@ -1,7 +1,6 @@
 import {ConfigCommand, sortByProfile} from '../../cli/base/config.js'
-import {withoutUserinfo} from '../../cli/parser/masking.js'
 import {isTable} from '../../config/toml.js'
-import {remark} from '../../output/streams.js'
+import {withoutUserinfo} from '../../lib/redact.js'
 
 export default class List extends ConfigCommand<typeof List> {
   static override isReadOnly = true
@@ -16,7 +15,9 @@ export default class List extends ConfigCommand<typeof List> {
   }
 
   protected override async work() {
-    const profiles = await this.profiles({mayBeMissing: this.flags.config === undefined && !process.env.RMQCTL_CONFIG})
+    const profiles = await this.profiles({
+      mayBeMissing: this.flags.config === undefined && !this.context.env.RMQCTL_CONFIG,
+    })
     const {file, tables} = profiles
     const current = this.flags.profile?.at(-1) ?? profiles.usual?.value
     const rows = [...tables].map(([profile, table]) => {
@@ -42,7 +43,7 @@ export default class List extends ConfigCommand<typeof List> {
       })
     }
     if (rows.length === 0)
-      remark('There are no profiles yet. Add one: rmqctl config add prod url=https://mq.example:15671')
+      this.io.warn('There are no profiles yet. Add one: rmqctl config add prod url=https://mq.example:15671')
     await this.printTable(sortByProfile(rows))
   }
 }

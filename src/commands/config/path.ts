@@ -11,7 +11,7 @@ export default class Path extends ConfigCommand<typeof Path> {
   static override defaultFormatter: FormatterName = 'string'
 
   protected override async work() {
-    const path = locateConfig(findGivenConfig(this.flags, process.env), process.env)
+    const path = locateConfig(findGivenConfig(this.flags, this.context.env), this.context.env)
     await this.printValue(this.wantsObject ? termMap({path}) : path)
   }
 }

@@ -14,6 +14,6 @@ export default class Show extends ConfigCommand<typeof Show> {
   }
 
   protected override async work() {
-    await this.printTable(await effectiveSettings(this.flags, process.env))
+    await this.printTable(await effectiveSettings(this.flags, this.context))
   }
 }

@@ -3,7 +3,6 @@ import {ConfigEdit} from '../../cli/base/config_edit.js'
 import {withTopKey} from '../../config/file/edits.js'
 import {currentKey, type Profiles} from '../../config/profiles.js'
 import {NoProfile} from '../../lib/errors.js'
-import {remark} from '../../output/streams.js'
 
 export default class Use extends ConfigEdit<typeof Use> {
   static override summary = 'Choose the profile for all commands that name none'
@@ -15,7 +14,7 @@ export default class Use extends ConfigEdit<typeof Use> {
   protected override async prepare() {
     await super.prepare()
     for (const name of ['RMQCTL_PROFILE', 'RMQCTL_URL'])
-      if (process.env[name]) remark(`Warning: ${name} is set and counts more than this choice.`)
+      if (this.context.env[name]) this.io.warn(`Warning: ${name} is set and counts more than this choice.`)
   }
 
   protected override banner() {

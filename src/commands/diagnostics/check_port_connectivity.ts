@@ -7,7 +7,6 @@ import * as cluster from '../../client/api/cluster.js'
 import {isSince} from '../../client/api/versions.js'
 import {findUnreachable} from '../../operations/diagnostics/connectivity/ports.js'
 import {machineReadable} from '../../output/formatters/index.js'
-import {printLine} from '../../output/streams.js'
 
 export default class CheckPortConnectivity extends CheckCommand<typeof CheckPortConnectivity> {
   static override summary = 'Fail if this machine cannot connect to every port that the node listens on'
@@ -55,6 +54,6 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
    * The original prints these lines even with -q; we leave them out of machine-readable output, which they would break.
    */
   private tell(line: string): void {
-    if (!this.isTerse && !machineReadable.has(this.formatterName)) printLine(line)
+    if (!this.isTerse && !machineReadable.has(this.formatterName)) this.io.log(line)
   }
 }

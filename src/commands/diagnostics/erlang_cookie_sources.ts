@@ -2,7 +2,7 @@ import {LocalCommand} from '../../cli/base/local.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {cookieLines, cookieTerms, findCookieSources} from '../../cli/views/cookie_sources.js'
 import {termMap} from '../../lib/erlang/term.js'
-import {bold, stdout} from '../../output/streams.js'
+import {bold} from '../../output/io.js'
 
 export default class ErlangCookieSources extends LocalCommand<typeof ErlangCookieSources> {
   static override summary = "Show where RabbitMQ's own tools look for the Erlang cookie on this machine"
@@ -18,9 +18,9 @@ export default class ErlangCookieSources extends LocalCommand<typeof ErlangCooki
   }
 
   protected override async work() {
-    const sources = findCookieSources(this.flags['erlang-cookie'], process.env)
+    const sources = findCookieSources(this.flags['erlang-cookie'], this.context.env)
     if (this.wantsObject) return this.printValue(termMap(cookieTerms(sources)))
-    const lines = cookieLines(sources, bold(stdout()))
+    const lines = cookieLines(sources, bold(this.io.stdout))
     if (this.formatterName === 'string') for (const line of lines) await this.printValue(line)
     else await this.printValue(lines)
   }

@@ -5,7 +5,6 @@ import {MemoryReport} from '../../cli/views/memory.js'
 import {isUnit} from '../../cli/views/units.js'
 import * as nodes from '../../client/api/nodes.js'
 import {UsageError} from '../../lib/errors.js'
-import {print} from '../../output/streams.js'
 
 export default class MemoryBreakdown extends NodeCommand<typeof MemoryBreakdown> {
   static override summary = "Show what uses the node's memory"
@@ -38,6 +37,6 @@ export default class MemoryBreakdown extends NodeCommand<typeof MemoryBreakdown>
     if (this.wantsObject) await this.printValue(report.object)
     else if (this.formatterName === 'csv') await this.printRows([report.row])
     else if (this.flags.formatter) await this.printValue(report.term)
-    else print(`${report.lines(this.flags.unit)}\n`)
+    else this.io.print(`${report.lines(this.flags.unit)}\n`)
   }
 }

@@ -6,7 +6,6 @@ import {fullName} from '../../config/node_name.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {lookUpAddresses} from '../../operations/diagnostics/connectivity/host_name.js'
-import {remark} from '../../output/streams.js'
 
 export default class ResolveHostname extends BaseCommand<typeof ResolveHostname> {
   static override summary = 'Resolve a host name to its addresses'
@@ -54,8 +53,10 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
   protected override async work() {
     const {'address-family': family, offline} = this.flags
     if (!offline)
-      remark('Warning: the management API cannot resolve a host name on a node; this machine resolves it instead.')
-    const node = fullName(this.flags.node ?? process.env.RABBITMQ_NODENAME ?? 'rabbit')
+      this.io.warn(
+        'Warning: the management API cannot resolve a host name on a node; this machine resolves it instead.',
+      )
+    const node = fullName(this.flags.node ?? this.context.env.RABBITMQ_NODENAME ?? 'rabbit')
     const {hostname} = this.args
     const addresses = await lookUpAddresses(hostname, family.endsWith('6') ? 6 : 4)
     if (addresses.length === 0) {

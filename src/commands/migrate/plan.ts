@@ -2,7 +2,6 @@ import {clusters, MigrationCommand, queueType} from '../../cli/base/migration.js
 import {groupsOf, listed} from '../../lib/text.js'
 import {clientText, subjectText} from '../../operations/diagnostics/text.js'
 import {listUse} from '../../operations/migrate/progress.js'
-import {remark} from '../../output/streams.js'
 
 export default class Plan extends MigrationCommand<typeof Plan> {
   static override summary = 'Show what a new cluster would get from an old one'
@@ -23,7 +22,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
         subjectText(own.map((queue) => ({kind: 'queue', ...queue}))),
       )
       const use = places.length > 0 ? `consumes from ${listed(places)}` : 'is connected, and consumes from no queue'
-      remark(`On ${this.old.name}, ${clientText(application)} ${use}.`)
+      this.io.warn(`On ${this.old.name}, ${clientText(application)} ${use}.`)
     }
   }
 }

@@ -8,7 +8,6 @@ import {expectPartner, expectTwo, notePartner} from '../../operations/migrate/cl
 import {findStuck, listLinks, makeLinks} from '../../operations/migrate/links.js'
 import {listTwins, staysApart, type Twins, whyFlooded} from '../../operations/migrate/queue_pairs.js'
 import {makeShovelUser} from '../../operations/migrate/shovel_user.js'
-import {remark} from '../../output/streams.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Prepare a new cluster, and connect its queues with those of an old one'
@@ -61,7 +60,8 @@ export default class Start extends MigrationCommand<typeof Start> {
       const name = `'${queue.name}' in vhost '${queue.vhost}'`
       const refusal = this.whyRefused(queue)
       if (linked.has(keyOf(queue))) queues.push(queue)
-      else if (staysApart(queue)) remark(`Note: ${name} is not connected, since it only delays messages, and expires.`)
+      else if (staysApart(queue))
+        this.io.warn(`Note: ${name} is not connected, since it only delays messages, and expires.`)
       else if (refusal) refusals.push(`${name} ${refusal}`)
       else queues.push(queue)
     }

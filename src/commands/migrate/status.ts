@@ -6,7 +6,6 @@ import {clientText} from '../../operations/diagnostics/text.js'
 import {expectPartner} from '../../operations/migrate/clusters.js'
 import {listLinks} from '../../operations/migrate/links.js'
 import {countBoth, listPeople} from '../../operations/migrate/progress.js'
-import {remark} from '../../output/streams.js'
 
 /** People see this many queues. Programs get all. */
 const shown = 15
@@ -33,12 +32,12 @@ export default class Status extends MigrationCommand<typeof Status> {
     )
     if (rows.length > 0 || !isForPeople) await this.printRows(rows)
     const moved = all.filter(({home}) => home === 'new').length
-    remark(`${count(moved)} of ${count(all.length)} queues have their home on the new cluster.`)
+    this.io.warn(`${count(moved)} of ${count(all.length)} queues have their home on the new cluster.`)
     const lacking = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (lacking.length > 0)
-      remark(`The new cluster lacks ${counted(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
+      this.io.warn(`The new cluster lacks ${counted(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
     const people = await listPeople(old.client, askedVhost)
-    for (const client of people.slice(0, shown)) remark(`Still on ${old.name}: ${clientText(client)}`)
-    if (people.length > shown) remark(`… and ${people.length - shown} more applications`)
+    for (const client of people.slice(0, shown)) this.io.warn(`Still on ${old.name}: ${clientText(client)}`)
+    if (people.length > shown) this.io.warn(`… and ${people.length - shown} more applications`)
   }
 }

@@ -5,7 +5,6 @@ import {delay, pluginLines, pluginTerm} from '../../cli/views/plugins.js'
 import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import * as plugins from '../../client/api/plugins.js'
 import {UsageError} from '../../lib/errors.js'
-import {printLine} from '../../output/streams.js'
 
 export default class List extends NodeCommand<typeof List> {
   static override summary = 'List the plugins that are enabled on a node'
@@ -53,6 +52,6 @@ export default class List extends NodeCommand<typeof List> {
       (plugin) => plugins.isPlugin(plugin) && isMatch(plugin.name) && (plugin.isExplicit || !enabled),
     )
     if (formatter !== undefined) return this.printValue(pluginTerm(shown, detail))
-    for (const line of pluginLines(shown, detail, `${node}`, this.isQuiet)) printLine(line)
+    for (const line of pluginLines(shown, detail, `${node}`, this.isQuiet)) this.io.log(line)
   }
 }

@@ -7,7 +7,7 @@ import {setTimeout} from 'node:timers/promises'
 import {ConfigError, ToolError} from '../../lib/errors.js'
 import {expectTrusted} from '../../lib/file_owners.js'
 import {readTextFile} from '../../output/input.js'
-import {whenInterrupted} from '../../output/signals.js'
+import type {Shutdown} from '../../output/signals.js'
 
 type Edit = (text: string) => string | Promise<string>
 
@@ -26,13 +26,18 @@ const longestMs = 5000
  * @param patienceMs how long to wait for other writers
  * @throws ConfigError for a file that cannot be read or written, or that other users may write
  */
-export async function rewrite(file: string, edit: Edit, patienceMs = usualPatienceMs): Promise<void> {
+export async function rewrite(
+  shutdown: Shutdown,
+  file: string,
+  edit: Edit,
+  patienceMs = usualPatienceMs,
+): Promise<void> {
   const target = await followLinks(file)
   await expectTrusted(file, `The file ${file} is not changed`)
   const lock = `${target}.lock`
   try {
     await mkdir(dirname(target), {recursive: true, mode: 0o700})
-    for (const end = Date.now() + patienceMs; !(await replace(target, lock, edit)); await pause()) {
+    for (const end = Date.now() + patienceMs; !(await replace(shutdown, target, lock, edit)); await pause()) {
       if (Date.now() < end) continue
       throw new ToolError(`Another rmqctl is changing the file. If that is not so, remove ${lock}.`, 'temporary')
     }
@@ -61,14 +66,14 @@ async function followLinks(file: string): Promise<string> {
 }
 
 /** Returns false when another writer has the lock. */
-async function replace(target: string, lock: string, edit: Edit): Promise<boolean> {
+async function replace(shutdown: Shutdown, target: string, lock: string, edit: Edit): Promise<boolean> {
   if (!(await mkdir(lock, {mode: 0o700}).then(() => true, falseWhen('EEXIST')))) {
     await removeAbandoned(lock)
     return false
   }
   // Writers may have the same process ID and host name, for example in containers. One must not move or remove another's file.
   const own = join(lock, `${process.pid}@${hostname()}@${randomUUID()}`)
-  const stopWatching = whenInterrupted(() => rmSync(lock, {recursive: true, force: true}))
+  const stopWatching = shutdown.addHook(() => rmSync(lock, {recursive: true, force: true}))
   try {
     const handle = await open(own, 'wx', 0o600)
     try {

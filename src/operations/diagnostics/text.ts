@@ -3,7 +3,7 @@ import type {JsonObject} from '../../lib/json.js'
 import {shellWords} from '../../lib/shell_quote.js'
 import {red, yellow} from '../../output/colors.js'
 import {widthOf} from '../../output/entries.js'
-import {type Output, showsColor} from '../../output/streams.js'
+import type {Output} from '../../output/io.js'
 import {wrap} from '../../output/width.js'
 import type {Finding, Subject} from './finding.js'
 
@@ -22,7 +22,7 @@ const mild = new Set(['grows', 'many', 'idle', 'unused', 'changes', 'unknown'])
 /** How findings look on a stream. */
 export const styleFor = (stream: Output, showsAll: boolean): Style => ({
   width: widthOf(stream),
-  paint: (level) => (showsColor(stream) ? (mild.has(level) ? yellow(level) : red(level)) : level),
+  paint: (level) => (stream.hasColor ? (mild.has(level) ? yellow(level) : red(level)) : level),
   showsAll,
 })
 

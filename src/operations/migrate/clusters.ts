@@ -1,4 +1,3 @@
-import type {ConnectionFlags} from '../../cli/parser/flags.js'
 import {ifThere} from '../../client/api/broker_errors.js'
 import {findListeners} from '../../client/api/cluster.js'
 import * as exchanges from '../../client/api/exchanges.js'
@@ -9,13 +8,16 @@ import * as parameters from '../../client/api/parameters.js'
 import * as users from '../../client/api/users.js'
 import {isAtLeast} from '../../client/api/versions.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import {HttpClient} from '../../client/http/client.js'
+import type {HttpClient} from '../../client/http/client.js'
+import type {Login} from '../../client/http/options.js'
 import type {Recorder} from '../../client/http/recorder.js'
 import {resolveCluster} from '../../config/clusters.js'
-import type {Login} from '../../config/credentials.js'
+import {connect} from '../../config/connect.js'
+import type {ConnectionOptions} from '../../config/options.js'
 import type {Settings} from '../../config/resolve.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
+import type {Context} from '../../output/context.js'
 import {migrationPrefix, temporaryName} from '../messages/move/temporary.js'
 import type {Target} from './definitions.js'
 
@@ -35,9 +37,14 @@ export class OldCluster {
    * @param name a profile or a URL
    * @param recorder that of the new cluster, so that a rehearsal changes neither
    */
-  static async connect(name: string, flags: ConnectionFlags, recorder?: Recorder): Promise<OldCluster> {
-    const settings = {...(await resolveCluster(name, flags, process.env)), ...(recorder && {recorder})}
-    const client = HttpClient.connect(settings, {idleMs: 0})
+  static async connect(
+    context: Context,
+    name: string,
+    flags: ConnectionOptions,
+    recorder?: Recorder,
+  ): Promise<OldCluster> {
+    const settings = {...(await resolveCluster(name, flags, context)), ...(recorder && {recorder})}
+    const client = connect(context.io, settings, {idleMs: 0})
     return new OldCluster(client, settings.profile ?? client.url, settings)
   }
 

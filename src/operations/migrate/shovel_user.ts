@@ -3,7 +3,7 @@ import {randomBytes} from 'node:crypto'
 import * as permissions from '../../client/api/permissions.js'
 import * as users from '../../client/api/users.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {Login} from '../../config/credentials.js'
+import type {Login} from '../../client/http/options.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import {type Link, oldUriOf} from './links.js'
 

@@ -93,8 +93,7 @@ export async function endMoves(client: HttpClient, items: readonly Item[]): Prom
 async function endMove(client: HttpClient, {vhost, name, value}: parameters.Parameter): Promise<void> {
   const source = {vhost, name: String((value as JsonObject)['src-queue'])}
   const before = await count(client, source).catch(() => undefined)
-  if (before)
-    await follow(client, {vhost, name}, {source, before, watch: () => {}, isOver: () => false}).catch(() => {})
+  if (before) await follow(client, {vhost, name}, {source, before, watch: () => {}}).catch(() => {})
   await removeShovel(client, {vhost, name})
 }
 

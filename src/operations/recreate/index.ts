@@ -4,7 +4,7 @@ import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import {InvalidName, ToolError} from '../../lib/errors.js'
 import {inParallel} from '../../lib/parallel.js'
-import {remark} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 import {isTemporary} from '../messages/move/temporary.js'
 import {expectMayStop, letBack, sendAway} from './block_clients.js'
 import {replaceExchange} from './exchange.js'
@@ -18,8 +18,8 @@ export interface Wishes {
   keepOut?: readonly string[]
   /** The default queue type that the virtual host gets with the queues, if all of them are replaced. */
   defaultType?: string | undefined
-  /** Whether to begin no other replacement. Those under way are finished. */
-  isOver?: () => boolean
+  /** Once it is aborted, no further replacement is begun. Those in flight are finished. */
+  signal?: AbortSignal
   /** Called after each item, with the error if it is as before. */
   done?: (item: Item, error?: ToolError) => void
 }
@@ -31,7 +31,12 @@ export interface Wishes {
  * @returns whether all were replaced
  * @throws ToolError if the broker is away, (75) if another program replaces something for long
  */
-export async function replaceAll(client: HttpClient, all: readonly Item[], wishes: Wishes = {}): Promise<boolean> {
+export async function replaceAll(
+  client: HttpClient,
+  io: Io,
+  all: readonly Item[],
+  wishes: Wishes = {},
+): Promise<boolean> {
   const items = all.filter((item) => isAddressable(item, wishes))
   const [first] = items
   if (!first) return false
@@ -39,7 +44,7 @@ export async function replaceAll(client: HttpClient, all: readonly Item[], wishe
   const keptOut = (wishes.keepOut ?? []).map((user) => ({user}))
   const {defaultType} = items.length === all.length ? wishes : {}
   const notes = {vhost: first.vhost, items, shovels: [], keptOut, defaultType}
-  const job = await Job.start(client, notes, finish)
+  const job = await Job.start(client, io, notes, (left) => finish(io, left))
   return job.whileOpen(() => work(job, wishes))
 }
 
@@ -60,30 +65,30 @@ function isAddressable(item: Item, {done = () => {}}: Wishes): boolean {
  * @returns whether there was anything
  * @throws Surplus at the end, if a new queue has no room for all messages
  */
-export async function finishLeft(client: HttpClient): Promise<boolean> {
+export async function finishLeft(client: HttpClient, io: Io): Promise<boolean> {
   let surplus: Surplus | undefined
-  const isFound = await Job.finishLeft(client, async (left) => {
-    surplus ??= await finish(left)
+  const isFound = await Job.finishLeft(client, io, async (left) => {
+    surplus ??= await finish(io, left)
   })
   if (surplus) throw surplus
   return isFound
 }
 
-async function finish(left: Job): Promise<Surplus | undefined> {
+async function finish(io: Io, left: Job): Promise<Surplus | undefined> {
   const names = left.notes.items.map(({name}) => `'${name}'`)
   const shown = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} others` : ''}`
-  if (shown) remark(`Finishing an earlier run that was interrupted while it replaced ${shown}.`)
+  if (shown) io.warn(`Finishing an earlier run that was interrupted while it replaced ${shown}.`)
   let surplus: Surplus | undefined
   const done = ({name}: Item, error?: ToolError) => {
     if (error instanceof Surplus) surplus = error
-    else if (error && !(error instanceof Unfinished)) remark(`Warning: '${name}' stays as it was: ${error.message}`)
+    else if (error && !(error instanceof Unfinished)) io.warn(`Warning: '${name}' stays as it was: ${error.message}`)
   }
   await work(left, {done})
   await deletionMarks.clear(left.client, ({vhost, name}) => vhost === left.notes.vhost && isTemporary(name))
   return surplus
 }
 
-async function work(job: Job, {isOver = () => false, done = () => {}}: Wishes): Promise<boolean> {
+async function work(job: Job, {signal, done = () => {}}: Wishes): Promise<boolean> {
   const {client} = job
   await sendAway(client, job.notes, job.write)
   // Two exchanges may be bound to each other, so they are replaced one after the other.
@@ -91,11 +96,11 @@ async function work(job: Job, {isOver = () => false, done = () => {}}: Wishes): 
   const left = job.notes.items.filter(({kind}) => kind === 'queue')
   let unfinished: ToolError | undefined
   let open = job.notes.items.length
-  const goesOn = () => unfinished === undefined && !isOver()
+  const goesOn = () => unfinished === undefined && !signal?.aborted
   const replace = async (item: Item): Promise<void> => {
     try {
       await (item.kind === 'queue'
-        ? replaceQueue(client, item, {isOver, note: job.write})
+        ? replaceQueue(client, item, {signal, note: job.write})
         : replaceExchange(client, item))
       open--
       done(item)

@@ -6,6 +6,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {byBytes} from '../../lib/byte_order.js'
 import {HttpError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
+import type {Io} from '../../output/io.js'
 import {temporaryName} from '../messages/move/temporary.js'
 import type {Item} from './item.js'
 import {Lease, waitForEnd} from './lease.js'
@@ -55,14 +56,14 @@ export class Job {
    * @param finish called before, for each run that was killed
    * @throws ToolError (75) if another run goes on for long
    */
-  static async start(client: HttpClient, notes: Notes, finish: (left: Job) => Promise<unknown>): Promise<Job> {
-    await Job.finishLeft(client, finish)
+  static async start(client: HttpClient, io: Io, notes: Notes, finish: (left: Job) => Promise<unknown>): Promise<Job> {
+    await Job.finishLeft(client, io, finish)
     const name = temporaryName(purpose)
     const job = new Job(client, name, await takeLease(client, notes.vhost, name), notes)
     if (await job.#isAlone()) return job
     await job.whileOpen(async () => {})
     await setTimeout(1000 * Math.random())
-    return Job.start(client, notes, finish)
+    return Job.start(client, io, notes, finish)
   }
 
   /** Of two runs that begin at the same time, at least one sees the other, and has to try again later. */
@@ -80,20 +81,21 @@ export class Job {
    * Calls a function for each run that was killed, once it is sure that the run is dead.
    * @returns whether there were any
    */
-  static async finishLeft(client: HttpClient, finish: (left: Job) => Promise<unknown>): Promise<boolean> {
+  static async finishLeft(client: HttpClient, io: Io, finish: (left: Job) => Promise<unknown>): Promise<boolean> {
     const all = await listRuns(client)
-    for (const run of all) while (!(await Job.#finishOne(client, run, finish)));
+    for (const run of all) while (!(await Job.#finishOne(client, io, run, finish)));
     return all.length > 0
   }
 
   /** @returns whether nothing is left of the run. Otherwise yet another one is finishing it. */
   static async #finishOne(
     client: HttpClient,
+    io: Io,
     {name, notes}: Run,
     finish: (left: Job) => Promise<unknown>,
   ): Promise<boolean> {
     const {vhost} = await withoutMissingVhosts(client, notes)
-    await waitForEnd(client, {vhost, name})
+    await waitForEnd(client, io, {vhost, name})
     const lease = await takeLease(client, vhost, name).catch((error) => {
       if (HttpError.is(error, 400)) return undefined
       throw error

@@ -4,7 +4,7 @@ import {setTimeout} from 'node:timers/promises'
 import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {withProgress} from '../../output/streams.js'
+import type {Io} from '../../output/io.js'
 import type {Place} from '../messages/move/counts.js'
 import {Overtaken} from './rollback.js'
 
@@ -92,9 +92,9 @@ export class Lease {
 }
 
 /** Waits until nobody has a lease. @throws ToolError (75) if that takes long */
-export async function waitForEnd(client: HttpClient, {vhost, name}: Place): Promise<void> {
+export async function waitForEnd(client: HttpClient, io: Io, {vhost, name}: Place): Promise<void> {
   const end = Date.now() + 1.5 * leaseMs
-  await withProgress({kind: 'work', describe: () => 'Waiting for another rmqctl that replaces queues'}, async () => {
+  await io.withProgress({kind: 'work', describe: () => 'Waiting for another rmqctl that replaces queues'}, async () => {
     while (await queues.exists(client, vhost, name)) {
       if (Date.now() > end)
         throw new ToolError('another rmqctl is replacing queues or exchanges: wait until it has finished.', 'temporary')

@@ -29,8 +29,8 @@ interface Work {
   item: Item
   /** The queue that holds messages and bindings. */
   holder: Place
-  /** Whether to wait no longer for a broker that does not answer. */
-  isOver: () => boolean
+  /** Ends the wait for a broker that does not respond. */
+  signal: AbortSignal | undefined
   /** Writes down what has changed in the item. */
   note: () => Promise<unknown>
 }
@@ -48,7 +48,7 @@ const youngMs = 1300
  * @throws ToolError if the queue cannot be taken away, or the broker refuses the new one: then everything is as before;
  * Unfinished if the broker is away
  */
-export async function replaceQueue(client: HttpClient, item: Item, more: Pick<Work, 'isOver' | 'note'>): Promise<void> {
+export async function replaceQueue(client: HttpClient, item: Item, more: Pick<Work, 'signal' | 'note'>): Promise<void> {
   const work = {client: client, item, holder: {vhost: item.vhost, name: holderOf(item)}, ...more}
   const isReplaced = async () => {
     const queue = await find(client, item)
@@ -170,7 +170,7 @@ function surplusError({vhost, name}: Place, holder: Place, left: number): Surplu
 
 /** Moves the messages that a queue has now. @returns whether the broker was away or stuck */
 async function pass(
-  {client, item, isOver}: Work,
+  {client, item, signal}: Work,
   {name, type}: Pick<Queue, 'name' | 'type'>,
   route: Route,
 ): Promise<boolean> {
@@ -179,7 +179,7 @@ async function pass(
   const before = await count(client, source)
   // Quorum queues tell their numbers some seconds late.
   if (type === 'classic' && before.messages_ready === 0) return false
-  const end = await movePortion(client, {source, route, size: 'queue-length', before, watch: () => {}, isOver})
+  const end = await movePortion(client, {source, route, size: 'queue-length', before, watch: () => {}, signal})
   return end.wasLost
 }
 

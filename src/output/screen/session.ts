@@ -1,8 +1,6 @@
 import {emitKeypressEvents} from 'node:readline'
 import type {ReadStream, WriteStream} from 'node:tty'
-
-import {whenInterrupted} from '../signals.js'
-import {endProgress} from '../streams.js'
+import type {Context} from '../context.js'
 import {Frame, type Size, sizeOf} from './frame.js'
 import type {Line} from './lines.js'
 
@@ -32,18 +30,18 @@ export class Session {
   #forget = () => {}
 
   constructor(
+    private readonly context: Context,
     private readonly input: ReadStream,
     private readonly output: WriteStream,
     private readonly listener: Listener,
-    hasColor: boolean,
   ) {
-    this.#frame = new Frame(hasColor)
+    this.#frame = new Frame(context.io.stdout.hasColor)
   }
 
   open(): void {
-    endProgress()
+    this.context.io.options.showsProgress = false
     this.#show()
-    this.#forget = whenInterrupted(this.#restore)
+    this.#forget = this.context.shutdown.addHook(this.#restore)
     // A crash ends here too.
     process.on('exit', this.#restore).on('SIGCONT', this.#resume)
     this.output.on('resize', this.#redraw)

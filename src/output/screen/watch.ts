@@ -1,8 +1,9 @@
 import {setTimeout} from 'node:timers/promises'
 
 import {ToolError} from '../../lib/errors.js'
-import {Capture, captured} from '../capture.js'
-import {canDraw, complain, print, stderr, stdout, writeAnnounced} from '../streams.js'
+import {Capture} from '../capture.js'
+import type {Context} from '../context.js'
+import type {Io} from '../io.js'
 import {sizeOf} from './frame.js'
 import {type Line, lineText, type Span} from './lines.js'
 
@@ -13,23 +14,29 @@ import {type Line, lineText, type Span} from './lines.js'
  * @param isJson whether to print each result on one line
  * @throws what the work throws the first time
  */
-export async function watch(seconds: number, isJson: boolean, work: () => Promise<void>): Promise<never> {
-  const isTerminal = canDraw(stdout())
-  const shown = new Shown()
+export async function watch(
+  context: Context,
+  seconds: number,
+  isJson: boolean,
+  work: (child: Context) => Promise<void>,
+): Promise<never> {
+  const {io} = context
+  const isTerminal = io.stdout.canRedraw
+  const shown = new Shown(io)
   for (let isFirst = true; ; isFirst = false) {
-    const capture = new Capture(stdout())
+    const capture = new Capture(context, {target: io.stdout})
     let trouble = ''
     try {
-      await captured(capture, work)
+      await work(capture.context)
     } catch (error) {
       if (isFirst || !(error instanceof ToolError)) throw error
       trouble = error.message
     }
-    if (isTerminal) shown.update(trouble === '' ? capture.out : undefined, trouble)
-    else if (trouble !== '') complain(`Error: ${trouble}`)
+    if (isTerminal) shown.update(trouble === '' ? capture.stdout : undefined, trouble)
+    else if (trouble !== '') io.error(`Error: ${trouble}`)
     // In JSON, a line feed is never within a text.
-    else print(isJson ? `${capture.out.replaceAll('\n', '')}\n` : capture.out)
-    if (isFirst && capture.err !== '') stderr().write(capture.err)
+    else io.print(isJson ? `${capture.stdout.replaceAll('\n', '')}\n` : capture.stdout)
+    if (isFirst && capture.stderr !== '') io.stderr.write(capture.stderr)
     await setTimeout(seconds * 1000)
   }
 }
@@ -39,6 +46,8 @@ class Shown {
   #texts: string[] = []
   #height = 0
   #since: Date | undefined
+
+  constructor(private readonly io: Io) {}
 
   /** @param text nothing if the old one stays, because of some trouble */
   update(text: string | undefined, trouble: string): void {
@@ -50,11 +59,11 @@ class Shown {
     if (texts.length > room) lines.push([{text: `${texts.length - room} more lines do not fit`, style: 'dim'}])
     if (this.#since)
       lines.push([{text: `no answer since ${this.#since.toTimeString().slice(0, 8)}: ${trouble}`, style: 'red'}])
-    writeAnnounced()
+    this.io.flushDeferredLine()
     // Line by line, since tmux keeps a screen that is cleared as a whole in its history.
     const rest = Math.max(0, this.#height - lines.length)
     const next = [...lines.map((line) => lineText(line, columns, true)), ...Array<string>(rest).fill('')]
-    process.stdout.write(up(this.#height) + next.map((text) => `${text}\u001b[K\n`).join('') + up(rest))
+    this.io.stdout.write(up(this.#height) + next.map((text) => `${text}\u001b[K\n`).join('') + up(rest))
     this.#height = lines.length
     this.#texts = texts
   }

@@ -3,10 +3,11 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
-
-import type {ConnectionFlags} from '../../../src/cli/parser/flags.js'
-import {resolveSettings, type Target} from '../../../src/config/resolve.js'
+import type {Target} from '../../../src/client/http/options.js'
+import type {ConnectionOptions} from '../../../src/config/options.js'
+import {resolveSettings} from '../../../src/config/resolve.js'
 import {Authority} from '../../helpers/certificates.js'
+import {testContext} from '../../helpers/context.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-credentials-'))
 const ca = new Authority()
@@ -23,7 +24,7 @@ type LayerName = 'flags' | '--profile' | 'environment' | 'default'
 /** Reads the settings of each layer, with more flags, variables and keys. */
 async function resolve(
   said: Partial<Record<LayerName, Said>>,
-  more: {flags?: ConnectionFlags; env?: NodeJS.ProcessEnv; keys?: string} = {},
+  more: {flags?: ConnectionOptions; env?: NodeJS.ProcessEnv; keys?: string} = {},
 ) {
   const table = (name: string, values: Said = {}) =>
     [`[${name}]`, ...Object.entries(values).map(([key, value]) => `${key} = "${value}"`)].join('\n')
@@ -33,7 +34,7 @@ async function resolve(
   const env = Object.entries(said.environment ?? {}).map(([key, value]) => [`RMQCTL_${key.toUpperCase()}`, value])
   return resolveSettings(
     {config, ...flags, ...(url && {url: [url]}), ...(said['--profile'] && {profile: ['named']}), ...more.flags},
-    {...Object.fromEntries(env), ...more.env},
+    testContext({...Object.fromEntries(env), ...more.env}),
   )
 }
 

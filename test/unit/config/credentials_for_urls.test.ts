@@ -7,6 +7,7 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {HttpClient} from '../../../src/client/http/client.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {json} from '../../helpers/connections.js'
+import {testContext} from '../../helpers/context.js'
 import {findUnusedPort, Servers} from '../../helpers/servers.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))
@@ -52,7 +53,7 @@ async function sendRequest(said: Partial<Record<LayerName, Values>>): Promise<vo
   )
   const settings = await resolveSettings(
     {config, ...others, ...(url && {url: [url].flat()}), ...(said['--profile'] && {profile: ['upper']})},
-    {...Object.fromEntries(env), ...(said.RMQCTL_PROFILE && {RMQCTL_PROFILE: 'lower'})},
+    testContext({...Object.fromEntries(env), ...(said.RMQCTL_PROFILE && {RMQCTL_PROFILE: 'lower'})}),
   )
   const client = HttpClient.connect({...settings, retries: 0})
   await client.get('/overview').finally(() => client.close())

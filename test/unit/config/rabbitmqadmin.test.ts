@@ -3,11 +3,12 @@ import {tmpdir} from 'node:os'
 import {join, resolve} from 'node:path'
 
 import {afterAll, afterEach, describe, expect, it, vi} from 'vitest'
-import type {ConnectionFlags} from '../../../src/cli/parser/flags.js'
 import {HttpClient} from '../../../src/client/http/client.js'
+import type {ConnectionOptions} from '../../../src/config/options.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {Authority, contents} from '../../helpers/certificates.js'
 import {json} from '../../helpers/connections.js'
+import {testContext} from '../../helpers/context.js'
 import {Servers} from '../../helpers/servers.js'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-admin-'))
@@ -23,11 +24,14 @@ vi.spyOn(process.stderr, 'write').mockImplementation((text) => said.push(String(
 afterAll(() => vi.restoreAllMocks())
 afterEach(() => void said.splice(0))
 
+/** A warning is printed once for all settings that a command line resolves. */
+const context = testContext({HOME: home, RMQCTL_CONFIG: join(home, 'config.toml')})
+
 /** Reads the settings from a profile in rabbitmqadmin's file. */
-async function resolved(text: string, flags: ConnectionFlags = {profile: ['x']}, toml = '') {
+async function resolved(text: string, flags: ConnectionOptions = {profile: ['x']}, toml = '') {
   writeFileSync(join(home, '.rabbitmqadmin.conf'), text)
   writeFileSync(join(home, 'config.toml'), toml)
-  const settings = await resolveSettings(flags, {HOME: home, RMQCTL_CONFIG: join(home, 'config.toml')})
+  const settings = await resolveSettings(flags, context)
   const [target] = settings.targets
   return {...settings, target, url: target?.url.href, login: await target?.login()}
 }

@@ -3,10 +3,11 @@ import {devNull, hostname, tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
-import type {ConnectionFlags} from '../../../src/cli/parser/flags.js'
+import type {ConnectionOptions} from '../../../src/config/options.js'
 import {resolveSettings, type Settings} from '../../../src/config/resolve.js'
 import {ToolError} from '../../../src/lib/errors.js'
 import {Authority} from '../../helpers/certificates.js'
+import {testContext} from '../../helpers/context.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-settings-'))
 const ca = new Authority()
@@ -19,8 +20,8 @@ const write = (name: string, text: string) => {
 }
 
 /** Reads the settings with this config file. */
-const resolve = (flags: ConnectionFlags, env: NodeJS.ProcessEnv = {}, toml = '') =>
-  resolveSettings(flags, {HOME: '/nope', RMQCTL_CONFIG: write('config.toml', toml), ...env})
+const resolve = (flags: ConnectionOptions, env: NodeJS.ProcessEnv = {}, toml = '') =>
+  resolveSettings(flags, testContext({HOME: '/nope', RMQCTL_CONFIG: write('config.toml', toml), ...env}))
 
 const failure = async (promise: Promise<Settings>) => {
   const error = await promise.catch((thrown: unknown) => thrown)
@@ -33,7 +34,7 @@ const short = hostname().split('.')[0]
 
 describe('settings', () => {
   it('are those of a broker on this machine by default', async () => {
-    expect(await resolveSettings({}, {HOME: '/nope'})).toEqual({
+    expect(await resolveSettings({}, testContext({HOME: '/nope'}))).toEqual({
       targets: [
         {
           url: new URL('http://localhost:15672'),
@@ -50,7 +51,7 @@ describe('settings', () => {
 
   it('come from the highest layer that has them', async () => {
     const toml = '[default]\nvhost = "lower"\ntimeout = 4\n[named]\nvhost = "upper"\n[other]\nvhost = "other"'
-    const vhost = async (flags: ConnectionFlags, env: NodeJS.ProcessEnv) => (await resolve(flags, env, toml)).vhost
+    const vhost = async (flags: ConnectionOptions, env: NodeJS.ProcessEnv) => (await resolve(flags, env, toml)).vhost
     expect(await vhost({vhost: 'flag', profile: ['named']}, {RMQCTL_VHOST: 'env'})).toBe('flag')
     expect(await vhost({profile: ['named']}, {RMQCTL_VHOST: 'env'})).toBe('upper')
     expect(await vhost({}, {RMQCTL_VHOST: 'env', RMQCTL_PROFILE: 'other'})).toBe('env')
@@ -70,7 +71,7 @@ describe('settings', () => {
 })
 
 describe('a node', () => {
-  const url = async (flags: ConnectionFlags, env: NodeJS.ProcessEnv = {}, toml = '') =>
+  const url = async (flags: ConnectionOptions, env: NodeJS.ProcessEnv = {}, toml = '') =>
     (await resolve(flags, env, toml)).targets[0]?.url.href
 
   const named = async (...said: Parameters<typeof resolve>) => (await resolve(...said)).node?.name
@@ -145,7 +146,7 @@ describe('a config file', () => {
       mkdirSync(join(home, path, 'rmqctl'), {recursive: true})
       writeFileSync(join(home, path, 'rmqctl', 'config.toml'), `[default]\nvhost = "${vhost}"`)
     }
-    const vhost = async (env: NodeJS.ProcessEnv) => (await resolveSettings({}, env)).vhost
+    const vhost = async (env: NodeJS.ProcessEnv) => (await resolveSettings({}, testContext(env))).vhost
     expect(await vhost({HOME: home})).toBe('home')
     expect(await vhost({HOME: home, XDG_CONFIG_HOME: join(home, 'xdg')})).toBe('xdg')
     expect(await vhost({HOME: home, XDG_CONFIG_HOME: 'xdg'})).toBe('home')
@@ -164,7 +165,7 @@ describe('a config file', () => {
     expect(await targets[0]?.login()).toMatchObject({username: 'alice', password: 's3cret'})
   })
 
-  const cases: Array<[string, ConnectionFlags, NodeJS.ProcessEnv, string, RegExp]> = [
+  const cases: Array<[string, ConnectionOptions, NodeJS.ProcessEnv, string, RegExp]> = [
     ['that is missing', {config: '/nope/x.toml'}, {}, '', /\/nope\/x\.toml of --config cannot be read \(ENOENT\)/],
     ['of the variable that is missing', {}, {RMQCTL_CONFIG: '/nope/x.toml'}, '', /of RMQCTL_CONFIG cannot be read/],
     [
@@ -215,7 +216,7 @@ describe('a config file', () => {
 })
 
 describe('a value that cannot be used', () => {
-  const cases: Array<[ConnectionFlags, NodeJS.ProcessEnv, string, RegExp]> = [
+  const cases: Array<[ConnectionOptions, NodeJS.ProcessEnv, string, RegExp]> = [
     [{url: ['mq']}, {}, 'usage', /of --url/],
     [{}, {RMQCTL_URL: 'amqp://alice:s3cret@mq'}, 'config', /amqp:\/\/mq of RMQCTL_URL/],
     [{}, {RMQCTL_TIMEOUT: '1.5'}, 'config', /RMQCTL_TIMEOUT must be a whole number/],

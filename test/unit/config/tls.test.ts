@@ -6,6 +6,7 @@ import {afterAll, describe, expect, it} from 'vitest'
 import {loadTls} from '../../../src/config/tls.js'
 import {ConfigError} from '../../../src/lib/errors.js'
 import {Authority, encryptKey} from '../../helpers/certificates.js'
+import {testContext} from '../../helpers/context.js'
 
 const ca = new Authority()
 const client = ca.sign('client', 'DNS:client')
@@ -22,17 +23,20 @@ const write = (name: string, ...parts: string[]) => {
 
 describe('TLS', () => {
   it('verifies the server unless --insecure is set', async () => {
-    expect(await loadTls({insecure: false})).toEqual({rejectUnauthorized: true})
-    expect(await loadTls({insecure: true})).toEqual({rejectUnauthorized: false})
+    expect(await loadTls({insecure: false}, testContext())).toEqual({rejectUnauthorized: true})
+    expect(await loadTls({insecure: true}, testContext())).toEqual({rejectUnauthorized: false})
   })
 
   it('reads CA certificates, the certificate and its key', async () => {
-    const tls = await loadTls({
-      cacert: file(ca.cert, '--cacert'),
-      cert: file(client.cert, '--cert'),
-      key: file(client.key, '--key'),
-      insecure: false,
-    })
+    const tls = await loadTls(
+      {
+        cacert: file(ca.cert, '--cacert'),
+        cert: file(client.cert, '--cert'),
+        key: file(client.key, '--key'),
+        insecure: false,
+      },
+      testContext(),
+    )
     const text = (path: string) => readFileSync(path, 'utf8')
     expect(tls).toEqual({
       rejectUnauthorized: true,
@@ -44,7 +48,7 @@ describe('TLS', () => {
 
   it('finds the key in the file of the certificate', async () => {
     const both = write('both.pem', readFileSync(client.cert, 'utf8'), readFileSync(client.key, 'utf8'))
-    const tls = await loadTls({cert: file(both, '--cert'), insecure: false})
+    const tls = await loadTls({cert: file(both, '--cert'), insecure: false}, testContext())
     expect(tls.key).toContain('PRIVATE KEY')
   })
 
@@ -52,7 +56,10 @@ describe('TLS', () => {
   encryptKey(client.key, 's3cret', encrypted)
   it('accepts an encrypted key with its passphrase', async () => {
     const passphrase = file('s3cret', 'RMQCTL_KEY_PASSPHRASE')
-    const tls = await loadTls({cert: file(client.cert, ''), key: file(encrypted, ''), passphrase, insecure: false})
+    const tls = await loadTls(
+      {cert: file(client.cert, ''), key: file(encrypted, ''), passphrase, insecure: false},
+      testContext(),
+    )
     expect(tls).toMatchObject({key: readFileSync(encrypted, 'utf8'), passphrase: 's3cret'})
   })
 
@@ -99,7 +106,7 @@ describe('TLS', () => {
   ]
   for (const [name, files, message] of cases) {
     it(`refuses ${name}`, async () => {
-      const error = await loadTls({...files, insecure: false}).catch((thrown: unknown) => thrown)
+      const error = await loadTls({...files, insecure: false}, testContext()).catch((thrown: unknown) => thrown)
       expect(error).toBeInstanceOf(ConfigError)
       expect((error as Error).message).toMatch(message)
       expect((error as Error).message).not.toMatch(/s3cret|wr0ng/)

@@ -109,8 +109,12 @@ it('few modules write to the streams of the process: that for all text, and thos
     )
   expect(writing.sort()).toEqual([
     'cli/completion/complete.ts',
+    'main.ts',
+    'output/context.ts',
+    'output/delivery.ts',
+    'output/io.ts',
     'output/progress.ts',
     'output/screen/watch.ts',
-    'output/streams.ts',
+    'output/signals.ts',
   ])
 })

@@ -22,6 +22,7 @@ import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {replaceFile} from '../../../src/output/files.js'
+import {Shutdown} from '../../../src/output/signals.js'
 
 const base = mkdtempSync(join(tmpdir(), 'rmqctl-files-'))
 afterAll(() => rmSync(base, {recursive: true}))
@@ -43,14 +44,14 @@ function old(mode: number, name = 'x') {
 describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
   it('gets mode 0600 if it is new', async () => {
     const file = join(folder, 'x')
-    await replaceFile(file, 'new')
+    await replaceFile(new Shutdown(), file, 'new')
     expect([readFileSync(file, 'utf8'), modeOf(file), readdirSync(folder)]).toEqual(['new', '600', ['x']])
   })
 
   for (const mode of [0o600, 0o640, 0o644, 0o400]) {
     it(`keeps the mode ${mode.toString(8)}`, async () => {
       const file = old(mode)
-      await replaceFile(file, 'new')
+      await replaceFile(new Shutdown(), file, 'new')
       expect([readFileSync(file, 'utf8'), modeOf(file), readdirSync(folder)]).toEqual(['new', mode.toString(8), ['x']])
     })
   }
@@ -58,7 +59,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
   it.runIf(isRoot)('keeps its owner if root replaces it', async () => {
     const file = old(0o640)
     chownSync(file, 1234, 2345)
-    await replaceFile(file, 'new')
+    await replaceFile(new Shutdown(), file, 'new')
     expect(statSync(file)).toMatchObject({uid: 1234, gid: 2345})
     expect(modeOf(file)).toBe('640')
   })
@@ -67,7 +68,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
     const file = old(0o666)
     chownSync(file, 1234, 2345)
     chmodSync(folder, 0o1777)
-    await replaceFile(file, 'new')
+    await replaceFile(new Shutdown(), file, 'new')
     expect([statSync(file).uid, modeOf(file)]).toEqual([0, '600'])
   })
 
@@ -77,7 +78,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
       const link = join(folder, 'link')
       rmSync(link, {force: true})
       symlinkSync(to, link)
-      await replaceFile(link, 'new')
+      await replaceFile(new Shutdown(), link, 'new')
       expect([lstatSync(link).isFile(), readFileSync(link, 'utf8'), modeOf(link)]).toEqual([true, 'new', '600'])
     }
     expect([readFileSync(target, 'utf8'), existsSync(join(folder, 'nowhere'))]).toEqual(['old', false])
@@ -85,7 +86,7 @@ describe.skipIf(process.platform === 'win32')('a file that is replaced', () => {
 
   it('stays unchanged if the new one cannot replace it', async () => {
     const file = join(folder, 'x'.repeat(256))
-    await expect(replaceFile(file, 'new')).rejects.toMatchObject({code: 'ENAMETOOLONG'})
+    await expect(replaceFile(new Shutdown(), file, 'new')).rejects.toMatchObject({code: 'ENAMETOOLONG'})
     expect(readdirSync(folder)).toEqual([])
   })
 })
@@ -94,22 +95,22 @@ describe.skipIf(process.platform === 'win32')('writes to', () => {
   it('a pipe', async () => {
     const pipe = join(folder, 'pipe')
     execFileSync('mkfifo', [pipe])
-    const [text] = await Promise.all([readFile(pipe, 'utf8'), replaceFile(pipe, 'new')])
+    const [text] = await Promise.all([readFile(pipe, 'utf8'), replaceFile(new Shutdown(), pipe, 'new')])
     expect([text, lstatSync(pipe).isFIFO()]).toEqual(['new', true])
   })
 
   it('a device, or anything that is open, also a plain file', async () => {
     const before = readlinkSync('/dev/stdout')
-    await replaceFile('/dev/null', 'new')
+    await replaceFile(new Shutdown(), '/dev/null', 'new')
     const file = old(0o644)
     const open = openSync(file, 'a')
-    await replaceFile(`/dev/fd/${open}`, 'new')
+    await replaceFile(new Shutdown(), `/dev/fd/${open}`, 'new')
     closeSync(open)
     expect(readFileSync(file, 'utf8')).toBe('oldnew')
     expect([readlinkSync('/dev/stdout'), lstatSync('/dev/null').isCharacterDevice()]).toEqual([before, true])
   })
 
   it('but not to a folder', async () => {
-    await expect(replaceFile(folder, 'new')).rejects.toMatchObject({code: 'EISDIR'})
+    await expect(replaceFile(new Shutdown(), folder, 'new')).rejects.toMatchObject({code: 'EISDIR'})
   })
 })

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {Redactor} from '../../../src/output/redactor.js'
-import {complain, print, printLine, redactor, speakAs, tell} from '../../../src/output/streams.js'
+import {testContext} from '../../helpers/context.js'
 import {sharedProcess} from '../../helpers/process.js'
 import {stubBroker, temporaryFile} from '../../helpers/stub_broker.js'
 
@@ -44,22 +44,22 @@ describe('a hidden text', () => {
   })
 
   it.each([
-    ['an error', complain, 'stderr'],
-    ['a note', tell, 'stderr'],
-    ['a banner', printLine, 'stdout'],
-    ['a result', print, 'stdout'],
-  ] as const)('is redacted in %s', (_, write, stream) => {
+    ['an error', 'error', 'stderr'],
+    ['a note', 'notify', 'stderr'],
+    ['a banner', 'log', 'stdout'],
+    ['a result', 'print', 'stdout'],
+  ] as const)('is redacted in %s', (_, method, stream) => {
     const written = vi.spyOn(process[stream], 'write').mockReturnValue(true)
     onTestFinished(() => written.mockRestore())
-    redactor().add('hunter2')
-    write('the broker refused "hunter2"')
+    const {io} = testContext()
+    io.redactor.add('hunter2')
+    io[method]('the broker refused "hunter2"')
     expect(written.mock.calls.join('').trimEnd()).toBe('the broker refused "****"')
   })
 
   it('is forgotten when another command line begins', () => {
-    redactor().add('abcd')
-    speakAs({isOriginal: false}, true)
-    expect(redactor().text('abcd')).toBe('abcd')
+    testContext().io.redactor.add('abcd')
+    expect(testContext().io.redactor.text('abcd')).toBe('abcd')
   })
 })
 

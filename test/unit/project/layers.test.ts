@@ -69,8 +69,11 @@ describe('src', () => {
     expect(readdirSync(root).sort()).toEqual([...Object.keys(mayImport), 'main.ts'].sort())
   })
 
-  it('has no command that imports another', () => {
-    expect(findImports(({to}) => directoryOf(to) === 'commands')).toEqual([])
+  it.each(Object.entries(mayImport))('lets %s import only %j', (directory, allowed) => {
+    // A command never imports another command.
+    const permitted = directory === 'commands' ? allowed : [directory, ...allowed]
+    const isForbidden = ({from, to}: Import) => directoryOf(from) === directory && !permitted.includes(directoryOf(to))
+    expect(findImports(isForbidden)).toEqual([])
   })
 
   it('has no import cycle between files', () => {
@@ -84,5 +87,21 @@ describe('src', () => {
   it('sends requests only from client/api/, and from the rabbitmqadmin emulation', () => {
     const senders = findSources(/\bclient\.(get|list|put|post|delete)[<(]/)
     expect(senders.filter((file) => !/^(client\/api|cli\/rabbitmqadmin)\//.test(file))).toEqual([])
+  })
+
+  it('reads the environment only through the context', () => {
+    // The DNS resolver reads RES_OPTIONS from the real environment.
+    expect(findSources(/\bprocess\.env\b|\benv\} = process\b/).sort()).toEqual([
+      'config/connect.ts',
+      'output/context.ts',
+    ])
+  })
+
+  it('keeps the client away from the streams and the signals of the process', () => {
+    expect(findSources(/\bprocess\.(?!hrtime)|\bconsole\./).filter((file) => file.startsWith('client/'))).toEqual([])
+  })
+
+  it('has no variable at module level', () => {
+    expect(findSources(/^(export )?(let|var) /m)).toEqual([])
   })
 })

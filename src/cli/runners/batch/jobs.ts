@@ -1,7 +1,8 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Settings} from '../../../config/resolve.js'
 import {ToolError} from '../../../lib/errors.js'
-import {Capture, captured} from '../../../output/capture.js'
+import {Capture} from '../../../output/capture.js'
+import type {Context} from '../../../output/context.js'
 import {ActionCommand} from '../../base/action.js'
 import {BaseCommand, type Rehearsal} from '../../base/base.js'
 import {BrokerCommand} from '../../base/broker.js'
@@ -9,15 +10,17 @@ import {printHelp} from '../../help/index.js'
 import {findCommand} from '../../parser/find_command.js'
 import {connection, selectsObjects} from '../../parser/flags.js'
 import {type Invocation, lastValue} from '../../parser/invocation.js'
+import type {CommandConfig} from '../../parser/load.js'
 import {createCommand, loadCommand} from '../../parser/load.js'
 import {mask, nameWithoutSecrets} from '../../parser/masking.js'
 import {readOptions} from '../../parser/read_options.js'
-import {runCaptured} from '../../parser/report_error.js'
+import {runNested} from '../../parser/report_error.js'
 import {type Claims, claimsOf, claimsOfAll} from './conflicts.js'
 import type {Line} from './lines.js'
 
 /** What the commands of a batch take from the `batch` command itself. */
 export interface Batch {
+  context: Context
   invocation: Invocation
   settings: Settings
   client: HttpClient
@@ -29,7 +32,7 @@ export interface Batch {
 
 /** One command of a batch. */
 export class Job {
-  readonly capture = new Capture()
+  readonly capture: Capture
   /** Missing until the command has ended. */
   exitCode: number | undefined
 
@@ -38,18 +41,21 @@ export class Job {
     readonly claims: Claims,
     /** Whether it changes something, so that its output only says that it did. */
     readonly isChange: boolean,
-    private readonly invocation: Invocation,
-    private readonly start: () => Promise<void>,
-  ) {}
+    private readonly config: CommandConfig,
+    private readonly start: (config: CommandConfig) => Promise<void>,
+  ) {
+    this.capture = new Capture(config.context)
+  }
 
   /** The command line, with stars in the place of secrets. */
   get shown(): readonly string[] {
-    const {words, command, nameLength} = this.invocation
+    const {words, command, nameLength} = this.config.invocation
     return mask(words, command, nameLength)
   }
 
   async run(): Promise<void> {
-    this.exitCode = await runCaptured(this.capture, this.invocation, this.start)
+    const config = {...this.config, context: this.capture.context}
+    this.exitCode = await runNested(config, () => this.start(config))
   }
 }
 
@@ -62,15 +68,16 @@ const ofProgram = [...Object.keys(connection), 'script-name', 'aliases-file']
  * @throws ToolError
  */
 export async function prepareJob({number, words}: Line, batch: Batch): Promise<Job> {
-  const found = await findCommand(words, batch.invocation)
+  const {context} = batch
+  const found = await findCommand(context, words, batch.invocation)
   const {command, name, options} = found
   if (!command) throw new ToolError(`there is no command '${nameWithoutSecrets(name, words)}'`, 'usage')
   if (command.id === batch.invocation.name) throw new ToolError('a batch cannot contain another batch', 'usage')
   const foreign = ofProgram.find((option) => options.has(option))
   if (foreign) throw new ToolError(`--${foreign} applies to the whole batch, not to one line`, 'usage')
 
-  const Class = await loadCommand(command.id)
-  const invocation = withQuiet(await readOptions(found, Class), batch)
+  const Class = await loadCommand(found.manifest, command.id)
+  const invocation = withQuiet(await readOptions(found, Class, context.env), batch)
   if (invocation.options.has('to'))
     throw new ToolError('--to names another cluster, but all lines of a batch use the same one', 'usage')
   const vhost = lastValue(invocation.options, 'vhost') ?? batch.settings.vhost
@@ -78,20 +85,20 @@ export async function prepareJob({number, words}: Line, batch: Batch): Promise<J
   const isNamed = !selectsObjects(Class, invocation.options)
   const claims = isNamed ? claimsOf(command.id, vhost, invocation.args) : claimsOfAll
   if (invocation.options.get('help') === true)
-    return new Job(number, claims, false, invocation, () => printHelp(invocation))
+    return new Job(number, claims, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
   if (Class.reason !== undefined || (batch.settings.isViaAlways && Class.prototype instanceof BrokerCommand))
     throw new ToolError("a batch cannot run commands that need the node's own tool", 'usage')
-  const create = () => {
-    const created = createCommand(Class, invocation)
+  const create = (config: CommandConfig) => {
+    const created = createCommand(Class, config)
     if (created instanceof BrokerCommand) created.adopt(batch.settings, batch.client)
     if (batch.rehearsal && created instanceof BaseCommand) created.rehearsal = {recorder: batch.rehearsal.recorder}
     return created
   }
   // The check sees the same kind of streams as the run.
-  await captured(new Capture(), () => create().checkWords())
+  await create({invocation, context: new Capture(context).context}).checkWords()
   // The command is created again when its turn comes: while thousands wait, their words take the least memory.
   const isChange = Class.prototype instanceof ActionCommand && Class.verifyWith !== undefined
-  return new Job(number, claims, isChange, invocation, () => create().start())
+  return new Job(number, claims, isChange, {invocation, context}, (config) => create(config).start())
 }
 
 /** A quiet batch has quiet commands. */

@@ -1,12 +1,13 @@
 import {ToolError} from '../../../lib/errors.js'
 import {readTextFileSync} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
+import type {Io} from '../../../output/io.js'
 import {type Batch, type Job, prepareJob} from './jobs.js'
 import {type InvalidLine, splitLines} from './lines.js'
 
 /** Reads the text of a batch from a file, or from stdin for `-`. @throws ToolError (65) */
-export async function readBatch(file: string): Promise<string> {
-  if (file === '-') return readStdinText()
+export async function readBatch(io: Io, file: string): Promise<string> {
+  if (file === '-') return readStdinText(io)
   try {
     return readTextFileSync(file)
   } catch (error) {

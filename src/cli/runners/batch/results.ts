@@ -1,6 +1,7 @@
 import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
 import {exitCodes, findExit, ToolError} from '../../../lib/errors.js'
 import {shellWords} from '../../../lib/shell_quote.js'
+import type {Io} from '../../../output/io.js'
 import type {Job} from './jobs.js'
 
 /** The result of a command as a row. A command that did not run has no exit code. */
@@ -9,7 +10,7 @@ export const toRow = ({line, shown, exitCode, capture}: Job): Row => [
   ['command', shellWords(shown)],
   ['exit_code', exitCode ?? atom('nil')],
   ['stdout', binaryTerm(capture.bytes)],
-  ['stderr', capture.err],
+  ['stderr', capture.stderr],
 ]
 
 /** Prints the output of the commands in their order. */
@@ -20,7 +21,7 @@ export class Printer {
 
   constructor(
     readonly jobs: readonly Job[],
-    readonly write: {out: (bytes: Buffer) => void; err: (text: string) => void},
+    readonly io: Io,
     /** Whether to leave out that changes have succeeded. */
     readonly isBrief = false,
   ) {}
@@ -38,7 +39,7 @@ export class Printer {
     for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) {
       const {line, capture, exitCode, isChange} = job
       if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out.push(capture.bytes)
-      if (capture.err) this.#complain(capture.err)
+      if (capture.stderr) this.#complain(capture.stderr)
       if (exitCode !== exitCodes.success)
         this.#complain(`Line ${line} failed with code ${exitCode}: ${shellWords(job.shown)}\n`)
     }
@@ -48,11 +49,11 @@ export class Printer {
   /** Writes earlier output first, in case both streams go to the same terminal. */
   #complain(text: string): void {
     this.#writeOut()
-    this.write.err(text)
+    this.io.writeRedacted(this.io.stderr, text)
   }
 
   #writeOut(): void {
-    this.write.out(Buffer.concat(this.#out))
+    this.io.printBytes(Buffer.concat(this.#out))
     this.#out = []
   }
 }

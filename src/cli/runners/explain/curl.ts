@@ -1,12 +1,12 @@
 import {randomUUID} from 'node:crypto'
+import type {Login} from '../../../client/http/options.js'
 import type {RecordedRequest, Recorder} from '../../../client/http/recorder.js'
-import type {Login} from '../../../config/credentials.js'
 import {ToolError} from '../../../lib/errors.js'
+import {withoutSecrets} from '../../../lib/redact.js'
 import {shellWord, shellWords} from '../../../lib/shell_quote.js'
-import {print, redactor} from '../../../output/streams.js'
+import type {Redactor} from '../../../output/redactor.js'
 import {cellForTerminal, escapeInQuotes} from '../../../output/terminal.js'
-import type {Runnable} from '../../parser/load.js'
-import {withoutSecrets} from '../../parser/masking.js'
+import type {CommandClass, CommandConfig} from '../../parser/load.js'
 import {rehearse} from './record.js'
 
 /** In characters. Linux allows 128 kB for one argument. */
@@ -17,15 +17,16 @@ const longestArgument = 30_000
  *
  * @throws the error of the command, or ToolError (64) if the command makes no requests
  */
-export async function printCurl(name: string, command: Runnable): Promise<void> {
-  const {recorder, route, error} = await rehearse(command)
-  print(linesOf(recorder).join(''))
+export async function printCurl(Class: CommandClass, config: CommandConfig): Promise<void> {
+  const {io} = config.context
+  const {recorder, route, error} = await rehearse(Class, config)
+  io.print(linesOf(recorder, new Secrets(io.redactor)).join(''))
   if (error) throw error
-  if (route !== 'http') throw new ToolError(`${name} makes no requests that curl could make.`, 'usage')
+  if (route !== 'http')
+    throw new ToolError(`${config.invocation.name} makes no requests that curl could make.`, 'usage')
 }
 
-function linesOf({requests, awaited}: Recorder): string[] {
-  const secrets = new Secrets()
+function linesOf({requests, awaited}: Recorder, secrets: Secrets): string[] {
   // A question before a change need not be asked again. Its answer may have been 404, on which curl would fail.
   const isDecided = ({method}: RecordedRequest) => method === 'GET' && requests.some((each) => each.method !== 'GET')
   const remark = (request: RecordedRequest) => `# asked: GET ${request.endpoint.urlOf(request)}\n`
@@ -70,6 +71,8 @@ function transport({endpoint: {target}}: RecordedRequest, secrets: Secrets): str
 class Secrets {
   readonly #variables = new Map<string, {name: string; what: string}>()
 
+  constructor(private readonly redactor: Redactor) {}
+
   get remarks(): string[] {
     return [...this.#variables.values()].map(({name, what}) => `# ${name}: ${what}\n`)
   }
@@ -94,7 +97,7 @@ class Secrets {
       `${mark}${this.#variable('RMQCTL_SECRET', `${name}, ${notation}`, secret)}${mark}`
     // The hash may come from the broker, so that the user cannot know it.
     const named = withoutSecrets(json, '', (name, secret) => (name === 'password_hash' ? secret : marked(name, secret)))
-    const parts = escapeInQuotes(redactor().text(named, marked)).split(mark)
+    const parts = escapeInQuotes(this.redactor.text(named, marked)).split(mark)
     // Every second part is a variable.
     const quote = isWord ? shellWord : (text: string) => text.replace(/[\\$`]/g, '\\$&')
     return parts.map((part, at) => (at % 2 === 0 ? quote(part) : isWord ? `"${part}"` : part)).join('')

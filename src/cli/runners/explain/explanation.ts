@@ -1,8 +1,8 @@
 import type {Recorder} from '../../../client/http/recorder.js'
+import {withoutSecrets} from '../../../lib/redact.js'
 import {shellWords} from '../../../lib/shell_quote.js'
 import type {Rehearsal} from '../../base/base.js'
 import type {Entry} from '../../parser/manifest.js'
-import {withoutSecrets} from '../../parser/masking.js'
 
 /** How many characters of a body to show. Definitions may have many more. */
 const longest = 2000

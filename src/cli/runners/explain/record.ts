@@ -1,15 +1,9 @@
 import type {Command} from '@oclif/core/command'
 import {Recorder} from '../../../client/http/recorder.js'
-import {Capture, captured} from '../../../output/capture.js'
+import {Capture} from '../../../output/capture.js'
 import type {BaseCommand, Rehearsal} from '../../base/base.js'
-import type {Runnable} from '../../parser/load.js'
-
-/** Keeps the output of a command, but lets it read stdin. */
-class SilentStreams extends Capture {
-  override get stdin() {
-    return process.stdin
-  }
-}
+import type {CommandClass, CommandConfig} from '../../parser/load.js'
+import {createCommand} from '../../parser/load.js'
 
 /** What a command would do, up to its first error. */
 export interface Rehearsed extends Rehearsal {
@@ -18,14 +12,17 @@ export interface Rehearsed extends Rehearsal {
 }
 
 /** Runs a command without changing anything: requests that only read are sent, and all others are recorded. */
-export async function rehearse(command: Runnable): Promise<Rehearsed> {
+export async function rehearse(Class: CommandClass, {invocation, context}: CommandConfig): Promise<Rehearsed> {
+  // The output is discarded, but the command may read stdin.
+  const capture = new Capture(context, {openStdin: () => context.io.root.stdin})
+  const command = createCommand(Class, {invocation, context: capture.context})
   const recorder = new Recorder()
   const rehearsal: Rehearsal = {recorder}
   // Every command extends this class.
   const rehearsed = command as BaseCommand<typeof Command>
   rehearsed.rehearsal = rehearsal
   try {
-    await captured(new SilentStreams(), () => Promise.race([command.start(), recorder.over]))
+    await Promise.race([command.start(), recorder.over])
     return rehearsal
   } catch (error) {
     return {...rehearsal, error}

@@ -1,17 +1,14 @@
 import {readProfiles} from '../../../config/profiles.js'
 import {findGivenConfig} from '../../../config/sources.js'
 import {ConfigError} from '../../../lib/errors.js'
+import type {Context} from '../../../output/context.js'
 
 /**
  * Finds the profiles that patterns match, in the order of the config file. A leading `!` leaves some out; alone, it means all others.
  * @throws ConfigError (78) if there is none, or if one of the patterns matches none
  */
-export async function matchProfiles(
-  asked: readonly string[],
-  env: NodeJS.ProcessEnv,
-  config?: string,
-): Promise<string[]> {
-  const profiles = await readProfiles(findGivenConfig({config}, env), env)
+export async function matchProfiles(asked: readonly string[], context: Context, config?: string): Promise<string[]> {
+  const profiles = await readProfiles(findGivenConfig({config}, context.env), context)
   const known = [...new Set([...profiles.tables.keys(), ...((await profiles.others())?.names ?? [])])]
   const [without, wanted] = [true, false].map((isWithout) =>
     asked.filter((each) => each.startsWith('!') === isWithout).map((each) => toRegExp(withoutSign(each))),

@@ -6,13 +6,14 @@ import {exitCodes, findExit, ToolError, UsageError} from '../../../lib/errors.js
 import {type Json, parse, stringify} from '../../../lib/json.js'
 import {inParallel} from '../../../lib/parallel.js'
 import {Capture} from '../../../output/capture.js'
-import {whenInterrupted} from '../../../output/signals.js'
-import {complain, stdout, withProgress, writeBytes, writeRedacted} from '../../../output/streams.js'
+import type {Context} from '../../../output/context.js'
+import type {Io} from '../../../output/io.js'
 import {ListCommand} from '../../base/list.js'
 import {selectsObjects} from '../../parser/flags.js'
 import {type Invocation, lastValue} from '../../parser/invocation.js'
+import type {CommandConfig, Runnable} from '../../parser/load.js'
 import {type CommandClass, createCommand} from '../../parser/load.js'
-import {runCaptured} from '../../parser/report_error.js'
+import {runNested} from '../../parser/report_error.js'
 import {matchProfiles} from './profiles.js'
 import {askedProfiles} from './requested_profiles.js'
 
@@ -29,30 +30,20 @@ const ofOne = [
   'undo-file',
 ] as const
 
-/** Gives all clusters the same standard input, which is read when the first one asks for it. Nobody can answer several prompts. */
-class SharedInput {
-  #text: Promise<Buffer> | undefined
-
-  async *read(): AsyncGenerator<Buffer> {
-    if (process.stdin.isTTY) return
-    this.#text ??= buffer(process.stdin)
-    yield await this.#text
+/** Gives all clusters the same standard input, which is read when the first one needs it. Nobody can respond to several prompts. */
+function shareStdin(io: Io): () => Readable {
+  let bytes: Promise<Buffer> | undefined
+  async function* read() {
+    if (io.stdin.isTTY) return
+    bytes ??= buffer(io.stdin)
+    yield await bytes
   }
-}
-
-class MemberStreams extends Capture {
-  constructor(private readonly input: SharedInput) {
-    super(stdout())
-  }
-
-  override get stdin(): Readable {
-    return Readable.from(this.input.read())
-  }
+  return () => Readable.from(read())
 }
 
 /** A command line as it runs on one of several clusters. */
 class Member {
-  readonly capture: Capture
+  readonly command: Runnable
   /** Missing until the command has ended. */
   exitCode: number | undefined
   /** What a list has found. */
@@ -60,19 +51,20 @@ class Member {
 
   constructor(
     readonly profile: string,
-    readonly command: ReturnType<typeof createCommand>,
+    readonly capture: Capture,
+    Class: CommandClass,
     private readonly invocation: Invocation,
-    input: SharedInput,
   ) {
-    this.capture = new MemberStreams(input)
-    if (command instanceof ListCommand)
-      command.collect = (items) => {
+    this.command = createCommand(Class, {invocation, context: capture.context})
+    if (this.command instanceof ListCommand)
+      this.command.collect = (items) => {
         this.items = items.map((item) => ({...(item as object), profile}))
       }
   }
 
   async run(): Promise<void> {
-    this.exitCode = await runCaptured(this.capture, this.invocation, () => this.command.start())
+    const {invocation, capture} = this
+    this.exitCode = await runNested({invocation, context: capture.context}, () => this.command.start())
   }
 }
 
@@ -80,7 +72,8 @@ class Member {
  * Runs a command line on several clusters, each with its own address and login.
  * @throws UsageError for what has no meaning for several; ToolError (2) for a change without --yes, (3) if only some have failed
  */
-export async function runFleet(Class: CommandClass, invocation: Invocation): Promise<void> {
+export async function runFleet(Class: CommandClass, {invocation, context}: CommandConfig): Promise<void> {
+  const {io, env} = context
   const {options, name} = invocation
   const single = ofOne.find((option) => options.has(option))
   if (single) throw new UsageError(`--${single} is for one cluster: leave it out, or name a single profile`)
@@ -89,48 +82,53 @@ export async function runFleet(Class: CommandClass, invocation: Invocation): Pro
   const [file = '-'] = invocation.args
   if (Class.writesFile && file !== '-')
     throw new UsageError(`${file} has room for one cluster: use - for standard output, or name a single profile`)
-  const asked = askedProfiles(invocation, process.env)
-  const profiles = await matchProfiles(asked, process.env, lastValue(options, 'config'))
+  const asked = askedProfiles(invocation, env)
+  const profiles = await matchProfiles(asked, context, lastValue(options, 'config'))
   // With --match or --where, a command lists by itself what it would change.
   const isListed = options.get('dry-run') === true || selectsObjects(Class, options)
   const isChange = Class.verifyWith !== undefined && !isListed
   if (isChange && options.get('yes') !== true)
     throw new ToolError(`nothing was changed: this is for ${profiles.join(', ')}. Add --yes to do it.`, 'differs')
   // A variable must not send the login of one cluster to the others.
-  const kept = withoutCluster(process.env)
-  for (const name of Object.keys(process.env)) if (!(name in kept)) delete process.env[name]
-  const input = new SharedInput()
+  const isolated = withoutCluster(context)
+  const openStdin = shareStdin(io)
   const members = profiles.map((profile) => {
     const own = {...invocation, options: new Map([...options, ['profile', [profile]]])}
-    return new Member(profile, createCommand(Class, own), own, input)
+    return new Member(profile, new Capture(isolated, {target: io.stdout, openStdin}), Class, own)
   })
-  await runAll(members)
-  await printAll(members, lastValue(options, 'formatter')?.toLowerCase())
+  await runAll(context, members)
+  await printAll(context, members, lastValue(options, 'formatter')?.toLowerCase())
   const failure = summarize(members)
   if (failure) throw failure
 }
 
-async function runAll(members: readonly Member[]): Promise<void> {
+async function runAll({io, shutdown}: Context, members: readonly Member[]): Promise<void> {
   const ended = () => members.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
-  const release = whenInterrupted(() => complain(`Interrupted. Done: ${ended().join(', ') || 'none'}.`))
+  const release = shutdown.addHook(() => io.error(`Interrupted. Done: ${ended().join(', ') || 'none'}.`))
   const describe = () => `${ended().length} of ${members.length} clusters have answered`
-  await withProgress({kind: 'work', describe}, () => inParallel([...members], (member) => member.run()))
+  await io.withProgress({kind: 'work', describe}, () => inParallel([...members], (member) => member.run()))
   release()
 }
 
 /** Lists become one list. Everything else is printed for each cluster, as for one. */
-async function printAll(members: readonly Member[], format?: string): Promise<void> {
+async function printAll(context: Context, members: readonly Member[], format?: string): Promise<void> {
+  const {io} = context
   const first = members.find(({exitCode}) => exitCode === exitCodes.success)
-  if (first?.command instanceof ListCommand) await first.command.printTogether(members.flatMap(({items}) => items))
-  else if (format === 'json') writeRedacted(stdout(), `${await stringify(await Promise.all(members.map(toObject)))}\n`)
+  if (first?.command instanceof ListCommand)
+    await first.command.printTogether(
+      context,
+      members.flatMap(({items}) => items),
+    )
+  else if (format === 'json')
+    io.writeRedacted(io.stdout, `${await stringify(await Promise.all(members.map(toObject)))}\n`)
   else if (!(members[0]?.command instanceof ListCommand))
     for (const {profile, capture} of members) {
       const {bytes} = capture
-      if (bytes.length > 0) writeBytes(Buffer.concat([Buffer.from(`${profile}:\n`), bytes]))
+      if (bytes.length > 0) io.printBytes(Buffer.concat([Buffer.from(`${profile}:\n`), bytes]))
     }
   for (const {profile, capture} of members)
-    for (const line of capture.err.replaceAll(/^Error:(\n| )/gm, '').split('\n'))
-      if (line !== '') complain(`${profile}: ${line}`)
+    for (const line of capture.stderr.replaceAll(/^Error:(\n| )/gm, '').split('\n'))
+      if (line !== '') io.error(`${profile}: ${line}`)
 }
 
 async function toObject({profile, exitCode = 0, capture}: Member) {
@@ -157,7 +155,7 @@ function summarize(members: readonly Member[]): ToolError | undefined {
   const failed = members.filter(({exitCode}) => exitCode !== exitCodes.success)
   const isUntouched = codes.size === 1 && first === exitCodes.differs
   const isDiffering =
-    isUntouched || failed.every(({exitCode, capture}) => exitCode === exitCodes.differs && capture.err === '')
+    isUntouched || failed.every(({exitCode, capture}) => exitCode === exitCodes.differs && capture.stderr === '')
   const exitCode = codes.size === 1 ? first : isDiffering ? exitCodes.differs : exitCodes.partial
   const text = isDiffering
     ? ''

@@ -6,6 +6,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {inParallel} from '../../../lib/parallel.js'
+import type {Io} from '../../../output/io.js'
 import {kinds, operatorPolicy, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
 import {definitionOf, type Kind, keyOf} from '../kinds/kind.js'
 import {loosened} from '../kinds/vhost_limits.js'
@@ -20,8 +21,9 @@ export interface Caller {
   isAdministrator: boolean
   /** Whether queues may lose messages, since the caller has seen the plan and allowed it. */
   allowsLoss: boolean
-  /** Asked before each change; once it says no, none is begun any more. */
-  goesOn: () => boolean
+  /** Once it is aborted, no further change is begun. */
+  signal: AbortSignal
+  io: Io
 }
 
 /** How many objects go into the first import, and into any: brokers limit the size of a body. */
@@ -38,7 +40,7 @@ const importMs = 2000
 export async function carryOut(client: HttpClient, changes: readonly Change[], caller: Caller): Promise<void> {
   for (const stage of stagesOf(changes, caller)) {
     await stage(client)
-    if (changes.some(({result}) => result === 'failed') || !caller.goesOn()) break
+    if (changes.some(({result}) => result === 'failed') || caller.signal.aborted) break
   }
   for (const change of changes) change.result ??= 'skipped'
 }
@@ -160,14 +162,14 @@ async function makeAll(
   caller: Caller,
   toCheck = changes,
 ): Promise<void> {
-  const {isAdministrator, goesOn} = caller
+  const {isAdministrator, signal} = caller
   await checkAgain(client, toCheck)
   const isReplaced = (change: Change) => change.action === 'replace' || comesWithQueues(change, changes)
   const isImported = (change: Change) =>
     isAdministrator && change.kind.isImported && change.action !== 'delete' && !isReplaced(change)
   const imported = changes.filter((change) => change.result === undefined && isImported(change))
   let size = firstSize
-  while (imported.length > 0 && goesOn()) {
+  while (imported.length > 0 && !signal.aborted) {
     const began = Date.now()
     await importAll(client, imported.splice(0, size))
     size = Math.min(largestSize, Math.ceil((size * importMs) / Math.max(1, Date.now() - began)))
@@ -188,7 +190,7 @@ async function makeAll(
   const makeOne = async (change: Change) => {
     if (!(await attempt(change, () => make(client, change, isAdministrator)))) isCutOff = true
   }
-  await inParallel(left, makeOne, () => !isCutOff && goesOn())
+  await inParallel(left, makeOne, () => !isCutOff && !signal.aborted)
 }
 
 /** What the broker refuses stays without a result, so that it is tried by itself, for the reason. */

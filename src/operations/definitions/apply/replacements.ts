@@ -1,6 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
+import type {Io} from '../../../output/io.js'
 import {replaceAll} from '../../recreate/index.js'
 import type {Definition, Item} from '../../recreate/item.js'
 import {queue, vhost} from '../kinds/index.js'
@@ -10,7 +11,8 @@ import {noteFailure} from './outcome.js'
 
 interface Caller {
   allowsLoss: boolean
-  goesOn: () => boolean
+  signal: AbortSignal
+  io: Io
 }
 
 /**
@@ -19,20 +21,24 @@ interface Caller {
  */
 export async function replaceObjects(client: HttpClient, changes: readonly Change[], caller: Caller): Promise<void> {
   const homeOf = ({kind, item}: Change) => String(kind === vhost ? item.name : item.vhost)
-  for (const own of groupBy(changes, homeOf).values()) if (caller.goesOn()) await replaceIn(client, own, caller)
+  for (const own of groupBy(changes, homeOf).values()) if (!caller.signal.aborted) await replaceIn(client, own, caller)
 }
 
-async function replaceIn(client: HttpClient, changes: readonly Change[], {goesOn, allowsLoss}: Caller): Promise<void> {
+async function replaceIn(
+  client: HttpClient,
+  changes: readonly Change[],
+  {io, signal, allowsLoss}: Caller,
+): Promise<void> {
   const home = changes.find(({kind}) => kind === vhost)
   const replaced = changes.filter(({kind}) => kind !== vhost)
   const byItem = new Map<Item, Change>(replaced.map((change) => [{...replacementFor(change), allowsLoss}, change]))
   const users = new Set(replaced.flatMap(({keepOut = []}) => keepOut))
   for (const change of replaced) change.isUnderWay = true
   try {
-    const isWhole = await replaceAll(client, [...byItem.keys()], {
+    const isWhole = await replaceAll(client, io, [...byItem.keys()], {
       keepOut: [...users],
       defaultType: home?.item.default_queue_type as string | undefined,
-      isOver: () => !goesOn(),
+      signal,
       done(item, error) {
         const change = byItem.get(item) as Change
         change.isUnderWay = false

@@ -1,8 +1,8 @@
-import {withoutSecrets} from '../../../cli/parser/masking.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {redactor} from '../../../output/streams.js'
+import {withoutSecrets} from '../../../lib/redact.js'
+import type {Redactor} from '../../../output/redactor.js'
 import {user} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import type {Comparison} from '../plan/comparison.js'
@@ -30,12 +30,12 @@ const asNewSelf = (client: HttpClient, {name, password}: JsonObject) =>
   password === undefined ? client : client.as({username: String(name), password: String(password)})
 
 /** Hides secrets in errors: brokers quote what they refuse, sometimes in a notation that cannot be searched. */
-export function hideSecrets(changes: readonly Change[], secrets: ReadonlySet<string>): void {
+export function hideSecrets(redactor: Redactor, changes: readonly Change[], secrets: ReadonlySet<string>): void {
   const known = [...secrets].filter(({length}) => length > 3)
   for (const change of changes) {
     if (change.error === undefined) continue
-    const shown = known.reduce((text, secret) => text.replaceAll(secret, '****'), redactor().text(change.error))
-    change.error = redactor().isQuotedIn(shown)
+    const shown = known.reduce((text, secret) => text.replaceAll(secret, '****'), redactor.text(change.error))
+    change.error = redactor.isQuotedIn(shown)
       ? 'the broker refuses it. Its reason is not shown, because it quotes a secret.'
       : withoutSecrets(shown)
   }

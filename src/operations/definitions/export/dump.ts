@@ -1,7 +1,7 @@
-import {login, withoutSecrets} from '../../../cli/parser/masking.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {byBytes} from '../../../lib/byte_order.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {login, withoutSecrets} from '../../../lib/redact.js'
 import {grouped} from '../apply/undo.js'
 import {binding, exchange, kinds, queue, user, vhost} from '../kinds/index.js'
 import {definitionOf, isInVhost, isUsual, type Kind, keyOf} from '../kinds/kind.js'

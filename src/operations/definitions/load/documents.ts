@@ -4,6 +4,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {findMistake, isObject, isTooDeep, type JsonObject, parse, parseNumber, placeIn} from '../../../lib/json.js'
 import {NotText, readTextFile} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
+import type {Io} from '../../../output/io.js'
 
 /** The way to a value inside a document, such as `['queues', 3, 'name']`. */
 export type Path = readonly (string | number)[]
@@ -28,9 +29,9 @@ const fileError = (file: string, place: string | undefined, message: string) =>
  * Reads files, folders of files and standard input (`-`).
  * @throws ToolError (65) that quotes nothing of a file, since it may hold secrets
  */
-export async function readDocuments(paths: readonly string[]): Promise<Document[]> {
+export async function readDocuments(io: Io, paths: readonly string[]): Promise<Document[]> {
   const documents: Document[] = []
-  for (const path of paths) for (const file of await filesIn(path)) documents.push(...(await readFileOf(file)))
+  for (const path of paths) for (const file of await filesIn(path)) documents.push(...(await readFileOf(io, file)))
   return documents
 }
 
@@ -45,9 +46,9 @@ async function filesIn(path: string): Promise<string[]> {
   return names.map((name) => join(path, name))
 }
 
-async function readFileOf(path: string): Promise<Document[]> {
+async function readFileOf(io: Io, path: string): Promise<Document[]> {
   const file = path === '-' ? 'standard input' : path
-  const text = await (path === '-' ? readStdinText() : readTextFile(path)).catch((error: NodeJS.ErrnoException) => {
+  const text = await (path === '-' ? readStdinText(io) : readTextFile(path)).catch((error: NodeJS.ErrnoException) => {
     if (error instanceof NotText) throw error
     const {code} = error
     throw fileError(

@@ -37,7 +37,12 @@ const reference = /\$\$\{|\$\{([^{}]*)(\}?)/g
  * @param file the definitions file, from whose folder on relative paths are read
  * @param isText whether a string is wanted at a path, also where the value reads like a number
  */
-export function replaceReferences(value: Json, file: string, isText: (path: Path) => boolean): Replacement {
+export function replaceReferences(
+  env: NodeJS.ProcessEnv,
+  value: Json,
+  file: string,
+  isText: (path: Path) => boolean,
+): Replacement {
   const replaced: Replaced[] = []
   const unresolved: Unresolved[] = []
   return {value: replaceIn(value, []), replaced, unresolved}
@@ -58,7 +63,7 @@ export function replaceReferences(value: Json, file: string, isText: (path: Path
     return text.replace(reference, (found, name: string | undefined, end: string) => {
       if (name === undefined) return '${'
       try {
-        const value = lookUp(end && name, file)
+        const value = lookUp(env, end && name, file)
         replaced.push({path, text: value, reference: found})
         return isUri ? encodeURIComponent(value) : value
       } catch (error) {
@@ -70,11 +75,11 @@ export function replaceReferences(value: Json, file: string, isText: (path: Path
 }
 
 /** @throws SyntaxError for a text that is no reference; Error for one that leads to nothing */
-function lookUp(name: string, file: string): string {
+function lookUp(env: NodeJS.ProcessEnv, name: string, file: string): string {
   const [, source, where = ''] = /^(env|file):(.+)$/s.exec(name) ?? []
   if (!source) throw new SyntaxError('write ${env:NAME} or ${file:PATH} for a reference, and $${ for a plain ${')
   if (source === 'env') {
-    const value = process.env[where]
+    const value = env[where]
     // CI systems make a secret that is missing an empty variable.
     if (!value) throw new Error(`the variable ${where} is ${value === undefined ? 'not set' : 'empty'}`)
     return value

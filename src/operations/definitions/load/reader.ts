@@ -1,5 +1,6 @@
 import {ToolError} from '../../../lib/errors.js'
 import {canonical, type JsonObject} from '../../../lib/json.js'
+import type {Context} from '../../../output/context.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
 import type {Listed, Wanted} from './desired_state.js'
@@ -13,6 +14,8 @@ import {findSecrets, hideSecretsOf, Secrets} from './secrets.js'
 import {findTypos} from './typos.js'
 
 export interface ReadOptions {
+  /** For standard input, `${env:NAME}`, and the redactor that learns the secrets. */
+  context: Pick<Context, 'io' | 'env'>
   /** The virtual host of --vhost, which counts more than that of a file. */
   vhost?: string | undefined
   /** Where neither names one. */
@@ -28,7 +31,7 @@ export interface ReadOptions {
  * @throws ToolError (65) with everything that is wrong in the files, each with its place
  */
 export const readWanted = async (paths: readonly string[], options: ReadOptions): Promise<Wanted> =>
-  collect(await readDocuments(paths), options)
+  collect(await readDocuments(options.context.io, paths), options)
 
 /** The same for definitions that come from no file. @param name what messages call them */
 export const toWanted = (name: string, definitions: JsonObject, options: ReadOptions): Promise<Wanted> =>
@@ -40,7 +43,7 @@ async function collect(documents: readonly Document[], options: ReadOptions): Pr
   for (const document of documents) await reader.add(document)
   for (const path of overrides) {
     reader.beginLayer()
-    for (const document of await readDocuments([path])) await reader.add(document)
+    for (const document of await readDocuments(options.context.io, [path])) await reader.add(document)
   }
   return reader.finish()
 }
@@ -80,13 +83,14 @@ class Reader {
   }
 
   async add(document: Document): Promise<void> {
+    const {io, env} = this.#options.context
     const release = document.value.rabbitmq_version ?? document.value.rabbit_version
     const isExport = release !== undefined
     if (isExport) this.#wanted.release = String(release)
     const {value, replaced, unresolved} = isExport
       ? {value: withoutOddities(document.value), replaced: [], unresolved: []}
-      : replaceReferences(document.value, document.file, isText)
-    hideSecretsOf(value as JsonObject, replaced, this.#fileNames)
+      : replaceReferences(env, document.value, document.file, isText)
+    hideSecretsOf(io.redactor, value as JsonObject, replaced, this.#fileNames)
     for (const {path, message, isMistake} of unresolved) {
       const hint = path[0] === 'users' ? '. Set it, or leave the password out to keep the one that the user has' : ''
       if (isMistake) await this.#complain(document, path, message)

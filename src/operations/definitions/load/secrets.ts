@@ -1,6 +1,6 @@
-import {login, withoutSecrets} from '../../../cli/parser/masking.js'
 import {canonical, isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import {redactor} from '../../../output/streams.js'
+import {login, withoutSecrets} from '../../../lib/redact.js'
+import type {Redactor} from '../../../output/redactor.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories} from '../kinds/kind.js'
 import {exchangeTypes, queueTypes, userTags} from '../kinds/known_settings.js'
@@ -48,7 +48,12 @@ const words = new Set([...queueTypes, ...exchangeTypes, ...userTags])
  * Redacts from the output of this command what came from references, and what stands where secrets are.
  * @param fileNames names of files, which everybody sees: `staging` is no secret if a file is called `staging.yaml`
  */
-export function hideSecretsOf(document: JsonObject, replaced: readonly Replaced[], fileNames: readonly string[]): void {
+export function hideSecretsOf(
+  redactor: Redactor,
+  document: JsonObject,
+  replaced: readonly Replaced[],
+  fileNames: readonly string[],
+): void {
   // A number that came from a reference is a setting, which plans hide. In JSON it could not be replaced by a text.
   const isPublic = (text: string) => words.has(text) || fileNames.some((name) => name.includes(text))
   const texts = replaced.filter(({path, text}) => typeof valueAt(document, path) === 'string' && !isPublic(text))
@@ -56,7 +61,7 @@ export function hideSecretsOf(document: JsonObject, replaced: readonly Replaced[
   for (const {path, text, reference} of [...texts, ...found]) {
     const owner = valueAt(document, path.slice(0, 2))
     // A name is no secret, even if it is also the password.
-    if (!isObject(owner) || owner.name !== text) redactor().add(text, reference)
+    if (!isObject(owner) || owner.name !== text) redactor.add(text, reference)
   }
 }
 

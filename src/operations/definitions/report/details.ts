@@ -1,6 +1,6 @@
-import {withoutSecrets} from '../../../cli/parser/masking.js'
 import {describeMessages} from '../../../client/api/queue_counts.js'
 import {canonical, isObject, type Json} from '../../../lib/json.js'
+import {withoutSecrets} from '../../../lib/redact.js'
 import {counted} from '../../../lib/text.js'
 import {cellForTerminal} from '../../../output/terminal.js'
 import {type Difference, textOf} from '../kinds/values.js'

@@ -2,7 +2,7 @@ import type {Row} from '../../../lib/erlang/term.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
-import {isForPeople, showsColor, stdout} from '../../../output/streams.js'
+import type {Output} from '../../../output/io.js'
 import {fold} from '../../../output/terminal.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change, Need, Plan} from '../plan/plan.js'
@@ -16,9 +16,12 @@ const colors = {create: green, update: yellow, replace: yellow, delete: red, fai
  * @param missing the options that would be needed to apply it
  * @param isQuiet whether people want the changes alone, without the summary
  */
-export function planResult(comparison: Comparison, missing: readonly Need[], isQuiet: boolean) {
+export function planResult(stdout: Output, comparison: Comparison, missing: readonly Need[], isQuiet: boolean) {
   const {cluster, plan} = comparison
-  const lines = [...planLines(plan), ...(isQuiet ? [] : summaryLines(plan, missing).map((line) => fold(line, width())))]
+  const lines = [
+    ...planLines(stdout, plan),
+    ...(isQuiet ? [] : summaryLines(plan, missing).map((line) => fold(line, width(stdout)))),
+  ]
   return {
     text: lines.map((line) => `${line}\n`).join(''),
     markdown: planMarkdown(comparison, missing, isQuiet),
@@ -28,16 +31,16 @@ export function planResult(comparison: Comparison, missing: readonly Need[], isQ
 }
 
 /** Only people at a terminal want long lines in pieces. */
-const width = () => (isForPeople(stdout()) ? stdout().columns || undefined : undefined)
+const width = (stdout: Output) => (stdout.isInteractive ? stdout.columns || undefined : undefined)
 
 /** The changes of a plan, below the virtual host that they are in. */
-function planLines(plan: Plan): string[] {
+function planLines(stdout: Output, plan: Plan): string[] {
   const groups = entriesOf(plan)
   const toLines = linesOf([...groups.values()].flat())
   const paint = ({tone, indent, text}: Line) =>
-    fold(`  ${text}`, width(), indent + 2)
+    fold(`  ${text}`, width(stdout), indent + 2)
       .split('\n')
-      .map((line) => (showsColor(stdout()) ? colors[tone](line) : line))
+      .map((line) => (stdout.hasColor ? colors[tone](line) : line))
   return [...groups].flatMap(([place, entries]) => [place, ...entries.flatMap(toLines).flatMap(paint)])
 }
 

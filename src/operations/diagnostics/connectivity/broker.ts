@@ -5,21 +5,23 @@ import * as session from '../../../client/api/session.js'
 import * as statistics from '../../../client/api/statistics.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import * as vhosts from '../../../client/api/vhosts.js'
-import {HttpClient} from '../../../client/http/client.js'
+import type {HttpClient} from '../../../client/http/client.js'
 import type {Time} from '../../../client/http/deadline.js'
 import {Endpoint, usualLimits} from '../../../client/http/endpoint.js'
+import type {Login, Target} from '../../../client/http/options.js'
 import {type Answer, isHtml, toError} from '../../../client/http/response.js'
-import type {Login} from '../../../config/credentials.js'
-import type {NamedNode, Settings, Target} from '../../../config/resolve.js'
+import {connect, createHooks} from '../../../config/connect.js'
+import type {NamedNode, Settings} from '../../../config/resolve.js'
 import {HttpError} from '../../../lib/errors.js'
+import type {Io} from '../../../output/io.js'
 import {failed, fromError, ok, type Verdict, warning} from './check_results.js'
 
 const oldest = '3.10.0'
 const skewSeconds = 60
 
 /** Checks what answers at the endpoint, its release and clock, and the user's tags and permissions. */
-export async function examineBroker(target: Target, settings: Settings, limitMs: number): Promise<Verdict[]> {
-  const endpoint = new Endpoint(target, {...usualLimits, connectMs: limitMs}, settings.traceHttp)
+export async function examineBroker(io: Io, target: Target, settings: Settings, limitMs: number): Promise<Verdict[]> {
+  const endpoint = new Endpoint(target, {...usualLimits, connectMs: limitMs}, createHooks(io, settings))
   const request = {
     method: 'GET',
     path: '/api/overview?columns=node,rabbitmq_version,erlang_version&disable_stats=true',
@@ -43,7 +45,7 @@ export async function examineBroker(target: Target, settings: Settings, limitMs:
   const skew = checkClock(answer, sentAt)
   const release = checkRelease(answer)
   if (release) {
-    const user = path.verdict === 'ok' ? await examineUser(target, settings) : []
+    const user = path.verdict === 'ok' ? await examineUser(io, target, settings) : []
     return [answered, release, skew, path, ...user]
   }
   const error = toError(request, answer)
@@ -91,8 +93,8 @@ function checkClock({header}: Answer, sentAt: number): Verdict {
   return warning('clock', by, 'synchronise both clocks with NTP: certificates and tokens depend on them')
 }
 
-async function examineUser(target: Target, settings: Settings): Promise<Verdict[]> {
-  const client = HttpClient.connect({...settings, targets: [target], retries: 0})
+async function examineUser(io: Io, target: Target, settings: Settings): Promise<Verdict[]> {
+  const client = connect(io, {...settings, targets: [target], retries: 0})
   try {
     const user = await session.whoami(client)
     const tags = session.parseTags(user.tags)

@@ -1,5 +1,7 @@
-import {isLoopback} from '../../../config/proxies.js'
-import type {Settings, Target} from '../../../config/resolve.js'
+import type {Target} from '../../../client/http/options.js'
+import {isLoopback} from '../../../client/http/options.js'
+import type {Settings} from '../../../config/resolve.js'
+import type {Io} from '../../../output/io.js'
 import {examineBroker} from './broker.js'
 import {examineTls} from './certificates.js'
 import {ok, type Verdict, warning} from './check_results.js'
@@ -9,7 +11,7 @@ import {openTunnel} from './tunnel.js'
 const usualSeconds = 10
 
 /** Checks one endpoint step by step and stops at the first step that fails. */
-export async function examine(target: Target, settings: Settings): Promise<Verdict[]> {
+export async function examine(io: Io, target: Target, settings: Settings): Promise<Verdict[]> {
   const limitMs = Math.min(settings.timeout ?? usualSeconds, usualSeconds) * 1000
   const {url, proxy} = target
   // With a proxy, this machine connects to the proxy and not to the broker.
@@ -22,7 +24,7 @@ export async function examine(target: Target, settings: Settings): Promise<Verdi
 
   const tls = await examineTransport(target, limitMs)
   if (tls.some(({verdict}) => verdict === 'failed')) return [...reached, ...tls]
-  return [...reached, ...tls, ...(await examineBroker(target, settings, limitMs))]
+  return [...reached, ...tls, ...(await examineBroker(io, target, settings, limitMs))]
 }
 
 async function examineTransport(target: Target, limitMs: number): Promise<Verdict[]> {

@@ -1,8 +1,6 @@
 import type {Duplex} from 'node:stream'
-
+import type {HttpProxy, Target} from '../../../client/http/options.js'
 import {authorize, connectToProxy} from '../../../client/http/proxied.js'
-import type {HttpProxy} from '../../../config/proxies.js'
-import type {Target} from '../../../config/resolve.js'
 
 /** Opens a connection to an HTTPS server through a proxy. Resolves to undefined if the proxy refuses or fails. */
 export async function openTunnel(

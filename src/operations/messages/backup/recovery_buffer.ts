@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import type {Received} from '../../../client/api/messages.js'
 import {stringify} from '../../../lib/json.js'
-import {isPiped} from '../../../output/streams.js'
+import {isStdoutPiped} from '../../../output/signals.js'
 
 /** As much as a pipe and its reader may hold, in characters of payload. A reader that sends them on may hold megabytes. */
 const mostHeld = 16_000_000
@@ -22,7 +22,7 @@ export class Keepsakes {
 
   /** Forgets those that have arrived. */
   release(): void {
-    let room = isPiped() ? mostHeld : 0
+    let room = isStdoutPiped() ? mostHeld : 0
     let kept = this.#messages.length
     for (; kept > 0 && room > 0; kept--) room -= this.#messages[kept - 1]?.payload.length ?? 0
     this.#messages = this.#messages.slice(kept)

@@ -8,7 +8,6 @@ import * as messages from '../../../client/api/messages.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {remark} from '../../../output/streams.js'
 import {Route} from '../move/route.js'
 import {Intake} from './capacity_check.js'
 
@@ -100,8 +99,8 @@ export class Restoration {
     for (const opened of this.#opened) {
       const route = await opened.catch(() => undefined)
       await route?.close().catch(() => {
-        remark(
-          `Warning: the exchange ${route.exchange} could not be deleted and is of no more use: run delete_exchange.`,
+        this.client.warn(
+          `the exchange ${route.exchange} could not be deleted and is of no more use: run delete_exchange.`,
         )
       })
     }

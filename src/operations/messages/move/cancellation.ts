@@ -1,56 +1,50 @@
-import {HttpClient} from '../../../client/http/client.js'
-import type {ClientSettings} from '../../../client/http/failover.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import {deadlineTimer} from '../../../client/http/deadline.js'
+import {connect} from '../../../config/connect.js'
+import type {Settings} from '../../../config/resolve.js'
 import {ToolError} from '../../../lib/errors.js'
-import {Interrupt} from '../../../output/signals.js'
-import {complain, remark} from '../../../output/streams.js'
+import type {Context} from '../../../output/context.js'
 
-/** Ends a move between two portions: after Ctrl-C or SIGTERM, or when the time of --timeout is over. */
-export class Stop {
-  readonly #interrupt = new Interrupt(() =>
-    remark('Waiting for the messages that are on their way. Interrupt again to leave them to the broker.'),
-  )
-  readonly #deadline: number
-
-  /** @param timeout in seconds */
-  constructor(private readonly timeout: number | undefined) {
-    this.#deadline = timeout ? Date.now() + timeout * 1000 : Number.POSITIVE_INFINITY
-  }
-
-  get isInterrupted(): boolean {
-    return this.#interrupt.name !== undefined
-  }
-
-  get isAsked(): boolean {
-    return this.isInterrupted || Date.now() > this.#deadline
-  }
-
-  release(): void {
-    this.#interrupt.release()
-  }
-
+export interface Cancellation {
+  /** Aborted by Ctrl-C, SIGTERM or --timeout. */
+  signal: AbortSignal
   /**
-   * Says how far the move is, and ends the program if it was interrupted.
-   * @throws ToolError (75) if the time is over
+   * Reports how far the move has come and ends the process, if it was interrupted.
+   * @returns whether it was interrupted
+   * @throws ToolError (75) if --timeout has ended it before it was complete
    */
-  end(summary: string): void {
-    if (!this.#interrupt.name)
-      throw new ToolError(`the time of --timeout ${this.timeout} is over: ${summary}`, 'temporary')
-    complain(`Interrupted: ${summary}`)
-    this.#interrupt.end()
-  }
+  report(summary: string, isComplete: boolean): boolean
 }
 
-/** Runs a move, which may be stopped, over requests without a time limit: a shovel is looked after to its end. */
-export async function withStop<T>(
-  {timeout, ...endless}: ClientSettings,
-  run: (client: HttpClient, stop: Stop) => Promise<T>,
+/**
+ * Runs a move that Ctrl-C, SIGTERM or --timeout cancels between two shovels. Its requests have no deadline, because a shovel
+ * must be watched to its end.
+ */
+export async function withCancellation<T>(
+  {io, shutdown, signal}: Context,
+  {timeout, ...settings}: Settings,
+  move: (client: HttpClient, cancellation: Cancellation) => Promise<T>,
 ): Promise<T> {
-  const client = HttpClient.connect(endless)
-  const stop = new Stop(timeout)
+  const client = connect(io, settings)
+  const controller = new AbortController()
+  const cancelTimer = timeout ? deadlineTimer.start(() => controller.abort(), timeout * 1000) : undefined
+  const stopDeferring = shutdown.defer(() =>
+    io.warn('Waiting for the messages that are on their way. Interrupt again to leave them to the broker.'),
+  )
+  const report = (summary: string, isComplete: boolean) => {
+    if (signal.aborted) {
+      io.error(`Interrupted: ${summary}`)
+      shutdown.reraise()
+    } else if (controller.signal.aborted && !isComplete) {
+      throw new ToolError(`the time of --timeout ${timeout} is over: ${summary}`, 'temporary')
+    }
+    return signal.aborted
+  }
   try {
-    return await run(client, stop)
+    return await move(client, {signal: AbortSignal.any([signal, controller.signal]), report})
   } finally {
-    stop.release()
+    stopDeferring()
+    cancelTimer?.()
     await client.close()
   }
 }

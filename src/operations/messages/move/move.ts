@@ -3,7 +3,7 @@ import * as queues from '../../../client/api/queues.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {withProgress} from '../../../output/streams.js'
+import type {Io} from '../../../output/io.js'
 import {count, type Place} from './counts.js'
 import {countRefused} from './rejected_count.js'
 import type {Route} from './route.js'
@@ -24,8 +24,8 @@ export interface Order {
   mayReturn: boolean
   /** How many to move. */
   total: number
-  /** Whether to end after the messages that are on their way. */
-  isOver: () => boolean
+  /** Ends the move after the messages in flight. */
+  signal: AbortSignal
 }
 
 export interface Moved extends End {
@@ -48,7 +48,7 @@ const maxPortionOf = (source: Source): number =>
   Math.min(portionSize, mostAhead(source) * Math.max(1, Math.floor(source.returnsLeft / 2)))
 
 /** Moves messages, one portion after the other, so that it can end between two of them. */
-export async function move(client: HttpClient, order: Order): Promise<Moved> {
+export async function move(client: HttpClient, io: Io, order: Order): Promise<Moved> {
   const {source, queue, total} = order
   const result: Moved = {moved: 0, refused: 0, isStarved: false, wasLost: false}
   const start = {
@@ -59,8 +59,8 @@ export async function move(client: HttpClient, order: Order): Promise<Moved> {
   let gone = 0
   let room = 0
   const describe = () => `${gone} of ${total} messages moved`
-  await withProgress({kind: 'work', describe}, async () => {
-    while (result.moved < total && !order.isOver()) {
+  await io.withProgress({kind: 'work', describe}, async () => {
+    while (result.moved < total && !order.signal.aborted) {
       if (room === 0) room = await order.room()
       const size = Math.min(most, room, total - result.moved)
       if (size === 0) break
@@ -81,7 +81,7 @@ export async function move(client: HttpClient, order: Order): Promise<Moved> {
       await assertReceived(client, order, result.moved - size)
       if (end.isStarved) return
     }
-    const isFull = room === 0 && result.moved < total && !order.isOver()
+    const isFull = room === 0 && result.moved < total && !order.signal.aborted
     const back = order.mayReturn
       ? await countRefused(client, {source, destination: queue, size: result.moved}, start)
       : 0

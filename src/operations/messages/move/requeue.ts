@@ -1,6 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {counted} from '../../../lib/text.js'
 import {fromJson} from '../../../output/columns.js'
+import type {Io} from '../../../output/io.js'
 import {findLetterBoxes, roomInAll} from './capacity.js'
 import {count, type Place} from './counts.js'
 import {type Moved, move, type Order} from './move.js'
@@ -19,8 +20,9 @@ interface Requeued {
 /** Sends dead letters back to the queues that they come from. */
 export async function requeue(
   client: HttpClient,
+  io: Io,
   source: Source,
-  wanted: Pick<Order, 'total' | 'isOver'>,
+  wanted: Pick<Order, 'total' | 'signal'>,
 ): Promise<Requeued> {
   const origins = await findOrigins(client, source)
   if (wanted.total === 0 || origins.queues.length === 0) {
@@ -34,7 +36,7 @@ export async function requeue(
     const keepsLetters = await findLetterBoxes(client, source.vhost)
     const losing = new Set(origins.queues.filter((queue) => !keepsLetters(queue)))
     const room = () => roomInAll(client, origins.queues, losing)
-    const result = await move(client, {...wanted, source, route: detour.route, receivers, room, mayReturn: false})
+    const result = await move(client, io, {...wanted, source, route: detour.route, receivers, room, mayReturn: false})
     const given = result.wasLost ? undefined : await detour.count(result.moved)
     const refusing = origins.queues.filter(({keeps}) => !keeps.dropsOldest)
     if (!given || refusing.length === 0) return {result, given}

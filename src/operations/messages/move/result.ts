@@ -2,7 +2,7 @@ import {describeMessages} from '../../../client/api/queue_counts.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {counted} from '../../../lib/text.js'
-import type {Stop} from './cancellation.js'
+import type {Cancellation} from './cancellation.js'
 import {countIfKnown, type Place} from './counts.js'
 import type {Moved} from './move.js'
 import type {Destination} from './source_destination.js'
@@ -12,7 +12,7 @@ interface Ended {
   source: Place
   /** How many were to be moved. */
   total: number
-  stop: Stop
+  cancellation: Cancellation
   /** The queue or exchange that they went to; missing if there are several. */
   destination?: Pick<Destination, 'name' | 'queue'>
 }
@@ -22,7 +22,7 @@ interface Ended {
  * @throws ToolError (3) if messages were refused or the broker was away, (75) if the time is over
  */
 export async function resultOf(client: HttpClient, ended: Ended): Promise<string | undefined> {
-  const {result, source, total, stop, destination} = ended
+  const {result, source, total, cancellation, destination} = ended
   const {moved, refused, isStarved, wasLost} = result
   const {name, queue} = destination ?? {}
   const target = name === undefined ? '' : ` to '${name}'`
@@ -45,13 +45,12 @@ export async function resultOf(client: HttpClient, ended: Ended): Promise<string
       'partial',
     )
   }
-  if (stop.isInterrupted || (moved < total && stop.isAsked)) {
-    const rest = total - moved
-    stop.end(
-      `${moved} of ${counted(total, 'message')} were moved${target}${rest > 0 ? `, and ${rest} are still in '${source.name}'` : ''}.`,
-    )
-    return undefined
-  }
+  const remaining = total - moved
+  const isInterrupted = cancellation.report(
+    `${moved} of ${counted(total, 'message')} were moved${target}${remaining > 0 ? `, and ${remaining} are still in '${source.name}'` : ''}.`,
+    remaining <= 0,
+  )
+  if (isInterrupted) return undefined
   if (isStarved)
     return `At most ${counted(moved, 'message')} moved: somebody else has taken messages of '${source.name}' too`
   return `${counted(moved, 'message')} moved`

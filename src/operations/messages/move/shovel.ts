@@ -27,8 +27,8 @@ export interface Portion {
   before: QueueDepth
   /** Called time and again with the number of messages in the queue. */
   watch: (ready: number) => void
-  /** Whether somebody wants to wait no longer for a broker that does not answer. */
-  isOver: () => boolean
+  /** Ends the wait for a broker that does not respond. */
+  signal?: AbortSignal | undefined
 }
 
 /** How long to wait before the next look whether the shovel has ended. Most take a tenth of a second; the others need the broker's time. */
@@ -87,7 +87,7 @@ export async function follow(
     if (now instanceof ToolError) {
       end.wasLost = true
       awaySince ??= Date.now()
-      if (portion.isOver() || Date.now() - awaySince > absenceMs) throw abandoned(now, shovel)
+      if (portion.signal?.aborted || Date.now() - awaySince > absenceMs) throw abandoned(now, shovel)
     } else {
       if (awaySince !== undefined || !isSame(now, last)) changedAt = Date.now()
       awaySince = undefined

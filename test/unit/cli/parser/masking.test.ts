@@ -4,8 +4,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
-
-import {withoutSecrets} from '../../../../src/cli/parser/masking.js'
+import {withoutSecrets} from '../../../../src/lib/redact.js'
 import {management, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {run, runAs} from '../../../helpers/run.js'

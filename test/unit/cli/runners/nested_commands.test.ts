@@ -2,8 +2,9 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {Capture, captured} from '../../../../src/output/capture.js'
-import {deliver} from '../../../../src/output/delivery.js'
+import {Capture} from '../../../../src/output/capture.js'
+import {flushDurably} from '../../../../src/output/delivery.js'
+import {testContext} from '../../../helpers/context.js'
 import {runProcess} from '../../../helpers/process.js'
 import {stubBroker} from '../../../helpers/stub_broker.js'
 
@@ -40,7 +41,7 @@ describe('removing messages while output is buffered', () => {
   })
 
   it('cannot be mistaken for delivery by any command', async () => {
-    await expect(captured(new Capture(), deliver)).rejects.toThrow('output is buffered')
+    await expect(flushDurably(new Capture(testContext()).context)).rejects.toThrow('output is buffered')
   })
 })
 

@@ -7,6 +7,7 @@ import {afterAll, describe, expect, it} from 'vitest'
 import {loadTls} from '../../../../src/config/tls.js'
 import {Authority, contents, encryptKey} from '../../../helpers/certificates.js'
 import {connections, failure} from '../../../helpers/connections.js'
+import {testContext} from '../../../helpers/context.js'
 
 const ca = new Authority()
 const stranger = new Authority()
@@ -27,7 +28,7 @@ describe('TLS', () => {
     tls: Omit<Parameters<typeof loadTls>[0], 'insecure'>,
     insecure = false,
     host = '127.0.0.1',
-  ) => open(`https://${host}:${port}`, {tls: await loadTls({...tls, insecure})}).get('/overview')
+  ) => open(`https://${host}:${port}`, {tls: await loadTls({...tls, insecure}, testContext())}).get('/overview')
   const cacert = file(ca.cert)
 
   it('accepts a certificate of the given CA, for an address and for a name', async () => {

@@ -7,6 +7,7 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {loadTls} from '../../../../src/config/tls.js'
 import {Authority, contents} from '../../../helpers/certificates.js'
 import {connections, failure, json} from '../../../helpers/connections.js'
+import {testContext} from '../../../helpers/context.js'
 import {startProxy} from '../../../helpers/proxy.js'
 import {findUnusedPort} from '../../../helpers/servers.js'
 
@@ -56,19 +57,25 @@ describe('a request through a proxy', () => {
     })
     const proxy = await proxied(port)
     const cacert = {value: ca.cert, source: ''}
-    const client = open('https://mq.example:15671', {proxy, tls: await loadTls({cacert, insecure: false})})
+    const client = open('https://mq.example:15671', {
+      proxy,
+      tls: await loadTls({cacert, insecure: false}, testContext()),
+    })
     await client.get('/overview')
     await client.get('/overview')
     expect(seen).toEqual(['CONNECT mq.example:15671 as proxyuser', 'GET /api/overview', 'GET /api/overview'])
     const error = await failure(open('https://mq.example:15671', {proxy}).get('/overview'))
     expect(error).toMatchObject({exit: 'config', message: expect.stringMatching(/certificate of .*is not trusted/)})
-    const misnamed = open('https://other.example', {proxy, tls: await loadTls({cacert, insecure: false})})
+    const misnamed = open('https://other.example', {
+      proxy,
+      tls: await loadTls({cacert, insecure: false}, testContext()),
+    })
     expect(await failure(misnamed.get('/x'))).toMatchObject({exit: 'config', message: expect.stringMatching(/not for/)})
   })
 
   it('for http may go to a proxy that speaks TLS, whose certificate is verified', async () => {
     const cacert = {value: ca.cert, source: ''}
-    const tls = await loadTls({cacert, insecure: true})
+    const tls = await loadTls({cacert, insecure: true}, testContext())
     const ask = async (names: string) => {
       const proxy = await proxied(await broker(), {pair: contents(ca.sign('proxy', names))})
       return open('http://mq.example:15672', {proxy, tls}).get('/overview')
@@ -86,7 +93,7 @@ describe('a request through a proxy', () => {
 
   it('for https may go to a proxy that speaks TLS, whose certificate is verified', async () => {
     const port = await servers.https(contents(pair), (_request, response) => response.writeHead(200, json).end('{}'))
-    const tls = await loadTls({cacert: {value: ca.cert, source: ''}, insecure: false})
+    const tls = await loadTls({cacert: {value: ca.cert, source: ''}, insecure: false}, testContext())
     const ask = async (names: string) => {
       const proxy = await proxied(port, {pair: contents(ca.sign('proxy', names))})
       return open('https://mq.example', {proxy, tls}).get('/overview')

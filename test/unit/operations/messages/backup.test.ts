@@ -8,6 +8,7 @@ import {HttpClient} from '../../../../src/client/http/client.js'
 import {withdraw} from '../../../../src/operations/messages/backup/backup.js'
 import {Restoration} from '../../../../src/operations/messages/backup/restore.js'
 import {fakeClock} from '../../../helpers/clock.js'
+import {testContext} from '../../../helpers/context.js'
 import {FakeBroker, numbered} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
@@ -45,7 +46,7 @@ describe('a backup to a file', () => {
     })
 
     const print = async () => void events.push('print')
-    await withdraw(client, {
+    await withdraw(client, testContext(), {
       vhost: '/',
       name: 'orders',
       count: 1,

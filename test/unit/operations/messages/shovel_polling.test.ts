@@ -32,10 +32,10 @@ const seconds = () => (Date.now() - start) / 1000
 /** Calls a function before each request of the loop. */
 const onPoll = (hook: Parameters<FakeBroker['on']>[1]) => broker.on(/^GET /, hook)
 
-async function followShovel({isOver = (): boolean => false, watch = (_ready: number) => {}} = {}) {
+async function followShovel({signal = new AbortController().signal, watch = (_ready: number) => {}} = {}) {
   const source = {vhost: '/', name: 'source'}
   const before = await count(client, source)
-  return follow(client, {vhost: '/', name: 'shovel'}, {source, before, watch, isOver})
+  return follow(client, {vhost: '/', name: 'shovel'}, {source, before, watch, signal})
 }
 
 describe('the loop that polls a shovel', () => {
@@ -96,7 +96,9 @@ describe('the loop that polls a shovel', () => {
       if (Math.floor(seconds()) === 10) vi.advanceTimersByTime(105_000)
       return seconds() > 0 ? [503] : undefined
     })
-    const error = await followShovel({isOver: () => seconds() > interruption}).catch((thrown) => thrown)
+    const controller = new AbortController()
+    setInterval(() => seconds() > interruption && controller.abort(), 10)
+    const error = await followShovel({signal: controller.signal}).catch((thrown) => thrown)
     expect(error).toBeInstanceOf(StillMoving)
     expect(error.message).toContain("delete_shovel --vhost '/' shovel")
     expect(Math.floor(seconds())).toBe(end)

@@ -2,6 +2,7 @@ import {it} from 'vitest'
 
 import {Job} from '../../../../src/operations/recreate/journal.js'
 import {connections, failure, json} from '../../../helpers/connections.js'
+import {testContext} from '../../../helpers/context.js'
 
 const {servers, open} = connections()
 
@@ -15,7 +16,7 @@ it('notes of a run are written again after a failure', async () => {
     return response.writeHead(mayWrite || !parameter ? 204 : 400, json).end(mayWrite ? '' : '{"error":"x"}')
   })
   const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
-  const job = await Job.start(open(`http://127.0.0.1:${port}`), notes, async () => {})
+  const job = await Job.start(open(`http://127.0.0.1:${port}`), testContext().io, notes, async () => {})
   await job.whileOpen(async () => {
     mayWrite = false
     await failure(job.write())

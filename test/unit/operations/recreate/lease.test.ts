@@ -3,6 +3,7 @@ import {HttpClient} from '../../../../src/client/http/client.js'
 import {Lease, waitForEnd} from '../../../../src/operations/recreate/lease.js'
 import {Overtaken} from '../../../../src/operations/recreate/rollback.js'
 import {fakeClock} from '../../../helpers/clock.js'
+import {testContext} from '../../../helpers/context.js'
 import {FakeBroker} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
@@ -94,12 +95,12 @@ describe('the lease of another run', () => {
     broker.on(/^GET /, () => {
       if (Date.now() >= expiry) broker.queues.clear()
     })
-    await waitForEnd(client, place)
+    await waitForEnd(client, testContext().io, place)
     expect(Date.now()).toBe(expiry)
   })
 
   it('causes exit code 75 if that run keeps renewing it', async () => {
     broker.addQueue('lease')
-    await expect(waitForEnd(client, place)).rejects.toMatchObject({exit: 'temporary'})
+    await expect(waitForEnd(client, testContext().io, place)).rejects.toMatchObject({exit: 'temporary'})
   })
 })

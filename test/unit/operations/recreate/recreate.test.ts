@@ -5,6 +5,7 @@ import {finishLeft, replaceAll} from '../../../../src/operations/recreate/index.
 import {holderOf, type Item} from '../../../../src/operations/recreate/item.js'
 import {Overtaken, Surplus, Unfinished} from '../../../../src/operations/recreate/rollback.js'
 import {fakeClock} from '../../../helpers/clock.js'
+import {testContext} from '../../../helpers/context.js'
 import {FakeBroker, numbered} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
@@ -42,7 +43,7 @@ const queueItem = (from: Arguments, to: Arguments): Item => ({
 /** @returns the error of the item, if it was not replaced */
 async function replace(item: Item): Promise<ToolError | undefined> {
   let failure: ToolError | undefined
-  await replaceAll(client, [item], {
+  await replaceAll(client, testContext().io, [item], {
     done: (_, error) => {
       failure = error
     },
@@ -126,7 +127,7 @@ describe('replacing a queue', () => {
     expect(['orders', holder].map(broker.payloadsOf)).toEqual([undefined, all])
 
     isFailing = false
-    expect(await finishLeft(client)).toBe(true)
+    expect(await finishLeft(client, testContext().io)).toBe(true)
     expectQueue(quorum)
   })
 

@@ -1,0 +1,60 @@
+import {Io, type Output} from './io.js'
+import {Shutdown} from './signals.js'
+
+/**
+ * Everything that a command has of its process. `main` creates one, and a command that runs another one derives a child:
+ * `{...context, io}`. Functions take only the parts that they need.
+ */
+export interface Context {
+  readonly io: Io
+  readonly env: NodeJS.ProcessEnv
+  /** Aborted by SIGINT or SIGTERM during `shutdown.defer`. Its reason is the name of the signal. */
+  readonly signal: AbortSignal
+  readonly shutdown: Shutdown
+}
+
+interface ContextOptions {
+  isCompatibilityMode?: boolean
+  isQuiet?: boolean
+  shutdown?: Shutdown
+}
+
+/** Creates the context of this process. */
+export function createContext({
+  isCompatibilityMode = false,
+  isQuiet = false,
+  shutdown = new Shutdown(),
+}: ContextOptions = {}): Context {
+  const {env} = process
+  const streams = {
+    get stdin() {
+      return process.stdin
+    },
+    stdout: toOutput(process.stdout, env, isCompatibilityMode),
+    stderr: toOutput(process.stderr, env, isCompatibilityMode),
+  }
+  const io = new Io(streams, {
+    isCompatibilityMode,
+    isAscii: process.platform !== 'win32' && !/utf-?8/i.test(env.LC_ALL || env.LC_CTYPE || env.LANG || ''),
+    showsProgress: !isCompatibilityMode && !isQuiet && streams.stderr.canRedraw,
+  })
+  return {io, env, signal: shutdown.signal, shutdown}
+}
+
+function toOutput(stream: NodeJS.WriteStream, env: NodeJS.ProcessEnv, isCompatibilityMode: boolean): Output {
+  const {NO_COLOR, FORCE_COLOR, TERM} = env
+  const isTTY = stream.isTTY === true
+  const canRedraw = isTTY && TERM !== 'dumb'
+  const wantsColor = FORCE_COLOR === undefined ? canRedraw : FORCE_COLOR !== '0' && FORCE_COLOR !== 'false'
+  return {
+    isTTY,
+    get columns() {
+      return stream.columns
+    },
+    isInteractive: isTTY && !isCompatibilityMode,
+    canRedraw,
+    hasColor: wantsColor && !NO_COLOR,
+    isBuffered: false,
+    write: (chunk) => stream.write(chunk),
+  }
+}
