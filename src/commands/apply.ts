@@ -3,7 +3,7 @@ import {PlanCommand, planFlags} from '../cli/base/plan.js'
 import {readText} from '../cli/flags/definition_files.js'
 import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
-import {expectSame} from '../operations/definitions/apply/expected_plan.js'
+import {assertExpectedPlan} from '../operations/definitions/apply/expected_plan.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 
 export default class Apply extends PlanCommand<typeof Apply> {
@@ -46,7 +46,7 @@ export default class Apply extends PlanCommand<typeof Apply> {
   protected override compare() {
     const {vhost, override: overrides} = this.flags
     const options = {context: this.context, vhost: this.askedVhost, defaultVhost: vhost, overrides}
-    return Comparison.make(this.client, this.args.file as unknown as string[], options, reachOf(this.flags))
+    return Comparison.fromFiles(this.client, this.args.file as unknown as string[], options, reachOf(this.flags))
   }
 
   protected override banner() {
@@ -55,6 +55,7 @@ export default class Apply extends PlanCommand<typeof Apply> {
   }
 
   protected override async review() {
-    if (this.flags.expect !== undefined) await expectSame(await readText(this.io, this.flags.expect), this.comparison)
+    if (this.flags.expect !== undefined)
+      await assertExpectedPlan(await readText(this.io, this.flags.expect), this.comparison)
   }
 }

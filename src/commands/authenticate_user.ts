@@ -33,7 +33,7 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
     const {username} = this.args
     const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
     if (password === undefined) throw missingPassword('software')
-    if (await users.authenticates(this.client, username, password)) return 'Success'
+    if (await users.verifyPassword(this.client, username, password)) return 'Success'
     const reason = password === '' ? blank : '- invalid credentials'
     const text = `Error: failed to authenticate user "${username}"\nuser '${username}' ${reason}`
     throw new ToolError(text, 'dataError', {layout: 'block'})

@@ -27,7 +27,7 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   protected override async expectNode() {}
 
   protected override async perform() {
-    const missing = () => startup.findObstacle(this.client, this.flags.node)
+    const missing = () => startup.findBlocker(this.client, this.flags.node)
     if (this.flags.timeout !== 0) await waitFor(this.io, missing)
     else if (await missing()) throw this.timeoutError()
   }

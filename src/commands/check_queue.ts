@@ -4,7 +4,7 @@ import {CheckCommand} from '../cli/base/check.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {readCondition, Selection} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
-import {ifThere} from '../client/api/broker_errors.js'
+import {ignoreNotFound} from '../client/api/broker_errors.js'
 import * as queues from '../client/api/queues.js'
 
 const limit = (summary: string) =>
@@ -62,7 +62,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const {vhost} = this.flags
     const name = this.args.queue
     const members = [...new Set(['name', ...this.expected.needs])]
-    const queue = await ifThere(queues.find(this.client, vhost, name, members))
+    const queue = await ignoreNotFound(queues.find(this.client, vhost, name, members))
     if (!queue) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
     const faults = this.expected.faultsOf(queue)
     return faults.length > 0

@@ -7,13 +7,25 @@ import * as overview from '../client/api/overview.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {listed} from '../lib/text.js'
 import {readSnapshot} from '../operations/definitions/load/snapshot.js'
-import {Cluster} from '../operations/diagnostics/cluster.js'
-import {type Finding, withOptions} from '../operations/diagnostics/finding.js'
-import {commandText, findingObject, findingsText, sentenceOf, styleFor} from '../operations/diagnostics/text.js'
-import type {Upgrade} from '../operations/diagnostics/upgrade/facts.js'
-import {examineUpgrade} from '../operations/diagnostics/upgrade/index.js'
-import {type Facts, readFacts} from '../operations/diagnostics/upgrade/read.js'
-import {findNext, findPath, isKnown, knownSeries, oldestSeries} from '../operations/diagnostics/upgrade/versions.js'
+import {ClusterView} from '../operations/diagnostics/cluster.js'
+import {type Finding, prependCommandFlags} from '../operations/diagnostics/finding.js'
+import {
+  createFindingStyle,
+  findingToJson,
+  formatCommand,
+  formatFindingSentence,
+  formatFindings,
+} from '../operations/diagnostics/text.js'
+import type {UpgradeContext} from '../operations/diagnostics/upgrade/facts.js'
+import {runUpgradeRules} from '../operations/diagnostics/upgrade/index.js'
+import {fetchPreUpgradeState, type PreUpgradeState} from '../operations/diagnostics/upgrade/read.js'
+import {
+  findNextVersion,
+  findUpgradePath,
+  isKnownVersion,
+  knownSeries,
+  oldestSeries,
+} from '../operations/diagnostics/upgrade/versions.js'
 import {fromJson} from '../output/columns.js'
 import type {Context} from '../output/context.js'
 
@@ -53,7 +65,7 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
 
   protected override validate() {
     const {release} = this.args
-    if (release !== undefined && !isKnown(release))
+    if (release !== undefined && !isKnownVersion(release))
       throw new UsageError(`rmqctl does not know RabbitMQ ${release}, but ${listed(knownSeries)}.`)
   }
 
@@ -68,13 +80,13 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
 
   protected override async work() {
     const {file} = this.flags
-    const cluster = file ?? (await overview.clusterName(this.client))
-    const facts = file === undefined ? await readFacts(this.client) : await readFile(this.context, file)
-    const to = this.args.release ?? findNext(facts.from) ?? facts.from
-    const upgrade = {...facts, to, path: findPath(facts.from, to)}
-    const findings = withOptions(examineUpgrade(upgrade), connectionWords(this.invocation.options))
+    const cluster = file ?? (await overview.getClusterName(this.client))
+    const facts = file === undefined ? await fetchPreUpgradeState(this.client) : await readFile(this.context, file)
+    const to = this.args.release ?? findNextVersion(facts.from) ?? facts.from
+    const upgrade = {...facts, to, path: findUpgradePath(facts.from, to)}
+    const findings = prependCommandFlags(runUpgradeRules(upgrade), connectionWords(this.invocation.options))
     const repairs = findings.filter(({level}) => serious.has(level)).length
-    const text = findingsText(findings, styleFor(this.io.stdout, this.flags.verbose))
+    const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
     const end = repairs === 0 ? endOf(upgrade, findings) : ''
     await this.printResultAs({
       text: `${headingOf(cluster, upgrade)}\n\n${text}${end}${this.adviceOnWholeWay(facts.from)}`,
@@ -83,7 +95,7 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
         from: facts.from,
         to,
         path: upgrade.path ?? null,
-        findings: findings.map(findingObject),
+        findings: findings.map(findingToJson),
       }),
       rows: findings.map((finding) => Object.entries(rowOf(finding))),
     })
@@ -98,31 +110,33 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
   /** How to check the whole way, if this was only the first release on it. */
   private adviceOnWholeWay(from: string): string {
     const newest = String(knownSeries.at(-1))
-    const isWhole = this.args.release !== undefined || (findPath(from, newest) ?? []).length < 2
+    const isWhole = this.args.release !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
     if (isWhole) return ''
     const {file} = this.flags
     const words = [...connectionWords(this.invocation.options), 'check_upgrade', newest]
-    return `For the whole way: ${commandText(file === undefined ? words : [...words, '--file', file])}\n`
+    return `For the whole way: ${formatCommand(file === undefined ? words : [...words, '--file', file])}\n`
   }
 }
 
-async function readFile(context: Context, file: string): Promise<Facts> {
-  const {release, ...snapshot} = await readSnapshot(context, [file], oldestSeries)
+async function readFile(context: Context, file: string): Promise<PreUpgradeState> {
+  const {version, ...snapshot} = await readSnapshot(context, [file], oldestSeries)
   return {
-    cluster: new Cluster({...snapshot, release}),
-    from: release,
-    gaps: ['a file tells nothing about feature flags, Erlang, plugins and applications: check the running cluster too'],
+    cluster: new ClusterView({...snapshot, version}),
+    from: version,
+    skippedChecks: [
+      'a file tells nothing about feature flags, Erlang, plugins and applications: check the running cluster too',
+    ],
   }
 }
 
 /** Such as `prod · RabbitMQ 4.0.5 → 4.3 · by way of 4.2`. */
-function headingOf(cluster: string, {from, to, path}: Upgrade): string {
+function headingOf(cluster: string, {from, to, path}: UpgradeContext): string {
   const between = path?.slice(0, -1) ?? []
   const way = path?.length === 0 ? from : `${from} → ${to}`
   return [cluster, `RabbitMQ ${way}`, ...(between.length > 0 ? [`by way of ${listed(between)}`] : [])].join(' · ')
 }
 
-function endOf({path}: Upgrade, findings: readonly Finding[]): string {
+function endOf({path}: UpgradeContext, findings: readonly Finding[]): string {
   if (path?.length === 0) return 'There is nothing to upgrade.\n'
   const isUnsure = findings.some(({level}) => level === 'unknown')
   return isUnsure
@@ -133,6 +147,6 @@ function endOf({path}: Upgrade, findings: readonly Finding[]): string {
 const rowOf = (finding: Finding): Record<'level' | 'rule' | 'detail' | 'next', string> => ({
   level: finding.level,
   rule: finding.rule,
-  detail: sentenceOf(finding),
-  next: String(findingObject(finding).command ?? ''),
+  detail: formatFindingSentence(finding),
+  next: String(findingToJson(finding).command ?? ''),
 })

@@ -24,6 +24,6 @@ export default class ClearUserLimits extends ActionCommand<typeof ClearUserLimit
   }
 
   protected override async perform() {
-    await limits.clearUser(this.client, this.args.username, this.args.limit_type)
+    await limits.clearForUser(this.client, this.args.username, this.args.limit_type)
   }
 }

@@ -16,6 +16,6 @@ export default class ClearVhostLimits extends ActionCommand<typeof ClearVhostLim
   }
 
   protected override async perform() {
-    await limits.clearVhost(this.client, this.flags.vhost)
+    await limits.clearForVhost(this.client, this.flags.vhost)
   }
 }

@@ -61,7 +61,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     )
     // The note is no reason to fail after the connections were closed.
     const user = await session.whoami(this.client).catch(() => undefined)
-    if (user && !session.seesAll(user))
+    if (user && !session.canMonitor(user))
       this.io.warn(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
     return this.withNode(`Closed ${chosen.length} connections`)
   }

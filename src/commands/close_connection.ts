@@ -52,7 +52,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   static override shownColumns = ['name', 'user', 'user_provided_name']
   static override words = {one: 'connection', many: 'connections', verb: 'close', done: 'closed'}
 
-  private reason: Promise<connections.Reason> | undefined
+  private reason: Promise<connections.CloseReason> | undefined
 
   protected readonly targets = {
     list: (members: string[]) => connections.list(this.client, ['node', ...members]),

@@ -5,9 +5,9 @@ import {vhost} from '../cli/parser/flags.js'
 import {readMatch} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {UsageError} from '../lib/errors.js'
-import {toWanted} from '../operations/definitions/load/reader.js'
+import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
-import {toQuorumQueues} from '../operations/definitions/plan/conversion.js'
+import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 
 export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
   static override summary = 'Turn classic queues into quorum queues, with their messages'
@@ -58,14 +58,14 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
   protected override async compare() {
     const {client, flags, names} = this
     const chosen = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
-    const {definitions, notes} = await toQuorumQueues(client, {
+    const {definitions, notes} = await planQuorumConversion(client, {
       vhosts: chosen,
       names,
       isMatch: readMatch(flags.match),
       ignoresClients: flags['ignore-clients'],
     })
-    const wanted = await toWanted('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
-    return Comparison.of(client, {...wanted, notes})
+    const wanted = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
+    return Comparison.fromDesiredState(client, {...wanted, notes})
   }
 
   protected override banner() {

@@ -22,8 +22,8 @@ export default class DeclareBinding extends ActionCommand<typeof DeclareBinding>
 
   protected override async perform() {
     const binding = await bindingOf(this.args, this.flags)
-    await bindings.expectEnds(this.client, binding)
-    const isNew = !(await bindings.between(this.client, binding)).some((each) => bindings.isSame(each, binding))
+    await bindings.assertSourceAndDestinationExist(this.client, binding)
+    const isNew = !(await bindings.listBetween(this.client, binding)).some((each) => bindings.isSame(each, binding))
     if (isNew) await bindings.create(this.client, binding)
     return isNew ? 'The binding was created' : 'The binding was already there'
   }

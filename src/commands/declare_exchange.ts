@@ -36,7 +36,7 @@ export default class DeclareExchange extends ActionCommand<typeof DeclareExchang
 
   protected override async perform() {
     const {vhost, type, transient, 'auto-delete': autoDelete, internal, argument} = this.flags
-    const wanted = exchange.normalise({
+    const wanted = exchange.normalize({
       vhost,
       name: this.args.exchange,
       type,

@@ -37,7 +37,7 @@ export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
 
   protected override async perform() {
     const {vhost, type, transient, 'auto-delete': autoDelete, argument} = this.flags
-    const wanted = queue.normalise({
+    const wanted = queue.normalize({
       vhost,
       name: this.args.queue,
       ...(type !== undefined && {type}),

@@ -26,8 +26,8 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   protected override async perform() {
     const wanted = await bindingOf(this.args, this.flags)
     const {'routing-key': key, argument} = this.flags
-    await bindings.expectEnds(this.client, wanted)
-    const all = await bindings.between(this.client, wanted)
+    await bindings.assertSourceAndDestinationExist(this.client, wanted)
+    const all = await bindings.listBetween(this.client, wanted)
     const found = all.filter(
       (each) =>
         (key === undefined || each.routing_key === key) &&
@@ -48,7 +48,7 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
     await bindings.remove(this.client, {...wanted, ...first})
     // 3.10.8 does nothing, and answers 204, if the exchange was imported without `auto_delete`.
     // A failed check is no reason to report the deletion as failed.
-    const left = this.rehearsal ? [] : await bindings.between(this.client, wanted).catch(() => [])
+    const left = this.rehearsal ? [] : await bindings.listBetween(this.client, wanted).catch(() => [])
     if (left.some((each) => bindings.isSame(each, first)))
       throw new ToolError(
         `the broker says that the binding is deleted, but still has it: delete the exchange '${wanted.source}' and declare it again.`,

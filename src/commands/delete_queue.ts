@@ -69,7 +69,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   private async removeNamed() {
-    const remove = (conditions: queues.Condition[]) =>
+    const remove = (conditions: queues.DeleteCondition[]) =>
       queues.remove(this.client, this.flags.vhost, this.args.queue_name, conditions)
     await remove(this.conditions).catch((error) => {
       // Only our own refusals are overridden. That of the broker, for a quorum queue, stands.
@@ -88,7 +88,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const {client, flags, selection} = this
     const isWanted = (columns: RegExp) =>
       selection?.conditions.some((condition) => columns.test(condition.column) && wantsNone(condition))
-    const checks: queues.Condition[] = [
+    const checks: queues.DeleteCondition[] = [
       ...(isWanted(/^messages(_ready)?$/) ? ['if-empty' as const] : []),
       ...(isWanted(/^consumers$/) ? ['if-unused' as const] : []),
     ]
@@ -96,7 +96,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
       ...countedQueues(client, flags, selection),
       async remove(queue: queues.Queue) {
         try {
-          await queues.remove(client, flags.vhost, queue.name, queues.hasOldCounts(queue) ? [] : checks)
+          await queues.remove(client, flags.vhost, queue.name, queues.hasStaleCounts(queue) ? [] : checks)
         } catch (error) {
           // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
           if (error instanceof QueueNotFound) throw await queues.explainNotFound(client, flags.vhost, queue.name)

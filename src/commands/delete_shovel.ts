@@ -36,7 +36,7 @@ export default class DeleteShovel extends BrokerCommand<typeof DeleteShovel> {
       if (force && HttpError.is(error, 400, 401, 403))
         this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
-      const isNew = (await overview.majorRelease(this.client)) >= 4
+      const isNew = (await overview.getMajorVersion(this.client)) >= 4
       throw new ToolError(shovelNotFound(await this.node(), vhost, isNew), 'unavailable', {layout: 'block'})
     }
   }

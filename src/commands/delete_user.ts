@@ -42,7 +42,7 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
     try {
       await users.remove(this.client, this.args.username)
     } catch (error) {
-      const isFine = error instanceof UserNotFound && (await overview.majorRelease(this.client)) >= 4
+      const isFine = error instanceof UserNotFound && (await overview.getMajorVersion(this.client)) >= 4
       if (!isFine) throw error
     }
   }

@@ -24,7 +24,7 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
     isSpared: ({name}: vhosts.Vhost) => name === '/',
     describeLoss: async (items: readonly vhosts.Vhost[]) => {
       const names = new Set(items.map(({name}) => name))
-      const lost = (await queues.listEverywhere(this.client)).filter(({vhost}) => names.has(vhost))
+      const lost = (await queues.listAll(this.client)).filter(({vhost}) => names.has(vhost))
       const total = sumOf(lost.map((queue) => countOf(queue)))
       const messages = total === 'unknown' ? 'an unknown number of' : count(total)
       return lost.length > 0 ? `Queues in them: ${count(lost.length)}, with ${messages} messages.` : undefined

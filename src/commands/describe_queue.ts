@@ -4,10 +4,10 @@ import {connectionWords} from '../cli/parser/connection_args.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {getDetails} from '../client/api/queue_details.js'
 import {takeSnapshot} from '../client/api/snapshot.js'
-import {withOptions} from '../operations/diagnostics/finding.js'
+import {prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {describeQueue} from '../operations/diagnostics/queue.js'
-import {descriptionObject, descriptionText} from '../operations/diagnostics/queue_text.js'
-import {styleFor} from '../operations/diagnostics/text.js'
+import {formatQueueDescription, queueDescriptionToJson} from '../operations/diagnostics/queue_text.js'
+import {createFindingStyle} from '../operations/diagnostics/text.js'
 import {fromJson} from '../output/columns.js'
 import {bold} from '../output/io.js'
 
@@ -32,10 +32,10 @@ export default class DescribeQueue extends BrokerCommand<typeof DescribeQueue> {
     const snapshot = await takeSnapshot(this.client, vhost)
     const description = describeQueue(snapshot, details)
     const options = connectionWords(this.invocation.options)
-    const found = {...description, findings: withOptions(description.findings, options)}
-    const object = descriptionObject(found)
+    const found = {...description, findings: prependCommandFlags(description.findings, options)}
+    const object = queueDescriptionToJson(found)
     await this.printResultAs({
-      text: descriptionText(found, {...styleFor(this.io.stdout, true), bold: bold(this.io.stdout)}),
+      text: formatQueueDescription(found, {...createFindingStyle(this.io.stdout, true), bold: bold(this.io.stdout)}),
       object: fromJson(object),
       rows: [Object.entries(object).map(([name, value]) => [name, fromJson(value)])],
     })

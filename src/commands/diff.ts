@@ -6,15 +6,15 @@ import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {asExport} from '../operations/definitions/apply/undo.js'
-import {toWanted} from '../operations/definitions/load/reader.js'
-import {expectAccess} from '../operations/definitions/plan/access.js'
+import {toExport} from '../operations/definitions/apply/undo.js'
+import {toDesiredState} from '../operations/definitions/load/reader.js'
+import {assertAccess} from '../operations/definitions/plan/access.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
-import {readAll} from '../operations/definitions/plan/live_state.js'
-import {Only} from '../operations/definitions/plan/only.js'
-import {planResult} from '../operations/definitions/report/output.js'
-import {needsOf} from '../operations/definitions/report/report.js'
-import {listLeft} from '../operations/recreate/journal.js'
+import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
+import {ItemFilter} from '../operations/definitions/plan/only.js'
+import {renderPlan} from '../operations/definitions/report/output.js'
+import {listRequiredFlags} from '../operations/definitions/report/report.js'
+import {listUnfinishedItems} from '../operations/recreate/journal.js'
 
 export default class Diff extends BrokerCommand<typeof Diff> {
   static override isOwn = true
@@ -67,14 +67,18 @@ export default class Diff extends BrokerCommand<typeof Diff> {
   private async compare(): Promise<Comparison> {
     const {flags, client, askedVhost} = this
     const options = {context: this.context, vhost: askedVhost, defaultVhost: flags.vhost, overrides: flags.override}
-    if (flags.from === undefined) return Comparison.make(client, this.files, options, reachOf(flags))
+    if (flags.from === undefined) return Comparison.fromFiles(client, this.files, options, reachOf(flags))
     const other = connect(this.io, await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context), {
       idleMs: 0,
     })
     try {
-      const wanted = await toWanted(other.url, asExport('', await readAll(other, askedVhost)), options)
+      const wanted = await toDesiredState(
+        other.url,
+        toExport('', await fetchUserDefinedItems(other, askedVhost)),
+        options,
+      )
       const reach = {prune: true, pruneUsers: true, pruneVhosts: askedVhost === undefined}
-      return await Comparison.of(client, wanted, reach, new Only(flags.only))
+      return await Comparison.fromDesiredState(client, wanted, reach, new ItemFilter(flags.only))
     } finally {
       await other.close()
     }
@@ -89,18 +93,23 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     const comparison = await this.compare()
     const {changes, isPrunable} = comparison.plan
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
-    const [left] = await listLeft(client)
+    const [left] = await listUnfinishedItems(client)
     if (left)
       this.io.warn(
         `Note: a run that replaced '${left.name}' was interrupted. Nothing is lost: the next apply finishes it first.`,
       )
     await this.printResultAs(
-      planResult(this.io.stdout, comparison, flags.from === undefined ? needsOf(comparison.plan) : [], this.isQuiet),
+      renderPlan(
+        this.io.stdout,
+        comparison,
+        flags.from === undefined ? listRequiredFlags(comparison.plan) : [],
+        this.isQuiet,
+      ),
     )
     if (isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
       this.io.warn('Note: add --prune to see what is on the broker and not in the files.')
     if (changes.length > 0 && !this.wantsObject)
-      await expectAccess(client, changes).catch((error: Error) =>
+      await assertAccess(client, changes).catch((error: Error) =>
         this.io.warn(`Note: apply would fail: ${error.message}`),
       )
     if (flags['exit-code'] && changes.length > 0) throw new ToolError('', 'differs', {layout: 'bare'})

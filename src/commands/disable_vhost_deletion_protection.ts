@@ -16,6 +16,6 @@ export default class DisableVhostDeletionProtection extends ActionCommand<typeof
   }
 
   protected override async perform() {
-    await vhosts.protect(this.client, this.args.vhost, false)
+    await vhosts.setDeletionProtection(this.client, this.args.vhost, false)
   }
 }

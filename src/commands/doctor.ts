@@ -2,17 +2,22 @@ import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../cli/base/config.js'
 import {connectionWords} from '../cli/parser/connection_args.js'
 import {addLinks} from '../client/api/links.js'
-import {hasHiddenVhosts, takeSnapshot} from '../client/api/snapshot.js'
+import {hasInaccessibleVhosts, takeSnapshot} from '../client/api/snapshot.js'
 import {checkFile} from '../config/check.js'
 import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {ToolError} from '../lib/errors.js'
-import {Cluster} from '../operations/diagnostics/cluster.js'
-import {fromSentence, type Verdict} from '../operations/diagnostics/connectivity/check_results.js'
-import {examine} from '../operations/diagnostics/connectivity/examine.js'
-import {type Finding, findAll, withOptions} from '../operations/diagnostics/finding.js'
+import {ClusterView} from '../operations/diagnostics/cluster.js'
+import {type ConnectivityCheckResult, messageToResult} from '../operations/diagnostics/connectivity/check_results.js'
+import {checkEndpoint} from '../operations/diagnostics/connectivity/examine.js'
+import {type Finding, prependCommandFlags, runRules} from '../operations/diagnostics/finding.js'
 import {healthRules} from '../operations/diagnostics/health/index.js'
-import {findingObject, findingsText, sentenceOf, styleFor} from '../operations/diagnostics/text.js'
+import {
+  createFindingStyle,
+  findingToJson,
+  formatFindingSentence,
+  formatFindings,
+} from '../operations/diagnostics/text.js'
 import {mayBeInUse} from '../operations/messages/move/temporary.js'
 import {findInterrupted} from '../operations/recreate/interrupted.js'
 import {paint} from '../output/colors.js'
@@ -22,7 +27,7 @@ import type {Output} from '../output/io.js'
 import {cellForTerminal} from '../output/terminal.js'
 
 /** A check of an endpoint or, without one, of the configuration file. */
-interface Check extends Verdict {
+interface Check extends ConnectivityCheckResult {
   endpoint: string
 }
 
@@ -61,16 +66,18 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     await this.printResultAs({
       text: describeChecks(this.io.stdout, checks, this.flags.verbose) + this.describe(findings, failures.length === 0),
       object: fromJson({
-        checks: checks.map(({isRefusal: _, ...check}) => ({...check})),
-        findings: findings.map(findingObject),
+        checks: checks.map(({isAccessDenied: _, ...check}) => ({...check})),
+        findings: findings.map(findingToJson),
         hidden,
       }),
-      rows: [...checks.map(({isRefusal: _, ...row}) => row), ...findings.map(rowOf)].map((row) => Object.entries(row)),
+      rows: [...checks.map(({isAccessDenied: _, ...row}) => row), ...findings.map(rowOf)].map((row) =>
+        Object.entries(row),
+      ),
     })
     if (hidden.length > 0) this.io.warn(`Not looked at, since the user may not see them: ${hidden.join(', ')}.`)
     if (failures.length > 0) {
       const count = failures.length === 1 ? 'One check' : `${failures.length} checks`
-      const isRefused = failures.every(({isRefusal}) => isRefusal)
+      const isRefused = failures.every(({isAccessDenied}) => isAccessDenied)
       throw new ToolError(`${count} failed.`, isRefused ? 'noPermission' : 'unavailable')
     }
     if (findings.length > 0)
@@ -79,9 +86,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   private async examineAll(settings: Settings): Promise<Check[]> {
     const ofFile = await checkFile(await this.profiles({mayBeMissing: true}))
-    const checks: Check[] = ofFile.map(({message}) => ({endpoint: '', ...fromSentence('config', message)}))
+    const checks: Check[] = ofFile.map(({message}) => ({endpoint: '', ...messageToResult('config', message)}))
     for (const target of settings.targets) {
-      const verdicts = await examine(this.io, target, settings)
+      const verdicts = await checkEndpoint(this.io, target, settings)
       const endpoint = `${target.url.origin}${target.url.pathname.replace(/\/$/, '')}`
       checks.push(...verdicts.map((verdict) => ({endpoint, ...verdict})))
     }
@@ -94,13 +101,13 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     try {
       const {vhost} = this.flags
       const now = await addLinks(client, await takeSnapshot(client, vhost), vhost)
-      const findings = findAll(healthRules, new Cluster(now))
+      const findings = runRules(healthRules, new ClusterView(now))
       // Another rmqctl may be moving messages at this moment.
       const lasting = findings.filter(({objects}) => !objects.every(({name}) => mayBeInUse(name)))
-      const isPartial = vhost === undefined && (await hasHiddenVhosts(client, now))
+      const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, now))
       // What an interrupted run has left may be the cause of the rest.
       return {
-        findings: withOptions(
+        findings: prependCommandFlags(
           [...(await findInterrupted(client, now, vhost)), ...lasting],
           connectionWords(this.invocation.options),
         ),
@@ -113,16 +120,16 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   private describe(findings: readonly Finding[], isExamined: boolean): string {
     if (findings.length === 0) return isExamined ? 'No problems found.\n' : ''
-    return findingsText(findings, styleFor(this.io.stdout, this.flags.verbose))
+    return formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
   }
 }
 
-const rowOf = (finding: Finding): Record<keyof Omit<Check, 'isRefusal'>, string> => ({
+const rowOf = (finding: Finding): Record<keyof Omit<Check, 'isAccessDenied'>, string> => ({
   endpoint: '',
   check: finding.rule,
   verdict: finding.level,
-  detail: sentenceOf(finding),
-  next: String(findingObject(finding).command ?? ''),
+  detail: formatFindingSentence(finding),
+  next: String(findingToJson(finding).command ?? ''),
 })
 
 /** For people: a line for each check, below the endpoint that it is about. */

@@ -8,9 +8,9 @@ import {vhost} from '../cli/parser/flags.js'
 import {VhostNotFound} from '../client/api/broker_errors.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {ToolError} from '../lib/errors.js'
-import {definitionsText} from '../operations/definitions/export/definitions_text.js'
+import {serializeDefinitions} from '../operations/definitions/export/definitions_text.js'
 import {dump} from '../operations/definitions/export/dump.js'
-import {nameIn} from '../operations/definitions/load/naming.js'
+import {describeItem} from '../operations/definitions/load/naming.js'
 
 export default class Dump extends BrokerCommand<typeof Dump> {
   static override isOwn = true
@@ -51,12 +51,12 @@ export default class Dump extends BrokerCommand<typeof Dump> {
     const only = this.askedVhost
     if (only !== undefined && !(await vhosts.exists(this.client, only))) throw new VhostNotFound(only)
     const isJson = this.formatterName === 'json' || /\.json$/i.test(file)
-    const {definitions, leftOut} = await dump(this.client, only)
-    const text = await definitionsText(definitions, isJson)
+    const {definitions, omitted} = await dump(this.client, only)
+    const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
     else if (!this.rehearsal) await writeText(this.context, file, text)
-    const names = leftOut.slice(0, 5).map(nameIn)
-    const more = leftOut.length > names.length ? [`${leftOut.length - names.length} more`] : []
+    const names = omitted.slice(0, 5).map(describeItem)
+    const more = omitted.length > names.length ? [`${omitted.length - names.length} more`] : []
     if (names.length > 0)
       this.io.warn(
         `Note: the file lacks what deletes itself, and the bindings to it, since clients create it: ${[...names, ...more].join(', ')}.`,

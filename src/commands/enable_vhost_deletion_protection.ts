@@ -16,6 +16,6 @@ export default class EnableVhostDeletionProtection extends ActionCommand<typeof 
   }
 
   protected override async perform() {
-    await vhosts.protect(this.client, this.args.vhost, true)
+    await vhosts.setDeletionProtection(this.client, this.args.vhost, true)
   }
 }

@@ -46,5 +46,5 @@ export default class FederationStatus extends NodeCommand<typeof FederationStatu
   }
 }
 
-const getSortKey = ({vhost, type, queue, exchange, upstream, id}: federation.Link) =>
+const getSortKey = ({vhost, type, queue, exchange, upstream, id}: federation.FederationLink) =>
   [vhost, type, queue ?? exchange, upstream, id].join('\0')

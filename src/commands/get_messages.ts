@@ -7,7 +7,7 @@ import {QueueNotFound} from '../client/api/broker_errors.js'
 import * as messages from '../client/api/messages.js'
 import * as queues from '../client/api/queues.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {withdraw} from '../operations/messages/backup/backup.js'
+import {backUpMessages} from '../operations/messages/backup/backup.js'
 import {requeuesAtTail} from '../operations/messages/backup/requeue_order.js'
 import {assertDeadLettersArrive} from '../operations/messages/move/capacity.js'
 import {fromJson} from '../output/columns.js'
@@ -64,14 +64,14 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     const name = this.args.queue
     const members = ['type', 'arguments', 'effective_policy_definition']
     const queue = await queues.get(this.client, vhost, name, members).catch(async (error) => {
-      throw error instanceof QueueNotFound ? await queues.missingHere(this.client, vhost, name) : error
+      throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(this.client, vhost, name) : error
     })
     if (queue.type === 'stream')
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
     if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, {...queue, name})
     const fate = remove ? 'remove' : reject ? 'reject' : 'keep'
     if (fate !== 'keep' && !this.rehearsal) return this.take(queue, fate)
-    const found = await messages.get(this.client, {vhost, name}, {count, fate, truncate})
+    const found = await messages.get(this.client, {vhost, name}, {count, ackMode: fate, truncate})
     await this.show(found)
     const left = fate === 'keep' ? await looksLeft(this.client, queue, found) : undefined
     if (left !== undefined && left < 6)
@@ -83,7 +83,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
   /** `take` says what was taken. */
   protected override reportInterruption() {}
 
-  private async show(found: readonly messages.Received[]): Promise<void> {
+  private async show(found: readonly messages.ReceivedMessage[]): Promise<void> {
     const separator = this.printed === 0 ? '' : '\n'
     if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), payloadBytes(found)]))
     else if (this.isText && found.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
@@ -103,9 +103,9 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
   private async take(queue: queues.Queue, fate: 'remove' | 'reject'): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = raw || this.isText ? 'text' : this.formatterName
-    await withdraw(this.client, this.context, {
-      ...{vhost, name: this.args.queue, count, fate},
-      isInParts: ['text', 'table', 'json_stream'].includes(format),
+    await backUpMessages(this.client, this.context, {
+      ...{vhost, name: this.args.queue, count, ackMode: fate},
+      isChunked: ['text', 'table', 'json_stream'].includes(format),
       isBackup: fate === 'remove' && format.startsWith('json') && !isLossy,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
       print: (found) => this.show(found),

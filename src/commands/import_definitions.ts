@@ -56,7 +56,7 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
   protected override async work() {
     const wanted = this.chosen(await parseDefinitions(await readText(this.io, this.args.file_path)))
     this.size = Object.values(wanted).flat().length
-    const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.areImported(this.client, wanted))
+    const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, wanted))
     // The import may change the caller's password, so what the output needs is requested before it.
     await this.prefetchNode()
     const sentence = isUnchanged || this.wantsObject || this.isQuiet ? undefined : await this.sentence()
@@ -78,7 +78,7 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
 
   /** The original's words, although over HTTP the import has already finished. */
   private async sentence() {
-    const advice = (await overview.majorRelease(this.client)) < 4 ? '' : ' Watch target node logs for completion.'
+    const advice = (await overview.getMajorVersion(this.client)) < 4 ? '' : ' Watch target node logs for completion.'
     return `Successfully started definition import. This process is asynchronous and can take some time.${advice}`
   }
 }

@@ -6,7 +6,7 @@ import {fields, toRow} from '../output/columns.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
 const counts = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'] as const
-const columns = fields<attempts.Attempts>()('remote_address', 'username', ...counts)
+const columns = fields<attempts.AuthAttemptCounts>()('remote_address', 'username', ...counts)
 
 export default class ListNodeAuthAttemptStats extends NodeCommand<typeof ListNodeAuthAttemptStats> {
   static override summary = 'Show how many login attempts on the node succeeded and failed'

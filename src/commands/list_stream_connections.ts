@@ -3,7 +3,7 @@ import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin
 import {connectionColumns} from '../cli/views/connections.js'
 import type {Connection} from '../client/api/connections.js'
 import * as streams from '../client/api/streams.js'
-import {isSince} from '../client/api/versions.js'
+import {isBrokerAtLeast} from '../client/api/versions.js'
 import {byNumbers} from '../lib/byte_order.js'
 import {type Columns, column, fields, shownAs} from '../output/columns.js'
 import type {FormatterName} from '../output/formatters/index.js'
@@ -45,7 +45,7 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
 
   protected override async chooseColumns(asked?: string[]) {
     const names = await choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
-    if (!this.flags.verbose || !(await isSince(this.client, '4.3.1'))) return names
+    if (!this.flags.verbose || !(await isBrokerAtLeast(this.client, '4.3.1'))) return names
     return names.toSpliced(names.indexOf('peer_cert_subject') + 1, 0, 'peer_cert_serial_number')
   }
 

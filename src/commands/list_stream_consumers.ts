@@ -8,7 +8,7 @@ import type {Row} from '../lib/erlang/term.js'
 import {type Columns, column, fields, fromAtoms} from '../output/columns.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
-type Consumer = streams.Consumer
+type Consumer = streams.StreamConsumer
 
 const both = ['subscription_id', 'stream', 'messages_consumed', 'offset', 'offset_lag', 'credits']
 const old = ['connection_pid', ...both, 'properties']

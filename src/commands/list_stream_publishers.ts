@@ -8,7 +8,7 @@ import type {Row} from '../lib/erlang/term.js'
 import {type Columns, column, fields} from '../output/columns.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
-type Publisher = streams.Publisher
+type Publisher = streams.StreamPublisher
 
 const all = ['publisher_id', 'stream', 'reference', 'messages_published', 'messages_confirmed', 'messages_errored']
 const old = ['connection_pid', ...all]

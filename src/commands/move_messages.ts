@@ -6,11 +6,16 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import type {Settings} from '../config/resolve.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {countWanted} from '../operations/messages/move/counts.js'
-import {move} from '../operations/messages/move/move.js'
-import {resultOf} from '../operations/messages/move/result.js'
-import {through} from '../operations/messages/move/route.js'
-import {expectNoReturns, openExchange, openQueue, sourceOf} from '../operations/messages/move/source_destination.js'
+import {fetchMovableCount} from '../operations/messages/move/counts.js'
+import {moveMessages} from '../operations/messages/move/move.js'
+import {summarizeMove} from '../operations/messages/move/result.js'
+import {withRouteCleanup} from '../operations/messages/move/route.js'
+import {
+  assertRequeueIsSafe,
+  fetchMoveSource,
+  openExchangeDestination,
+  openQueueDestination,
+} from '../operations/messages/move/source_destination.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   static override isOwn = true
@@ -59,23 +64,23 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost && !toExchange)
       throw new UsageError('the source and the destination are the same queue')
-    const source = await sourceOf(this.client, {vhost, name})
-    const ready = await countWanted(this.client, source)
+    const source = await fetchMoveSource(this.client, {vhost, name})
+    const ready = await fetchMovableCount(this.client, source)
     const total = Math.min(ready, wanted)
-    if (source.isFragile && total < ready && !isLossAllowed)
+    if (source.mayDropOnRequeue && total < ready && !isLossAllowed)
       throw new ToolError(
         `nothing was moved: messages of '${name}' have been delivered so often that the broker may drop those behind the first ${total}. Move all, without --count, or add --allow-data-loss.`,
         'differs',
       )
     const place = {vhost: toVhost, name: to}
     return withCancellation(this.context, this.settings as Settings, async (client, cancellation) => {
-      const open = toExchange ? openExchange : openQueue
+      const open = toExchange ? openExchangeDestination : openQueueDestination
       const destination = await open(client, place, source, total, isLossAllowed)
-      const result = await through(destination.route, async () => {
-        if (!isLossAllowed) expectNoReturns(source, destination)
-        return move(client, this.io, {source, ...destination, total, signal: cancellation.signal})
+      const result = await withRouteCleanup(destination.route, async () => {
+        if (!isLossAllowed) assertRequeueIsSafe(source, destination)
+        return moveMessages(client, this.io, {source, ...destination, total, signal: cancellation.signal})
       })
-      return resultOf(client, {result, source, total, cancellation, destination})
+      return summarizeMove(client, {result, source, total, cancellation, destination})
     })
   }
 }

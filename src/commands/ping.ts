@@ -32,7 +32,7 @@ export default class Ping extends BrokerCommand<typeof Ping> {
 
   protected override async work() {
     const {node} = this.settings ?? {}
-    if (node) await nodes.expectRunning(this.client, node.name)
+    if (node) await nodes.assertRunning(this.client, node.name)
     await this.printValue('Ping succeeded')
   }
 

@@ -7,7 +7,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import * as messages from '../client/api/messages.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {counted} from '../lib/text.js'
-import {Restoration} from '../operations/messages/backup/restore.js'
+import {MessageRestorer} from '../operations/messages/backup/restore.js'
 
 export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
   static override isOwn = true
@@ -83,7 +83,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
 
   protected override async perform() {
     const {vhost} = this.flags
-    const restoration = new Restoration(this.client, vhost, this.flags['allow-data-loss'])
+    const restoration = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
     const release = this.context.shutdown.addHook(() => {
       const doubt = this.client.changes.underWay.size > 0 ? ' The next one may have been published too.' : ''
       this.io.error(`Interrupted: ${this.done}.${doubt}`)

@@ -3,7 +3,7 @@ import {countedQueues, lossFlags} from '../cli/base/counted_queues.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
-import {objectNotFound, QueueNotFound} from '../client/api/broker_errors.js'
+import {objectNotFoundError, QueueNotFound} from '../client/api/broker_errors.js'
 import * as overview from '../client/api/overview.js'
 import {isAvailable, QueueUnavailable} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
@@ -49,8 +49,8 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
     try {
       await queues.purge(this.client, this.flags.vhost, this.args.queue)
     } catch (error) {
-      if (!(error instanceof QueueNotFound) || (await overview.majorRelease(this.client)) < 4) throw error
-      throw objectNotFound()
+      if (!(error instanceof QueueNotFound) || (await overview.getMajorVersion(this.client)) < 4) throw error
+      throw objectNotFoundError()
     }
   }
 }

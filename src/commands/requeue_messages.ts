@@ -5,10 +5,10 @@ import {BrokerCommand} from '../cli/base/broker.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import type {Settings} from '../config/resolve.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
-import {countWanted} from '../operations/messages/move/counts.js'
-import {describe, requeue} from '../operations/messages/move/requeue.js'
-import {resultOf} from '../operations/messages/move/result.js'
-import {sourceOf} from '../operations/messages/move/source_destination.js'
+import {fetchMovableCount} from '../operations/messages/move/counts.js'
+import {formatRequeueResult, requeueDeadLetters} from '../operations/messages/move/requeue.js'
+import {summarizeMove} from '../operations/messages/move/result.js'
+import {fetchMoveSource} from '../operations/messages/move/source_destination.js'
 
 export default class RequeueMessages extends BrokerCommand<typeof RequeueMessages> {
   static override isOwn = true
@@ -34,14 +34,15 @@ export default class RequeueMessages extends BrokerCommand<typeof RequeueMessage
   }
 
   protected override async work() {
-    const source = await sourceOf(this.client, {vhost: this.flags.vhost, name: this.args.queue})
-    const total = await countWanted(this.client, source, this.flags.count)
+    const source = await fetchMoveSource(this.client, {vhost: this.flags.vhost, name: this.args.queue})
+    const total = await fetchMovableCount(this.client, source, this.flags.count)
     await withCancellation(this.context, this.settings as Settings, async (client, cancellation) => {
-      const {result, given} = await requeue(client, this.io, source, {total, signal: cancellation.signal})
-      if (given) await this.printResultAs(describe(source, given, this.flags.count && total))
+      const {result, given} = await requeueDeadLetters(client, this.io, source, {total, signal: cancellation.signal})
+      if (given) await this.printResultAs(formatRequeueResult(source, given, this.flags.count && total))
       if (given?.get(source.name)) this.io.warn('What stayed comes from no queue that sends its dead letters here.')
-      if (!given && !result.wasLost) this.io.warn('The broker does not tell where they went: list_queues shows it.')
-      await resultOf(client, {result, source, total, cancellation})
+      if (!given && !result.wasDisrupted)
+        this.io.warn('The broker does not tell where they went: list_queues shows it.')
+      await summarizeMove(client, {result, source, total, cancellation})
     })
   }
 }

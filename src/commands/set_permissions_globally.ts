@@ -23,6 +23,6 @@ export default class SetPermissionsGlobally extends ActionCommand<typeof SetPerm
 
   protected override async perform() {
     const {username, ...patterns} = this.args
-    await permissions.setEverywhere(this.client, username, patterns)
+    await permissions.setGlobally(this.client, username, patterns)
   }
 }

@@ -22,6 +22,6 @@ export default class SetUserLimits extends ActionCommand<typeof SetUserLimits> {
 
   protected override async perform() {
     const definition = await parseObjectArgument(this.client, this.io, this.args.definition, 'The definition of limits')
-    await limits.setUser(this.client, this.args.username, definition)
+    await limits.setForUser(this.client, this.args.username, definition)
   }
 }

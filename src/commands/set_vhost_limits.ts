@@ -25,6 +25,6 @@ export default class SetVhostLimits extends ActionCommand<typeof SetVhostLimits>
 
   protected override async perform() {
     const definition = await parseObjectArgument(this.client, this.io, this.args.definition, 'The definition of limits')
-    await limits.setVhost(this.client, this.flags.vhost, definition)
+    await limits.setForVhost(this.client, this.flags.vhost, definition)
   }
 }

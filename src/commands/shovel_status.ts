@@ -27,7 +27,7 @@ export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
   protected override async work() {
     const all = await shovels.list(this.client)
     // Up to 3.x the original lists only the shovels of the node itself.
-    const isOld = all.length > 0 && (await overview.majorRelease(this.client)) < 4
+    const isOld = all.length > 0 && (await overview.getMajorVersion(this.client)) < 4
     const own = isOld ? all.filter(({node}) => node === this.flags.node) : all
     await this.noteHidden()
     const {askedVhost} = this
@@ -40,7 +40,7 @@ export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
   private async noteHidden() {
     const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) return this.io.warn(permissionNote(user.name, 'shovels'))
-    const hidden = await shovels.hiddenVhosts(this.client)
+    const hidden = await shovels.listInaccessibleVhosts(this.client)
     if (hidden.length === 0) return
     const names = hidden.map((vhost) => `'${vhost}'`).join(', ')
     this.io.warn(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)

@@ -53,7 +53,7 @@ export default class Status extends NodeCommand<typeof Status> {
 
   private async release() {
     await this.prepare()
-    return overview.majorRelease(this.client)
+    return overview.getMajorVersion(this.client)
   }
 
   private unknownUnit(known: string) {

@@ -7,15 +7,25 @@ import {connect} from '../config/connect.js'
 import type {Settings} from '../config/resolve.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
-import {exchangeSource, expectTraceable, tracedSource} from '../operations/messages/trace/sources.js'
-import {endTracing, expectTracing, lasting, temporary} from '../operations/messages/trace/switch.js'
-import {Tap} from '../operations/messages/trace/tap.js'
-import {lineOf, type Passing, passingExchange, passingOf} from '../operations/messages/trace/trace_event.js'
+import {assertTraceTargetsExist, resolveExchangeSource, toFirehoseSource} from '../operations/messages/trace/sources.js'
+import {
+  autoDisableTapPrefix,
+  disableTracingIfUnused,
+  ensureTracing,
+  tapPrefix,
+} from '../operations/messages/trace/switch.js'
+import {TapQueue} from '../operations/messages/trace/tap.js'
+import {
+  formatTraceEvent,
+  parseExchangeMessage,
+  parseFirehoseMessage,
+  type TraceEvent,
+} from '../operations/messages/trace/trace_event.js'
 
 const pollMs = 250
 
 /** Whether a message is not delivered to another rmqctl that follows messages. */
-const isForeign = ({event, queues = []}: Passing) => event === 'published' || !queues[0]?.startsWith(lasting)
+const isForeign = ({event, queues = []}: TraceEvent) => event === 'published' || !queues[0]?.startsWith(tapPrefix)
 
 export default class TraceTail extends BrokerCommand<typeof TraceTail> {
   static override isOwn = true
@@ -67,16 +77,18 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
 
   protected override async work() {
     const {vhost, exchange, enable} = this.flags
-    if (exchange === undefined) await expectTraceable(this.client, vhost, this.flags)
+    if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
     const source =
-      exchange === undefined ? tracedSource(this.flags) : await exchangeSource(this.client, vhost, exchange)
+      exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
     const {timeout, ...endless} = this.settings as Settings
     const client = connect(this.io, endless)
-    const prefix = exchange === undefined ? await expectTracing(client, vhost, enable) : lasting
-    const tap = new Tap(client, vhost, prefix)
+    const prefix = exchange === undefined ? await ensureTracing(client, vhost, enable) : tapPrefix
+    const tap = new TapQueue(client, vhost, prefix)
     let closing: Promise<void> | undefined
     const close = () => {
-      closing ??= tap.close().then(() => (prefix === temporary ? endTracing(client, vhost) : undefined))
+      closing ??= tap
+        .close()
+        .then(() => (prefix === autoDisableTapPrefix ? disableTracingIfUnused(client, vhost) : undefined))
       return closing
     }
     const stopWatching = this.context.shutdown.addHook(close)
@@ -95,16 +107,16 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
     }
   }
 
-  private async follow(tap: Tap, isOver: () => boolean, timeout = Number.POSITIVE_INFINITY) {
+  private async follow(tap: TapQueue, isOver: () => boolean, timeout = Number.POSITIVE_INFINITY) {
     const {count = Number.POSITIVE_INFINITY, exchange, formatter = 'string'} = this.flags
-    const read = exchange === undefined ? passingOf : passingExchange
+    const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
     const deadline = Date.now() + timeout * 1000
     for (let left = count; left > 0 && !isOver(); ) {
-      const found = await tap.take(Math.min(left, 100))
+      const found = await tap.fetchMessages(Math.min(left, 100))
       if (this.rehearsal) return
       const passing = found.map(read).filter(isForeign)
       for (const message of passing)
-        this.io.log(formatter.toLowerCase() === 'string' ? lineOf(message) : `${await stringify(message)}`)
+        this.io.log(formatter.toLowerCase() === 'string' ? formatTraceEvent(message) : `${await stringify(message)}`)
       left -= passing.length
       if (found.length === 0 && Date.now() > deadline) {
         if (left === Number.POSITIVE_INFINITY) return

@@ -2,8 +2,8 @@ import {LocalCommand} from '../cli/base/local.js'
 import {files, overrideFlag} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {counted} from '../lib/text.js'
-import {readWanted} from '../operations/definitions/load/reader.js'
-import {notesOnMissing} from '../operations/definitions/plan/dependencies.js'
+import {loadDesiredState} from '../operations/definitions/load/reader.js'
+import {describeMissingDependencies} from '../operations/definitions/plan/dependencies.js'
 
 export default class Validate extends LocalCommand<typeof Validate> {
   static override isOwn = true
@@ -18,15 +18,15 @@ export default class Validate extends LocalCommand<typeof Validate> {
   static override flags = {...vhost, ...overrideFlag}
 
   protected override async work() {
-    const wanted = await readWanted(this.args.file as unknown as string[], {
+    const wanted = await loadDesiredState(this.args.file as unknown as string[], {
       context: this.context,
       vhost: this.flags.vhost,
       defaultVhost: '/',
       overrides: this.flags.override,
-      isCheck: true,
+      isValidationOnly: true,
     })
-    const {listed, absent, notes} = wanted
-    for (const each of [...notes, ...(await notesOnMissing(wanted))]) this.io.warn(`Note: ${each}.`)
-    await this.printValue(`The files are valid: ${counted(listed.size + absent.size, 'object')}.`)
+    const {present, absent, notes} = wanted
+    for (const each of [...notes, ...(await describeMissingDependencies(wanted))]) this.io.warn(`Note: ${each}.`)
+    await this.printValue(`The files are valid: ${counted(present.size + absent.size, 'object')}.`)
   }
 }

@@ -1,4 +1,4 @@
-import type {Received} from '../../src/client/api/messages.js'
+import type {ReceivedMessage} from '../../src/client/api/messages.js'
 import {management, notFound} from './management.js'
 
 type Fields = Record<string, unknown>
@@ -251,7 +251,7 @@ export class FakeBroker {
     const queue = this.queues.get(name)
     if (!queue) return [404, notFound]
     const found = queue.messages.slice(0, Number(count)).map(
-      ({payload}, index): Omit<Received, 'queue'> => ({
+      ({payload}, index): Omit<ReceivedMessage, 'queue'> => ({
         ...{exchange: '', routing_key: name, properties: [], redelivered: false},
         ...{payload, payload_encoding: 'string', payload_bytes: payload.length},
         message_count: queue.messages.length - index - 1,

@@ -2,7 +2,7 @@ import {isDeepStrictEqual} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {effectivePolicy} from '../../src/client/api/effective_policy.js'
+import {resolveEffectivePolicy} from '../../src/client/api/effective_policy.js'
 import type {NamedPolicy} from '../../src/client/api/policies.js'
 import {fromPcre} from '../../src/lib/erlang/pcre.js'
 import {api} from '../helpers/broker/api.js'
@@ -105,7 +105,11 @@ describe('the effective policy is that of the broker', () => {
       const {rabbitmq_version: release} = (await api(broker, 'GET', '/overview')).body
       const computed = types.map((type) => {
         const target = {queue: nameOf(type), type}
-        const {policy, operatorPolicy, definition} = effectivePolicy(target, {policies, operatorPolicies, release})
+        const {policy, operatorPolicy, definition} = resolveEffectivePolicy(target, {
+          policies,
+          operatorPolicies,
+          version: release,
+        })
         return [type, policy?.name ?? null, operatorPolicy?.name ?? null, definition]
       })
       // The API gets to know the policies of quorum queues and streams after some seconds.

@@ -2,7 +2,7 @@ import {expect, inject, it} from 'vitest'
 
 import {queue} from '../../src/operations/definitions/kinds/index.js'
 import {policySettings, queueArguments} from '../../src/operations/definitions/kinds/known_settings.js'
-import {violationsOf} from '../../src/operations/definitions/load/schema.js'
+import {findSchemaViolations} from '../../src/operations/definitions/load/schema.js'
 import {api} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
@@ -11,7 +11,7 @@ const values = [-1, 0, 1, 255, 256, 3_000_000_001, 1.5, '', '5', 'x', '7D', '7d'
 // RabbitMQ 3.10.8 never answers if this is no string.
 const isAnswered = (name: string) => inject('release') !== '3.10.8' || !name.endsWith('queue-master-locator')
 
-const isWrong = (definitions: object) => violationsOf(definitions as never).length > 0
+const isWrong = (definitions: object) => findSchemaViolations(definitions as never).length > 0
 
 it('validate refuses no setting of a policy that the broker takes', async () => {
   const takenOf = async (name: string) => {
@@ -70,7 +70,7 @@ it('validate refuses no argument for a type of queue that the broker takes', asy
     const own = {'x-queue-type': type, ...(valid[name] ?? {[name]: 1})}
     const {status} = await api(broker, 'PUT', `/queues/%2F/${type}${name}`, {durable: true, arguments: own})
     if (status < 300) await api(broker, 'DELETE', `/queues/%2F/${type}${name}`)
-    const isRefused = queue.contradiction?.({name, arguments: own} as never, false) !== undefined
+    const isRefused = queue.findContradiction?.({name, arguments: own} as never, false) !== undefined
     return isRefused && status < 300 ? [`${type} ${name}`] : []
   }
   const names = Object.keys(queueArguments).filter((name) => name !== 'x-queue-type')

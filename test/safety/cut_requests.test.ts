@@ -1,6 +1,6 @@
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {holderOf} from '../../src/operations/recreate/item.js'
+import {temporaryObjectName} from '../../src/operations/recreate/item.js'
 import {api} from '../helpers/broker/api.js'
 import {Gate} from '../helpers/gate.js'
 import {drain, fill} from '../helpers/live/filled_queue.js'
@@ -62,7 +62,7 @@ describe('an exchange whose deletion was interrupted', () => {
   it('does not stop convert_queues, if it is one of its own', async () => {
     await send('PUT', '/queues/marked/jobs', {durable: true})
     await fill(broker, 'marked', 'jobs', 2)
-    for (const way of ['out', 'back']) await mark(`${holderOf({kind: 'queue', name: 'jobs'})}-${way}`)
+    for (const way of ['out', 'back']) await mark(`${temporaryObjectName({kind: 'queue', name: 'jobs'})}-${way}`)
     await expect.poll(() => send('GET', '/vhosts/marked/channels'), {timeout: 30_000}).toEqual([])
     expect(await rmqctl('convert_queues', 'jobs')).toMatchObject({exitCode: 0})
     expect((await send('GET', '/queues/marked/jobs')).type).toBe('quorum')

@@ -8,8 +8,8 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {HttpClient} from '../../src/client/http/client.js'
 import {inParallel} from '../../src/lib/parallel.js'
-import {Job} from '../../src/operations/recreate/journal.js'
-import {removeRemains} from '../../src/operations/recreate/orphaned_queue.js'
+import {ReplacementRun} from '../../src/operations/recreate/journal.js'
+import {removeOrphanedQueue} from '../../src/operations/recreate/orphaned_queue.js'
 import {api} from '../helpers/broker/api.js'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
 import {testContext} from '../helpers/context.js'
@@ -270,7 +270,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     for (const name of young) await send('PUT', `/queues/halves/${name}`, JSON.parse(body))
     await fill(broker, 'halves', 'full', 3)
     const client = HttpClient.connect(settings(broker.url, {password: broker.password}))
-    await inParallel([...young, ...halves], (queue) => removeRemains(client, 'halves', {action: 'create', queue}))
+    await inParallel([...young, ...halves], (queue) => removeOrphanedQueue(client, 'halves', {action: 'create', queue}))
     await client.close()
     // rmqctl has read the first message, which 3.13 requeues at the tail of a queue without a delivery limit.
     const isRotated = since('3.13') && !since('4.0')
@@ -291,10 +291,9 @@ describe('apply --replace', {timeout: 600_000}, () => {
       await sleep(1000)
     }
     const clients = [1, 2].map(() => HttpClient.connect(settings(broker.url, {password: broker.password})))
-    expect(await Promise.all(clients.map((client) => Job.finishLeft(client, testContext().io, finish)))).toEqual([
-      true,
-      true,
-    ])
+    expect(
+      await Promise.all(clients.map((client) => ReplacementRun.recoverInterrupted(client, testContext().io, finish))),
+    ).toEqual([true, true])
     await Promise.all(clients.map((client) => client.close()))
     expect(finished).toBe(1)
     expect(await send('GET', '/queues/%2F?columns=name')).toEqual([])

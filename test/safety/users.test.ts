@@ -4,8 +4,8 @@ import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 import {HttpClient} from '../../src/client/http/client.js'
 import {resolveSettings} from '../../src/config/resolve.js'
-import {describeTarget} from '../../src/operations/migrate/clusters.js'
-import {translate} from '../../src/operations/migrate/definitions.js'
+import {fetchMigrationTarget} from '../../src/operations/migrate/clusters.js'
+import {translateDefinitions} from '../../src/operations/migrate/definitions.js'
 import {api} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
 import {testContext} from '../helpers/context.js'
@@ -115,9 +115,9 @@ describe('if the API does not list password hashes', () => {
     )
     onTestFinished(client.close)
     const {password_hash: hash} = await getAlice()
-    const target = await describeTarget(client)
+    const target = await fetchMigrationTarget(client)
     expect(target.users.get('alice')).toBe(hash)
-    const {definitions} = await translate(client, {...target, users: new Map()})
+    const {definitions} = await translateDefinitions(client, {...target, users: new Map()})
     expect(definitions.users).toContainEqual(expect.objectContaining({name: 'alice', password_hash: hash}))
   })
 })

@@ -53,7 +53,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   /** @throws NodeNotRunning */
   protected expectNode(node: string): Promise<void> {
-    return nodes.expectRunning(this.client, node)
+    return nodes.assertRunning(this.client, node)
   }
 
   override async run(): Promise<void> {

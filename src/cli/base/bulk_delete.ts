@@ -1,4 +1,4 @@
-import {isGone} from '../../client/api/broker_errors.js'
+import {isNotFound} from '../../client/api/broker_errors.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {inParallel} from '../../lib/parallel.js'
 
@@ -72,7 +72,7 @@ async function decide<R>(name: string, {names, selected}: Look<R>, steps: Steps<
     return {result: 'done'}
   } catch (error) {
     if (error instanceof LeftAlone) return {result: 'skipped', reason: error.message}
-    return isGone(error) ? {result: 'done'} : failure(error)
+    return isNotFound(error) ? {result: 'done'} : failure(error)
   }
 }
 

@@ -42,7 +42,7 @@ export const countedQueues = (
     return [...holding(filled, amount(total, 'message')), ...holding(unknown, describeMessages('unknown'))].join(' ')
   },
   findObjection(items) {
-    const old = items.filter(queues.hasOldCounts).length
+    const old = items.filter(queues.hasStaleCounts).length
     if (isLossAllowed || old === 0 || !selection?.conditions.some(sparesUsed)) return undefined
     const which = old === 1 ? 'One is a quorum queue or a stream' : `${old} are quorum queues or streams`
     return `${which}, and may hold more by now than the broker says. Add --allow-data-loss to include them, or --where type=classic to leave them out.`

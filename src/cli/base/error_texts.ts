@@ -57,8 +57,8 @@ export const missingPassword = (exit: Exit) =>
 export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
   const usageError = (text: string) => new ToolError(text, 'usage', {layout: 'block'})
   if (error instanceof QueueNotFound)
-    return (await releases.isSince(client, '4.1')) ? usageError('No such queue was found') : error
+    return (await releases.isBrokerAtLeast(client, '4.1')) ? usageError('No such queue was found') : error
   if (!(error instanceof AmqpError && error.code === 'precondition_failed')) return error
-  if ((await overview.majorRelease(client)) >= 4) return error
+  if ((await overview.getMajorVersion(client)) >= 4) return error
   return usageError(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty')
 }

@@ -31,7 +31,7 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   if (!(error instanceof BrokerError)) return error
   const worded = await toOriginalText(error, context)
   const isMisspelt = error instanceof VhostNotFound && client && context.stderr.isInteractive && !context.wantsObject
-  return isMisspelt ? vhosts.withSimilarName(client, error.subject, worded) : worded
+  return isMisspelt ? vhosts.withNameSuggestion(client, error.subject, worded) : worded
 }
 
 const isTimeout = (error: Error) => error instanceof TimedOut && error.limit === 'deadline'

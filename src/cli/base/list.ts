@@ -229,7 +229,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
     const vhosts = await import('../../client/api/vhosts.js')
     if (await vhosts.exists(this.client, this.askedVhost)) return undefined
     const error = await vhosts.explainNotFound(this.client, this.askedVhost)
-    return (await vhosts.withSimilarName(this.client, this.askedVhost, error)).message
+    return (await vhosts.withNameSuggestion(this.client, this.askedVhost, error)).message
   }
 
   /** An empty list may be wrong, since the API hides items that the user may not see. */
@@ -238,7 +238,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
     this.hint = isForPeople ? await this.findHint(needs) : undefined
     if (this.hint !== undefined) return
     const user = await session.whoami(this.client)
-    if (!session.seesAll(user)) this.io.warn(`Note: the list holds only what user '${user.name}' may see.`)
+    if (!session.canMonitor(user)) this.io.warn(`Note: the list holds only what user '${user.name}' may see.`)
   }
 
   /** Tells people why a list is empty: they may see nothing, or look in the wrong virtual host. */

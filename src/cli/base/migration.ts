@@ -6,12 +6,12 @@ import type {Settings} from '../../config/resolve.js'
 import {UsageError} from '../../lib/errors.js'
 import {listed} from '../../lib/text.js'
 import {vhost as vhosts} from '../../operations/definitions/kinds/index.js'
-import {fullNameIn} from '../../operations/definitions/load/naming.js'
-import {toWanted} from '../../operations/definitions/load/reader.js'
+import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
+import {toDesiredState} from '../../operations/definitions/load/reader.js'
 import {Comparison} from '../../operations/definitions/plan/comparison.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
-import {describeTarget, OldCluster} from '../../operations/migrate/clusters.js'
-import {translate} from '../../operations/migrate/definitions.js'
+import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/clusters.js'
+import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {vhost} from '../parser/flags.js'
 import {PlanCommand} from './plan.js'
 
@@ -76,15 +76,15 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
   /** All virtual hosts, unless --vhost names one. What the new cluster has already may belong to somebody else, and stays. */
   protected override async compare() {
     const {'queue-type': type} = this.sides
-    const target = await describeTarget(this.client, type)
-    const {definitions, notes} = await translate(this.old.client, target, this.askedVhost)
-    const wanted = await toWanted(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
+    const target = await fetchMigrationTarget(this.client, type)
+    const {definitions, notes} = await translateDefinitions(this.old.client, target, this.askedVhost)
+    const wanted = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const leaves = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
-    const comparison = await Comparison.of(this.client, {...wanted, notes}, {leaves})
-    for (const change of comparison.left) notes.push(stayingNote(change))
+    const comparison = await Comparison.fromDesiredState(this.client, {...wanted, notes}, {isExcluded: leaves})
+    for (const change of comparison.excludedChanges) notes.push(stayingNote(change))
     return comparison
   }
 }
 
 const stayingNote = (change: Change): string =>
-  `${fullNameIn(change)} has another ${listed(change.differences.map(({path}) => path))} on the new cluster, and stays as it is`
+  `${describeItemWithVhost(change)} has another ${listed(change.differences.map(({path}) => path))} on the new cluster, and stays as it is`

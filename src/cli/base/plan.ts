@@ -5,19 +5,19 @@ import type {InferredFlags} from '@oclif/core/interfaces'
 import * as session from '../../client/api/session.js'
 import {BrokerError, ToolError} from '../../lib/errors.js'
 import {parallel} from '../../lib/parallel.js'
-import {carryOut} from '../../operations/definitions/apply/apply.js'
-import {hideSecrets, verify} from '../../operations/definitions/apply/result.js'
-import {undoOf} from '../../operations/definitions/apply/undo.js'
-import {definitionsText} from '../../operations/definitions/export/definitions_text.js'
-import {nameIn} from '../../operations/definitions/load/naming.js'
-import {expectAccess} from '../../operations/definitions/plan/access.js'
+import {applyChanges} from '../../operations/definitions/apply/apply.js'
+import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
+import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
+import {serializeDefinitions} from '../../operations/definitions/export/definitions_text.js'
+import {describeItem} from '../../operations/definitions/load/naming.js'
+import {assertAccess} from '../../operations/definitions/plan/access.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
-import type {Need} from '../../operations/definitions/plan/plan.js'
-import {planResult} from '../../operations/definitions/report/output.js'
-import {needsOf} from '../../operations/definitions/report/report.js'
-import {finishLeft} from '../../operations/recreate/index.js'
-import {listLeft} from '../../operations/recreate/journal.js'
-import {Unfinished} from '../../operations/recreate/rollback.js'
+import type {RequiredFlag} from '../../operations/definitions/plan/plan.js'
+import {renderPlan} from '../../operations/definitions/report/output.js'
+import {listRequiredFlags} from '../../operations/definitions/report/report.js'
+import {recoverInterruptedRuns} from '../../operations/recreate/index.js'
+import {listUnfinishedItems} from '../../operations/recreate/journal.js'
+import {IncompleteReplacementError} from '../../operations/recreate/rollback.js'
 import {writeText} from '../flags/definition_files.js'
 import {BrokerCommand} from './broker.js'
 
@@ -49,7 +49,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
   protected abstract compare(): Promise<Comparison>
 
   /** The options that allow what could lose something. */
-  protected abstract get allowed(): Partial<Record<Need, boolean>>
+  protected abstract get allowed(): Partial<Record<RequiredFlag, boolean>>
 
   private get planOptions() {
     return this.flags as unknown as InferredFlags<typeof planFlags>
@@ -74,9 +74,12 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
   /** An earlier run must not block the work of users with fewer rights, nor work elsewhere while it waits for a node. */
   private async finishEarlierRun(): Promise<boolean> {
     try {
-      return await finishLeft(this.client, this.io)
+      return await recoverInterruptedRuns(this.client, this.io)
     } catch (error) {
-      if (error instanceof Unfinished && !(await listLeft(this.client)).some(({vhost}) => this.dependsOn(vhost))) {
+      if (
+        error instanceof IncompleteReplacementError &&
+        !(await listUnfinishedItems(this.client)).some(({vhost}) => this.dependsOn(vhost))
+      ) {
         this.io.warn(`Warning: an earlier run in another virtual host is unfinished: ${error.message}`)
         return false
       }
@@ -100,8 +103,8 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
     const {changes = []} = this.comparison?.plan ?? {}
     if (changes.length === 0) return ''
     const done = changes.filter(({result}) => result !== undefined).length
-    const [first, ...others] = changes.filter(({isUnderWay}) => isUnderWay)
-    const what = first && (others.length < parallel ? nameIn(first) : `${others.length + 1} ${first.kind.plural}`)
+    const [first, ...others] = changes.filter(({isInFlight}) => isInFlight)
+    const what = first && (others.length < parallel ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`)
     return `${done} of ${changes.length} changes done${what ? `, now ${what}` : ''}`
   }
 
@@ -115,22 +118,22 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
     if (changes.length === 0) return this.printPlan()
     await this.expectAllowed()
     await this.review()
-    await expectAccess(client, changes)
+    await assertAccess(client, changes)
     if (!this.rehearsal) await this.writeUndo()
     const caller = await session.whoami(client)
     const {shutdown, signal} = this.context
     const stopDeferring = shutdown.defer(() =>
       this.io.warn('Finishing the changes under way; interrupt again to end at once.'),
     )
-    await carryOut(client, changes, {
-      name: caller.name,
+    await applyChanges(client, changes, {
+      username: caller.name,
       isAdministrator: session.isAdministrator(caller),
       allowsLoss: this.planOptions['allow-data-loss'],
       signal,
       io: this.io,
     })
-    if (!this.rehearsal) await verify(client, comparison, caller.name)
-    hideSecrets(this.io.redactor, changes, comparison.secrets)
+    if (!this.rehearsal) await verifyChanges(client, comparison, caller.name)
+    redactErrors(this.io.redactor, changes, comparison.secrets)
     await this.printPlan()
     stopDeferring()
     shutdown.reraise()
@@ -149,16 +152,19 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
     await writeText(
       this.context,
       file,
-      await definitionsText(await undoOf(this.client, this.comparison.plan.changes), /\.json$/i.test(file)),
+      await serializeDefinitions(
+        await buildUndoDefinitions(this.client, this.comparison.plan.changes),
+        /\.json$/i.test(file),
+      ),
     )
   }
 
-  private get missing(): Need[] {
-    return needsOf(this.comparison.plan).filter((need) => !this.allowed[need])
+  private get missing(): RequiredFlag[] {
+    return listRequiredFlags(this.comparison.plan).filter((need) => !this.allowed[need])
   }
 
   protected async printPlan() {
-    await this.printResultAs(planResult(this.io.stdout, this.comparison, this.missing, this.isQuiet))
+    await this.printResultAs(renderPlan(this.io.stdout, this.comparison, this.missing, this.isQuiet))
   }
 
   /** @throws ToolError (2) before anything is changed */
@@ -181,7 +187,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
     const {changes} = this.comparison.plan
     const open = changes.filter(({result}) => result !== 'done')
     if (open.length === 0) return
-    const isUntouched = changes.every(({result, hasBegun}) => result !== 'done' && !hasBegun)
+    const isUntouched = changes.every(({result, hasStarted}) => result !== 'done' && !hasStarted)
     throw isUntouched
       ? new ToolError('nothing was changed: the first changes failed, for the reasons above.', 'differs')
       : new ToolError(

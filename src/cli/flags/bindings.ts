@@ -3,7 +3,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-import type {Identity} from '../../client/api/bindings.js'
+import type {BindingIdentity} from '../../client/api/bindings.js'
 import {timeout, vhost} from '../parser/flags.js'
 import {pairsFlag, parsePairs} from './pairs.js'
 
@@ -30,7 +30,7 @@ interface BindingFlags {
 }
 
 /** The binding that a command line describes. */
-export const bindingOf = async (ends: Ends, flags: BindingFlags): Promise<Identity> => ({
+export const bindingOf = async (ends: Ends, flags: BindingFlags): Promise<BindingIdentity> => ({
   vhost: flags.vhost,
   ...ends,
   destination_type: flags['to-exchange'] ? 'exchange' : 'queue',

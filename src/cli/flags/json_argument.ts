@@ -30,7 +30,7 @@ export async function parseJsonArgument(io: Io, text: string): Promise<Json> {
 export async function parseObjectArgument(client: HttpClient, io: Io, text: string, what: string): Promise<JsonObject> {
   const value = await parseJsonArgument(io, text).catch(async (error) => {
     if (!io.options.isCompatibilityMode) throw error
-    throw (await overview.majorRelease(client)) < 4 ? decodingError() : quotingError(text)
+    throw (await overview.getMajorVersion(client)) < 4 ? decodingError() : quotingError(text)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
   throw jsonError(`${what} must be a JSON object`)

@@ -26,6 +26,6 @@ export async function choosePluginColumns(
   asked: string[] | undefined,
 ): Promise<string[]> {
   if (asked && !isVerbose) return asked
-  const {all, defaults} = (await overview.majorRelease(client)) < 4 ? old : current
+  const {all, defaults} = (await overview.getMajorVersion(client)) < 4 ? old : current
   return [...(isVerbose ? all : defaults)]
 }

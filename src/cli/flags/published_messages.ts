@@ -1,8 +1,14 @@
 import {isUtf8} from 'node:buffer'
 import {stat} from 'node:fs/promises'
 import type {Readable} from 'node:stream'
-import {unpublishable} from '../../client/api/message_losses.js'
-import {type Message, type Properties, propertyOf, type Received, withoutCounts} from '../../client/api/messages.js'
+import {findUnpublishableHeaders} from '../../client/api/message_losses.js'
+import {
+  type Message,
+  type MessageProperties,
+  omitDeliveryCounts,
+  parseProperty,
+  type ReceivedMessage,
+} from '../../client/api/messages.js'
 import {ToolError} from '../../lib/errors.js'
 import {isObject, type JsonObject, parseGiven} from '../../lib/json.js'
 import {NotText} from '../../output/input.js'
@@ -53,11 +59,11 @@ export async function* messagesFrom(io: Io, payload: string | undefined, options
 /** AMQP's number for a message that survives a restart. */
 const persistent = 2
 
-async function propertiesOf({header, property = [], transient}: Options): Promise<Properties> {
+async function propertiesOf({header, property = [], transient}: Options): Promise<MessageProperties> {
   const properties = property.map((word) => {
     const at = word.indexOf('=')
     if (at < 1) throw new ToolError(`--property takes name=value, and not ${JSON.stringify(word)}.`, 'usage')
-    return [word.slice(0, at), propertyOf(word.slice(0, at), word.slice(at + 1))] as const
+    return [word.slice(0, at), parseProperty(word.slice(0, at), word.slice(at + 1))] as const
   })
   return {
     ...(!transient && {delivery_mode: persistent}),
@@ -94,12 +100,17 @@ async function readRecord(text: string, line: number, options: Options): Promise
         ? 'is cut off. If the disk was full when it was written, its message is still in the queue: delete the line'
         : 'is no message of get_messages --formatter json_stream',
     )
-  const {payload, payload_encoding: encoding = 'string', payload_bytes: size, ...message} = value as unknown as Received
+  const {
+    payload,
+    payload_encoding: encoding = 'string',
+    payload_bytes: size,
+    ...message
+  } = value as unknown as ReceivedMessage
   if (size !== undefined && Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8').length !== Number(size))
     throw fail('has only a part of its payload: get it again without --truncate')
-  const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as Properties
-  const own = withoutCounts(headers)
-  const lost = unpublishable(own)
+  const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
+  const own = omitDeliveryCounts(headers)
+  const lost = findUnpublishableHeaders(own)
   const [first] = lost
   if (first && !options['allow-data-loss'])
     throw fail(

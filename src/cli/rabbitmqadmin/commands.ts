@@ -1,6 +1,6 @@
 import * as exchanges from '../../client/api/exchanges.js'
 import * as queues from '../../client/api/queues.js'
-import {withoutStatistics} from '../../client/api/statistics.js'
+import {queueTotalsOnly} from '../../client/api/statistics.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
@@ -57,7 +57,7 @@ async function printObjects(
 
 /** Has the broker leave its statistics alone, if neither the columns nor the order need them. */
 const liveTotals = (columns: readonly string[], sort = 'name') =>
-  columns.length > 0 && queues.needsNoStatistics([...columns, sort]) ? withoutStatistics : {}
+  columns.length > 0 && queues.needsNoStatistics([...columns, sort]) ? queueTotalsOnly : {}
 
 function withQuery(path: string, query: Readonly<Record<string, string>>): string {
   const pairs = Object.entries(query).map(([name, value]) => `${name}=${value}`)
@@ -132,4 +132,4 @@ async function remove(
 
 /** Finds out what became of a queue if the answer is lost. Its messages may have come since. */
 const fateOfQueue = (client: HttpClient, {vhost, name}: Body, done: string) =>
-  done === 'purged' ? 'unknown' : () => queues.findFateOfDeleted(client, String(vhost), String(name))
+  done === 'purged' ? 'unknown' : () => queues.checkDeletionOutcome(client, String(vhost), String(name))

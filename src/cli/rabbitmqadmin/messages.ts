@@ -1,9 +1,9 @@
 import {open, rm} from 'node:fs/promises'
-import type {Received} from '../../client/api/messages.js'
+import type {ReceivedMessage} from '../../client/api/messages.js'
 import {expectList, expectObject} from '../../client/http/validate.js'
 import type {JsonObject} from '../../lib/json.js'
 import {counted} from '../../lib/text.js'
-import {Keepsakes} from '../../operations/messages/backup/recovery_buffer.js'
+import {RecoveryBuffer} from '../../operations/messages/backup/recovery_buffer.js'
 import type {Context} from '../../output/context.js'
 import {flushDurably} from '../../output/delivery.js'
 import {readBytes} from '../../output/input_streams.js'
@@ -84,9 +84,9 @@ async function withRecoveryFile(
 
 async function saveRemoved(io: Io, queue: string, removal: Promise<JsonObject[]> | undefined): Promise<void> {
   const messages = (await removal?.catch(() => undefined)) ?? []
-  const removed = new Keepsakes()
-  removed.add(messages.map((message) => ({...message, queue}) as unknown as Received))
-  const saved = await removed.write()
+  const removed = new RecoveryBuffer()
+  removed.add(messages.map((message) => ({...message, queue}) as unknown as ReceivedMessage))
+  const saved = await removed.writeToFile()
   if (!saved) return
   const {count, file, lines} = saved
   const copy =

@@ -1,4 +1,4 @@
-import {expectOneLine} from '../../client/api/session.js'
+import {assertNoNewline} from '../../client/api/session.js'
 import {path} from '../../client/http/client.js'
 import {isObject, type Json, parseGiven} from '../../lib/json.js'
 import {withoutSecrets} from '../../lib/redact.js'
@@ -73,7 +73,7 @@ export function fillIn(template: string, body: Body): string {
   const isAmqp = /^\/(queues|exchanges|bindings)\//.test(template)
   return template.replace(/\/\{(\w+)\}/g, (_, name: string) => {
     const value = String(values[name] ?? '')
-    if (isAmqp && name !== 'vhost') expectOneLine(value)
+    if (isAmqp && name !== 'vhost') assertNoNewline(value)
     return path`/${value}`
   })
 }

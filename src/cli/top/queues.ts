@@ -1,4 +1,4 @@
-import type {Details, MonitoredQueue} from '../../client/api/monitor.js'
+import type {MetricDetails, MonitoredQueue} from '../../client/api/monitor.js'
 import {count, numberOf, rate, size} from '../../lib/numbers.js'
 import type {Line} from '../../output/screen/lines.js'
 import {chart, sparkline} from '../../output/screen/sparkline.js'
@@ -16,7 +16,7 @@ export interface Look {
 export const historyOf = ({messages_details: details}: Pick<MonitoredQueue, 'messages_details'>): number[] =>
   samplesOf(details)
 
-export const samplesOf = (details: Details | undefined): number[] =>
+export const samplesOf = (details: MetricDetails | undefined): number[] =>
   (details?.samples ?? []).map(({sample}) => numberOf(sample)).reverse()
 
 export const publishRate = ({message_stats: stats}: MonitoredQueue) => stats?.publish_details?.rate

@@ -1,8 +1,14 @@
-import type {MonitoredConnection, MonitoredNode, MonitoredQueue, Selection, Totals} from '../../client/api/monitor.js'
+import type {
+  ClusterTotals,
+  MonitoredConnection,
+  MonitoredNode,
+  MonitoredQueue,
+  QueueSelection,
+} from '../../client/api/monitor.js'
 
 /** What the broker said last. */
 export interface Snapshot {
-  totals: Totals
+  totals: ClusterTotals
   nodes: MonitoredNode[]
   queues: MonitoredQueue[]
   /** How many queues there are to choose from. */
@@ -28,14 +34,14 @@ export interface Choice {
   filter: string
   /** Whether the filter is being typed. */
   isTyping: boolean
-  sort: Selection['sort']
+  sort: QueueSelection['sort']
   isReversed: boolean
   isPaused: boolean
   /** The least number of seconds between two refreshes. */
   seconds: number
 }
 
-export const sorts: readonly Selection['sort'][] = ['messages_ready', 'messages_unacknowledged', 'name', 'vhost']
+export const sorts: readonly QueueSelection['sort'][] = ['messages_ready', 'messages_unacknowledged', 'name', 'vhost']
 export const intervals: readonly number[] = [5, 10, 15, 30, 60]
 
 export const firstChoice = (vhost?: string): Choice => ({

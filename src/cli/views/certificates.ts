@@ -1,13 +1,13 @@
-import type {Ends, Expiring} from '../../client/api/health.js'
+import type {CertificateExpiry, ExpiringListener} from '../../client/api/health.js'
 import {inspect} from '../../lib/erlang/inspect.js'
 import {atom, atomMap, type Term, Tuple} from '../../lib/erlang/term.js'
 import {describePurpose, formatInterface} from './listeners.js'
 
 /** One line for each listener with a certificate that expires soon, or that cannot be read. */
-export const certificateLines = (listeners: readonly Expiring[]): string =>
+export const certificateLines = (listeners: readonly ExpiringListener[]): string =>
   listeners.map((each) => inspect(certificateMap(each))).join('\n')
 
-export const certificateMap = (each: Expiring): Term => {
+export const certificateMap = (each: ExpiringListener): Term => {
   const listener = {...each, ip_address: each.interface}
   return atomMap([
     ['cacertfile', each.cacertfile],
@@ -23,7 +23,7 @@ export const certificateMap = (each: Expiring): Term => {
 }
 
 /** The API writes hours before 10 with one digit, the original with two. */
-function endsTerm(ends: Ends): Term {
+function endsTerm(ends: CertificateExpiry): Term {
   const all = [ends].flat() as readonly (string | {error: string})[]
   return all.map((end) => (typeof end === 'string' ? end.replace(/ (\d):/, ' 0$1:') : errorTerm(end)))
 }

@@ -1,5 +1,5 @@
 import type {Listener} from '../../client/api/cluster.js'
-import type {Alarm, Endangered} from '../../client/api/health.js'
+import type {Alarm, CriticalQueue} from '../../client/api/health.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {fromJson} from '../../output/columns.js'
 import {listenerLine, listenerMap, sortedPorts} from './listeners.js'
@@ -10,7 +10,7 @@ export function singleNodeVerdict(node: string) {
 }
 
 /** For JSON: the queues that would lose their majority, or their last mirror, without the node. */
-export const endangeredQueuesObject = (queues: readonly Endangered[], message: string): Record<string, Term> => ({
+export const endangeredQueuesObject = (queues: readonly CriticalQueue[], message: string): Record<string, Term> => ({
   result: 'error',
   message,
   queues: queues.map((queue) => termMap(Object.fromEntries(Object.entries(queue).map(([k, v]) => [k, fromJson(v)])))),

@@ -1,5 +1,5 @@
-import type {Status} from '../../client/api/cluster.js'
-import {alarmsOf, type Node} from '../../client/api/nodes.js'
+import type {ClusterStatus} from '../../client/api/cluster.js'
+import {type ClusterNode, toAlarms} from '../../client/api/nodes.js'
 import {isAtLeast} from '../../client/api/versions.js'
 import {byBytes} from '../../lib/byte_order.js'
 import {addressTerm} from '../../lib/erlang/address.js'
@@ -11,11 +11,11 @@ import {describePurpose, formatInterface, listenerText, sortListeners} from './l
 
 /** The output of cluster_status, in its three forms. */
 export class ClusterReport {
-  readonly #status: Status
-  readonly #nodes: Node[]
-  readonly #running: Node[]
+  readonly #status: ClusterStatus
+  readonly #nodes: ClusterNode[]
+  readonly #running: ClusterNode[]
 
-  constructor(status: Status) {
+  constructor(status: ClusterStatus) {
     this.#status = status
     this.#nodes = status.nodes.toSorted((one, other) => byBytes(one.name, other.name))
     this.#running = this.#nodes.filter(({running}) => running)
@@ -23,7 +23,7 @@ export class ClusterReport {
 
   /** What the API does not tell, as clauses. */
   get gaps(): string[] {
-    const names = (nodes: Node[]) => nodes.map(({name}) => name).join(', ')
+    const names = (nodes: ClusterNode[]) => nodes.map(({name}) => name).join(', ')
     const {feature_flags} = this.#status
     const silent = this.#running.filter((node) => this.#maintenance(node) === unknown)
     const others = this.#running.filter((node) => this.#versions(node).erlang_version === '')
@@ -38,7 +38,8 @@ export class ClusterReport {
 
   get sections(): Section[] {
     const {cluster_name, cluster_tags, feature_flags = []} = this.#status
-    const ofNodes = (text: (node: Node) => string) => this.#running.map((node) => `Node: ${node.name}, ${text(node)}`)
+    const ofNodes = (text: (node: ClusterNode) => string) =>
+      this.#running.map((node) => `Node: ${node.name}, ${text(node)}`)
     const ram = this.#named('ram')
     const total = this.#running.reduce((sum, {processors = 0}) => sum + processors, 0)
     const tags = Object.entries(cluster_tags ?? {}).map(([name, value]) => `${name}: ${value}`)
@@ -86,7 +87,8 @@ export class ClusterReport {
   /** For JSON and YAML. The keys depend on the release. */
   get object(): Term {
     const {cluster_name, cluster_tags, feature_flags = []} = this.#status
-    const byNode = (value: (node: Node) => Term) => new TermMap(this.#running.map((node) => [node.name, value(node)]))
+    const byNode = (value: (node: ClusterNode) => Term) =>
+      new TermMap(this.#running.map((node) => [node.name, value(node)]))
     return sortedMap({
       alarms: this.#alarms.map((alarm) => sortedMap({...alarm, type: 'resource_limit'})),
       cluster_name,
@@ -115,7 +117,7 @@ export class ClusterReport {
   get term(): Term {
     const {cluster_name, cluster_tags, feature_flags = []} = this.#status
     const ram = this.#named('ram')
-    const byNode = (value: (node: Node) => Term) => this.#running.map((node) => pair(node.name, value(node)))
+    const byNode = (value: (node: ClusterNode) => Term) => this.#running.map((node) => pair(node.name, value(node)))
     const alarms = (name: string) =>
       this.#alarms
         .filter(({node}) => node === name)
@@ -175,7 +177,7 @@ export class ClusterReport {
     ]
   }
 
-  #named(type: Node['type']): string[] {
+  #named(type: ClusterNode['type']): string[] {
     return this.#nodes.filter((node) => node.type === type).map(({name}) => name)
   }
 
@@ -187,13 +189,13 @@ export class ClusterReport {
     return isAtLeast(this.#status.rabbitmq_version, '3.10.18')
   }
 
-  #versionText(node: Node): string {
+  #versionText(node: ClusterNode): string {
     const {rabbitmq_name, rabbitmq_version, erlang_version} = this.#versions(node)
     return `${node.name}: ${rabbitmq_name} ${rabbitmq_version} on Erlang ${erlang_version}`
   }
 
   /** The API has the Erlang version only for the node that answers. */
-  #versions({name, applications = []}: Node) {
+  #versions({name, applications = []}: ClusterNode) {
     const {node, erlang_version, product_name, rabbitmq_version} = this.#status
     const version = applications.find((application) => application.name === 'rabbit')?.version ?? ''
     return name === node
@@ -202,13 +204,13 @@ export class ClusterReport {
   }
 
   /** Up to 3.x the API does not say. The node that answers is not under maintenance, since that would close its API. */
-  #maintenance({name, being_drained}: Node): string {
+  #maintenance({name, being_drained}: ClusterNode): string {
     if (being_drained === undefined && name !== this.#status.node) return unknown
     return being_drained ? 'marked for maintenance' : 'not under maintenance'
   }
 
   get #alarms() {
-    return this.#running.flatMap(alarmsOf)
+    return this.#running.flatMap(toAlarms)
   }
 
   get #partitions(): [string, string[]][] {

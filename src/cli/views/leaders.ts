@@ -1,4 +1,4 @@
-import type {Load} from '../../client/api/leaders.js'
+import type {LeaderCounts} from '../../client/api/leaders.js'
 import {isAtLeast} from '../../client/api/versions.js'
 import {atom, type Row, type Term, TermMap} from '../../lib/erlang/term.js'
 
@@ -9,7 +9,7 @@ const headings: Record<string, string> = {
 }
 
 /** How many leaders each node has, by type of queue. From 4.0 on, a type that no node has is left out. */
-export function leaderRows(loads: readonly Load[]): Row[] {
+export function leaderRows(loads: readonly LeaderCounts[]): Row[] {
   const types = Object.keys(loads[0]?.counts ?? {}).filter(
     (type) => type !== 'stream' || loads.some(({counts}) => counts[type]),
   )

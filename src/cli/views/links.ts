@@ -60,7 +60,7 @@ const endMembers = (shovel: Shovel): Record<string, Term> =>
   )
 
 /** A federation link with the names of the original. */
-export function linkEntry(link: federation.Link): Entry {
+export function linkEntry(link: federation.FederationLink): Entry {
   const {id, vhost, type, status, timestamp, upstream, uri, consumer_tag: tag, error = ''} = link
   return {
     id,

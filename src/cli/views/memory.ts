@@ -1,4 +1,4 @@
-import type {Memory} from '../../client/api/nodes.js'
+import type {MemoryBreakdown} from '../../client/api/nodes.js'
 import {byBytes} from '../../lib/byte_order.js'
 import {numberText} from '../../lib/erlang/print.js'
 import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, Tuple, termMap} from '../../lib/erlang/term.js'
@@ -12,7 +12,7 @@ const formatSize = (bytes: number, unit: string) => numberText(convertBytes(byte
 export class MemoryReport {
   readonly #parts: {name: string; bytes: number; percentage: Float}[]
 
-  constructor({total, strategy: _, ...categories}: Memory) {
+  constructor({total, strategy: _, ...categories}: MemoryBreakdown) {
     const all = Math.max(...Object.values(total))
     this.#parts = Object.entries(categories as Record<string, number>)
       .map(([name, bytes]) => ({name, bytes, percentage: percent(bytes, all)}))
@@ -48,13 +48,13 @@ export class MemoryReport {
 }
 
 /** Sorted by name. */
-const categories = (memory: Memory): [string, number][] =>
+const categories = (memory: MemoryBreakdown): [string, number][] =>
   Object.entries(memory)
     .flatMap(([name, value]): [string, number][] => (typeof value === 'number' ? [[name, value]] : []))
     .sort(([one], [other]) => byBytes(one, other))
 
 /** For `status`. The largest category comes first. */
-export function memoryLines(memory: Memory, unit: string): string[] {
+export function memoryLines(memory: MemoryBreakdown, unit: string): string[] {
   const all = Math.max(...Object.values(memory.total))
   return categories(memory)
     .sort(([, one], [, other]) => other - one)
@@ -62,7 +62,7 @@ export function memoryLines(memory: Memory, unit: string): string[] {
 }
 
 /** For JSON and YAML. */
-export const memoryMap = (memory: Memory): Term =>
+export const memoryMap = (memory: MemoryBreakdown): Term =>
   termMap({
     ...Object.fromEntries(categories(memory)),
     strategy: memory.strategy,
@@ -70,7 +70,7 @@ export const memoryMap = (memory: Memory): Term =>
   })
 
 /** For `erlang`, in the order of the API. */
-export const memoryList = (memory: Memory): Term =>
+export const memoryList = (memory: MemoryBreakdown): Term =>
   atomPairs(
     Object.entries(memory).map(([name, value]): [string, Term] => {
       if (typeof value === 'object') return [name, atomPairs(Object.entries(value))]

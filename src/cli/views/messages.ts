@@ -1,4 +1,4 @@
-import type {Received} from '../../client/api/messages.js'
+import type {ReceivedMessage} from '../../client/api/messages.js'
 import type {Queue} from '../../client/api/queue.js'
 import * as releases from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -16,13 +16,19 @@ export const rowOf = ({
   payload_bytes,
   payload_encoding,
   ...more
-}: Received): Row =>
+}: ReceivedMessage): Row =>
   Object.entries({exchange, routing_key, message_count, payload, payload_bytes, payload_encoding, ...more}).map(
     ([name, value]) => [name, fromJson(value)],
   )
 
 /** A message for people: where it was published, its properties, and its payload. */
-export function messageText({exchange, routing_key: key, redelivered, properties, ...message}: Received): string {
+export function messageText({
+  exchange,
+  routing_key: key,
+  redelivered,
+  properties,
+  ...message
+}: ReceivedMessage): string {
   const {headers = {}, ...others} = (Array.isArray(properties) ? {} : properties) as JsonObject & {headers?: JsonObject}
   const lines = [
     ['exchange', exchange === '' ? '(default)' : exchange],
@@ -39,7 +45,7 @@ export function messageText({exchange, routing_key: key, redelivered, properties
 const textOf = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
 
 /** The payloads as they were published, with a line feed between two. */
-export const payloadBytes = (messages: readonly Received[]): Buffer =>
+export const payloadBytes = (messages: readonly ReceivedMessage[]): Buffer =>
   Buffer.concat(
     messages.flatMap(({payload, payload_encoding: encoding}, at) => [
       Buffer.from(at === 0 ? '' : '\n'),
@@ -57,12 +63,13 @@ const usualLimit = 20
 export async function looksLeft(
   client: HttpClient,
   queue: Queue,
-  messages: readonly Received[],
+  messages: readonly ReceivedMessage[],
 ): Promise<number | undefined> {
-  if (queue.type !== 'quorum' || messages.length === 0 || (await releases.isSince(client, '4.3'))) return undefined
+  if (queue.type !== 'quorum' || messages.length === 0 || (await releases.isBrokerAtLeast(client, '4.3')))
+    return undefined
   const limits = [queue.arguments['x-delivery-limit'], queue.effective_policy_definition?.['delivery-limit']]
   const own = limits.filter((limit) => typeof limit === 'number')
-  const limit = own.length > 0 ? Math.min(...own) : (await releases.isSince(client, '4.0')) ? usualLimit : -1
+  const limit = own.length > 0 ? Math.min(...own) : (await releases.isBrokerAtLeast(client, '4.0')) ? usualLimit : -1
   if (limit < 0) return undefined
   const counts = messages.map(({properties}) =>
     Number((properties as {headers?: JsonObject}).headers?.['x-delivery-count'] ?? 0),

@@ -1,9 +1,10 @@
-import type {Change} from '../../client/api/replicas.js'
+import type {ReplicaChange} from '../../client/api/replicas.js'
 import {type Columns, fields, shownAs} from '../../output/columns.js'
 
 export const changeColumns = {
-  ...fields<Change>()('vhost', 'name', 'size'),
-  ...shownAs('exact', fields<Change>()('result')),
-} satisfies Columns<Change>
+  ...fields<ReplicaChange>()('vhost', 'name', 'size'),
+  ...shownAs('exact', fields<ReplicaChange>()('result')),
+} satisfies Columns<ReplicaChange>
 
-export const failedOnly = (changes: readonly Change[]): Change[] => changes.filter(({result}) => result !== 'ok')
+export const failedOnly = (changes: readonly ReplicaChange[]): ReplicaChange[] =>
+  changes.filter(({result}) => result !== 'ok')

@@ -1,4 +1,4 @@
-import type {Status} from '../../client/api/status.js'
+import type {NodeStatus} from '../../client/api/status.js'
 import type {Term} from '../../lib/erlang/term.js'
 import type {Section} from '../../output/sections.js'
 import {Facts} from './status/facts.js'
@@ -11,7 +11,7 @@ export class StatusReport {
   readonly #facts: Facts
 
   constructor(
-    status: Status,
+    status: NodeStatus,
     readonly unit: string,
   ) {
     this.#facts = new Facts(status)

@@ -1,13 +1,13 @@
-import type {OfStream} from '../../client/api/streams.js'
+import type {StreamClient} from '../../client/api/streams.js'
 import {type Row, rowTerm, type Term} from '../../lib/erlang/term.js'
 import {column, fromAtoms, unavailable} from '../../output/columns.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
 /** The columns that publishers and consumers share. */
 export const streamColumns = {
-  stream: column<OfStream>(['queue.name'], ({queue}) => queue.name),
-  node: column<OfStream>(['connection_details.node'], ({connection_details: {node}}) => fromAtoms(node)),
-  'connection_details.name': column<OfStream>(['connection_details.name'], (item) => item.connection_details.name),
+  stream: column<StreamClient>(['queue.name'], ({queue}) => queue.name),
+  node: column<StreamClient>(['connection_details.node'], ({connection_details: {node}}) => fromAtoms(node)),
+  'connection_details.name': column<StreamClient>(['connection_details.name'], (item) => item.connection_details.name),
   ...unavailable({connection_pid: 'connection_details.name'}),
 }
 
@@ -15,7 +15,7 @@ export const streamColumns = {
  * The terms that `erlang` and `string` print: the original lists publishers and consumers connection by connection, which
  * only these formatters show. Nothing for the other formatters.
  */
-export function termsByConnection<T extends OfStream>(
+export function termsByConnection<T extends StreamClient>(
   items: readonly T[],
   rowOf: (item: T) => Row,
   format: FormatterName,

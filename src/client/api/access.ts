@@ -3,23 +3,24 @@ import {type HttpClient, path} from '../http/client.js'
 import * as session from './session.js'
 
 /**
- * Says that the user has no permissions, so that the API shows it nothing.
+ * Explains that a list is empty because the user has no permissions: `GET /api/whoami` and
+ * `GET /api/exchanges[/{vhost}]`.
  *
- * @param vhost by default all virtual hosts
- * @returns nothing if the user has some
+ * @param vhost defaults to all virtual hosts
+ * @returns the message, or `undefined` if the user has permissions or is an administrator
  */
 export async function describeMissingAccess(client: HttpClient, vhost?: string): Promise<string | undefined> {
   const user = await session.whoami(client)
-  if (session.isAdministrator(user) || (await seesExchanges(client, vhost))) return undefined
-  const where = vhost === undefined ? 'any virtual host' : `virtual host '${vhost}'`
-  return `User '${user.name}' has no permissions in ${where}, so it sees nothing there. Grant them with set_permissions.`
+  if (session.isAdministrator(user) || (await canListExchanges(client, vhost))) return undefined
+  const scope = vhost === undefined ? 'any virtual host' : `virtual host '${vhost}'`
+  return `User '${user.name}' has no permissions in ${scope}, so it sees nothing there. Grant them with set_permissions.`
 }
 
-/** Every virtual host has exchanges. */
-async function seesExchanges(client: HttpClient, vhost: string | undefined): Promise<boolean> {
+/** Every virtual host has built-in exchanges, so an empty list means that the user has no access. */
+async function canListExchanges(client: HttpClient, vhost: string | undefined): Promise<boolean> {
   try {
-    const from = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`
-    return (await client.list(from, {columns: 'name'})).length > 0
+    const requestPath = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`
+    return (await client.list(requestPath, {columns: 'name'})).length > 0
   } catch (error) {
     if (HttpError.is(error, 401, 403, 404)) return false
     throw error

@@ -1,9 +1,9 @@
 import {HttpError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {missingFeature} from './versions.js'
+import {missingFeatureError} from './versions.js'
 
-/** Counts of login attempts by protocol and, if the node tracks them, by client address and user. */
-export interface Attempts {
+/** Authentication attempt counters by protocol and, if the node tracks sources, by client address and user. */
+export interface AuthAttemptCounts {
   protocol: string
   auth_attempts: number
   auth_attempts_failed: number
@@ -12,23 +12,31 @@ export interface Attempts {
   username?: string
 }
 
-/** @throws ToolError (69) for releases before 3.8.10, which do not count */
-export async function list(client: HttpClient, node: string, isBySource: boolean): Promise<Attempts[]> {
-  const all = path`/auth/attempts/${node}`
-  return explainMissingCounters(
+/**
+ * Lists the authentication attempt counters of a node: `GET /api/auth/attempts/{node}[/source]`.
+ *
+ * @throws ToolError (69) before 3.8.10, which introduced the counters
+ */
+export async function list(client: HttpClient, node: string, isBySource: boolean): Promise<AuthAttemptCounts[]> {
+  const basePath = path`/auth/attempts/${node}`
+  return withVersionError(
     client,
-    client.list<Attempts>(isBySource ? `${all}/source` : all, {}, {protocol: 'string'}),
+    client.list<AuthAttemptCounts>(isBySource ? `${basePath}/source` : basePath, {}, {protocol: 'string'}),
   )
 }
 
-/** Resets all counters of a node. @throws ToolError as `list` does */
+/**
+ * Resets all authentication attempt counters of a node: `DELETE /api/auth/attempts/{node}`.
+ *
+ * @throws ToolError (69) before 3.8.10
+ */
 export const reset = (client: HttpClient, node: string) =>
-  explainMissingCounters(client, client.delete(path`/auth/attempts/${node}`))
+  withVersionError(client, client.delete(path`/auth/attempts/${node}`))
 
-async function explainMissingCounters<T>(client: HttpClient, answer: Promise<T>): Promise<T> {
+async function withVersionError<T>(client: HttpClient, request: Promise<T>): Promise<T> {
   try {
-    return await answer
+    return await request
   } catch (error) {
-    throw HttpError.is(error, 404) ? await missingFeature(client, 'counters of login attempts', '3.8.10') : error
+    throw HttpError.is(error, 404) ? await missingFeatureError(client, 'counters of login attempts', '3.8.10') : error
   }
 }

@@ -19,45 +19,57 @@ export interface Binding {
 }
 
 /**
- * Lists the bindings in a virtual host. Like the original, returns none for an unknown virtual host.
+ * Lists the bindings of a virtual host: `GET /api/bindings/{vhost}`. Like rabbitmqctl, returns an empty array for an
+ * unknown virtual host.
  *
- * @param members the members to ask for
- * @throws ToolError (77) if the virtual host may exist but is hidden from the user
+ * @param fields the response fields to request
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export const list = (client: HttpClient, vhost: string, members: string[]) =>
-  vhosts.listContentsIfAny(client, vhost, 'bindings', (from, ...more) =>
-    client.list<Binding>(from, {columns: [...members, ...more].join()}, {source: 'string', destination: 'string'}),
+export const list = (client: HttpClient, vhost: string, fields: string[]) =>
+  vhosts.listContentsOrEmpty(client, vhost, 'bindings', (requestPath, ...extraFields) =>
+    client.list<Binding>(
+      requestPath,
+      {columns: [...fields, ...extraFields].join()},
+      {source: 'string', destination: 'string'},
+    ),
   )
 
-/** With more exchanges than this, one long list is cheaper than a short one from each. */
-const fewExchanges = 50
+/** Above this number of exchanges, one request for all bindings is cheaper than one request per exchange. */
+const maxPerExchangeRequests = 50
 
-/** Lists the bindings that somebody has made, without those of the default exchange, which every queue has. */
-export async function listDeclared(client: HttpClient, vhost: string, members: string[]): Promise<Binding[]> {
+/**
+ * Lists the explicit bindings of a virtual host, omitting the implicit ones of the default exchange:
+ * `GET /api/exchanges/{vhost}`, then `GET /api/exchanges/{vhost}/{name}/bindings/source` for each, or
+ * `GET /api/bindings/{vhost}` if there are many.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function listDeclared(client: HttpClient, vhost: string, fields: string[]): Promise<Binding[]> {
   const sources = (await exchanges.list(client, vhost, ['name'])).map(({name}) => ({vhost, name}))
-  return listDeclaredFrom(client, sources, members, () => list(client, vhost, members))
+  return listDeclaredFrom(client, sources, fields, () => list(client, vhost, fields))
 }
 
 /**
- * Does the same for exchanges that are known already. If they are few and have many bindings, this takes the broker a third of
- * the time.
+ * Lists the explicit bindings of the given source exchanges: `GET /api/exchanges/{vhost}/{name}/bindings/source` for
+ * each. With few exchanges and many bindings, this takes the broker a third of the time of a full listing.
  *
- * @param listAll lists the bindings of all these exchanges
+ * @param listAll lists the bindings of all these exchanges at once; used if there are many, or if a name is not a valid
+ *   path segment
  */
 export async function listDeclaredFrom<T extends Binding>(
   client: HttpClient,
   exchanges: readonly {vhost: string; name: string}[],
-  members: string[],
+  fields: string[],
   listAll: () => Promise<T[]>,
 ): Promise<T[]> {
   const sources = exchanges.filter(({name}) => name !== '')
-  const each = sources.length > fewExchanges ? undefined : pathsOf(sources)
-  if (!each) return (await listAll()).filter(({source}) => source !== '')
-  return (await Promise.all(each.map((from) => listFrom<T>(client, from, members)))).flat()
+  const paths = sources.length > maxPerExchangeRequests ? undefined : toSourcePaths(sources)
+  if (!paths) return (await listAll()).filter(({source}) => source !== '')
+  return (await Promise.all(paths.map((requestPath) => fetchSourceBindings<T>(client, requestPath, fields)))).flat()
 }
 
-/** Nothing if a name, such as `..`, cannot be part of a path. */
-function pathsOf(sources: readonly {vhost: string; name: string}[]): string[] | undefined {
+/** Returns `undefined` if a name, such as `..`, is not a valid path segment. */
+function toSourcePaths(sources: readonly {vhost: string; name: string}[]): string[] | undefined {
   try {
     return sources.map(({vhost, name}) => path`/exchanges/${vhost}/${name}/bindings/source`)
   } catch (error) {
@@ -66,91 +78,126 @@ function pathsOf(sources: readonly {vhost: string; name: string}[]): string[] | 
   }
 }
 
-/** The bindings of which an exchange is the source; none if it has just been deleted. */
-async function listFrom<T extends Binding>(client: HttpClient, from: string, members: string[]): Promise<T[]> {
+/** Returns an empty array if the exchange has been deleted. */
+async function fetchSourceBindings<T extends Binding>(
+  client: HttpClient,
+  requestPath: string,
+  fields: string[],
+): Promise<T[]> {
   try {
-    return await client.list<T>(from, {columns: members.join()}, {source: 'string', destination: 'string'} as Shape<T>)
+    return await client.list<T>(requestPath, {columns: fields.join()}, {
+      source: 'string',
+      destination: 'string',
+    } as Shape<T>)
   } catch (error) {
     if (HttpError.is(error, 404)) return []
     throw error
   }
 }
 
-/** The bindings that an exchange sends messages to. */
-export const listOf = (client: HttpClient, vhost: string, exchange: string) =>
-  listFrom(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, ['source', 'destination', 'destination_type'])
+/**
+ * Lists the bindings whose source is an exchange: `GET /api/exchanges/{vhost}/{name}/bindings/source`. Only the source,
+ * destination and destination type are requested. Returns an empty array if the exchange does not exist.
+ */
+export const listBySource = (client: HttpClient, vhost: string, exchange: string) =>
+  fetchSourceBindings(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, [
+    'source',
+    'destination',
+    'destination_type',
+  ])
 
-/** The members that identify a binding. */
-export type Identity = Omit<Binding, 'properties_key'> & {vhost: string}
+/** The fields that identify a binding. */
+export type BindingIdentity = Omit<Binding, 'properties_key'> & {vhost: string}
 
-/** The ends of a binding, without what tells it from others between the same two. */
-type Ends = Pick<Identity, 'vhost' | 'source' | 'destination_type' | 'destination'>
+type SourceAndDestination = Pick<BindingIdentity, 'vhost' | 'source' | 'destination_type' | 'destination'>
 
-const pathBetween = ({vhost, source, destination_type: type, destination}: Ends) =>
+const toBindingPath = ({vhost, source, destination_type: type, destination}: SourceAndDestination) =>
   type === 'queue'
     ? path`/bindings/${vhost}/e/${source || 'amq.default'}/q/${destination}`
     : path`/bindings/${vhost}/e/${source || 'amq.default'}/e/${destination}`
 
 /**
- * The bindings of a queue or an exchange that somebody has made. An exchange has them at both ends.
- * @throws HttpError (404) if it does not exist
+ * Lists the explicit bindings of a queue (`GET /api/queues/{vhost}/{name}/bindings`), or of an exchange in both
+ * directions (`GET /api/exchanges/{vhost}/{name}/bindings/source` and `…/destination`).
+ *
+ * @throws HttpError (404) if the queue or exchange does not exist
  */
-export async function listAt(
+export async function listAttached(
   client: HttpClient,
   {vhost, name, kind}: {vhost: string; name: string; kind: 'queue' | 'exchange'},
-): Promise<Identity[]> {
+): Promise<BindingIdentity[]> {
   const paths =
     kind === 'queue'
       ? [path`/queues/${vhost}/${name}/bindings`]
       : [path`/exchanges/${vhost}/${name}/bindings/source`, path`/exchanges/${vhost}/${name}/bindings/destination`]
-  const all = await Promise.all(paths.map((each) => client.list<Identity>(each, {}, {source: 'string'})))
-  return all.flat().filter(({source}) => source !== '')
+  const responses = await Promise.all(
+    paths.map((requestPath) => client.list<BindingIdentity>(requestPath, {}, {source: 'string'})),
+  )
+  return responses.flat().filter(({source}) => source !== '')
 }
 
-/** The bindings between an exchange and a queue or another exchange; both have to exist. */
-export const between = (client: HttpClient, ends: Ends) =>
-  client.list<Binding>(pathBetween(ends), {}, {routing_key: 'string', properties_key: 'string'})
+/**
+ * Lists the bindings between a source and a destination, which must both exist:
+ * `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`.
+ */
+export const listBetween = (client: HttpClient, binding: SourceAndDestination) =>
+  client.list<Binding>(toBindingPath(binding), {}, {routing_key: 'string', properties_key: 'string'})
 
-/** @throws ToolError (65) for the exchange or queue that does not exist */
-export async function expectEnds(
+/**
+ * Checks that a binding's source and destination exist: `GET /api/exchanges/{vhost}/{name}` and
+ * `GET /api/queues/{vhost}/{name}`.
+ *
+ * @throws ToolError (65) naming the exchange or queue that does not exist
+ */
+export async function assertSourceAndDestinationExist(
   client: HttpClient,
-  {vhost, source, destination_type: type, destination}: Ends,
+  {vhost, source, destination_type: type, destination}: SourceAndDestination,
 ): Promise<void> {
-  const missing = (kind: string, name: string) =>
+  const notFoundError = (kind: string, name: string) =>
     new ToolError(`there is no ${kind} '${name}' in vhost '${vhost}'.`, 'dataError')
-  if (!(await exchanges.find(client, vhost, source))) throw missing('exchange', source)
-  const isThere =
+  if (!(await exchanges.find(client, vhost, source))) throw notFoundError('exchange', source)
+  const destinationExists =
     type === 'queue'
       ? await queues.exists(client, vhost, destination)
       : await exchanges.find(client, vhost, destination)
-  if (!isThere) throw missing(type, destination)
+  if (!destinationExists) throw notFoundError(type, destination)
 }
 
-/** Binds a queue or an exchange to an exchange. A binding that is there already stays as it is. */
-export async function create(client: HttpClient, binding: Identity): Promise<void> {
-  for (const name of [binding.source, binding.destination]) session.expectOneLine(name)
+/**
+ * Binds a queue or an exchange to an exchange: `POST /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. Idempotent.
+ *
+ * @throws InvalidName (65) if a name contains a newline
+ */
+export async function create(client: HttpClient, binding: BindingIdentity): Promise<void> {
+  for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
   const body = {routing_key: binding.routing_key, arguments: binding.arguments}
-  await client.post(pathBetween(binding), body, {ifLost: 'undone'})
+  await client.post(toBindingPath(binding), body, {ifLost: 'undone'})
 }
 
-/** Removes a binding. One that is gone already is no error. */
-export async function remove(client: HttpClient, binding: Identity): Promise<void> {
-  for (const name of [binding.source, binding.destination]) session.expectOneLine(name)
-  const found = (await between(client, binding)).find((each) => isSame(each, binding))
-  if (!found) return
+/**
+ * Deletes a binding, if it exists: `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`, then
+ * `DELETE …/{properties_key}`.
+ *
+ * @throws InvalidName (65) if a name contains a newline
+ */
+export async function remove(client: HttpClient, binding: BindingIdentity): Promise<void> {
+  for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
+  const existing = (await listBetween(client, binding)).find((candidate) => isSame(candidate, binding))
+  if (!existing) return
   try {
-    // The broker makes up the last part of the path, out of the routing key and a hash of the arguments.
-    await client.delete(`${pathBetween(binding)}/${encodeURIComponent(found.properties_key)}`)
+    // The broker derives `properties_key` from the routing key and a hash of the arguments.
+    await client.delete(`${toBindingPath(binding)}/${encodeURIComponent(existing.properties_key)}`)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
   }
 }
 
-type Properties = Pick<Binding, 'routing_key' | 'arguments'>
+type BindingProperties = Pick<Binding, 'routing_key' | 'arguments'>
 
-export const hasSameArguments = (one: Properties, other: Properties) =>
-  canonical(one.arguments) === canonical(other.arguments)
+/** Whether two bindings have equal arguments, regardless of key order. */
+export const hasSameArguments = (a: BindingProperties, b: BindingProperties) =>
+  canonical(a.arguments) === canonical(b.arguments)
 
-/** Whether two bindings between the same ends are one. */
-export const isSame = (one: Properties, other: Properties) =>
-  one.routing_key === other.routing_key && hasSameArguments(one, other)
+/** Whether two bindings with the same source and destination are identical. */
+export const isSame = (a: BindingProperties, b: BindingProperties) =>
+  a.routing_key === b.routing_key && hasSameArguments(a, b)

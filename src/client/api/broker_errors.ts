@@ -21,9 +21,9 @@ export class InvalidRegexp extends BrokerError {
   override name = 'InvalidRegexp'
 
   /**
-   * @param pattern in quotes: the original prints a list of characters or a binary
-   * @param problem in quotes
-   * @param position in the pattern, in characters from 0
+   * @param pattern already quoted, because rabbitmqctl prints either a charlist or a binary
+   * @param problem already quoted
+   * @param position zero-based character offset in the pattern
    */
   constructor(pattern: string, problem: string, position: number) {
     super(pattern, `{:invalid_regexp, ${pattern}, {${problem}, ${position}}}`, 'unavailable')
@@ -41,9 +41,9 @@ export class VhostNotFound extends BrokerError {
 export class NodeNotRunning extends BrokerError {
   override name = 'NodeNotRunning'
 
-  /** @param answering the node that answers at the URL, unless its name is hidden from the user */
-  constructor(node: string, url: string, answering = 'a node') {
-    const message = `unable to perform an operation on node '${node}': ${answering} answers at ${url}, and its cluster has no running node of that name.`
+  /** @param servingNode the node that serves the URL; omitted if the user may not see its name */
+  constructor(node: string, url: string, servingNode = 'a node') {
+    const message = `unable to perform an operation on node '${node}': ${servingNode} answers at ${url}, and its cluster has no running node of that name.`
     super(node, message, 'unavailable', {layout: 'inline'})
   }
 }
@@ -72,7 +72,7 @@ export class QueueNotFound extends BrokerError {
   }
 }
 
-/** Policies are runtime parameters too. */
+/** Also used for policies, which are stored as runtime parameters. */
 export class ParameterNotFound extends BrokerError {
   override name = 'ParameterNotFound'
 
@@ -89,7 +89,7 @@ export class FeatureFlagUnsupported extends BrokerError {
   }
 }
 
-/** An AMQP error of the broker; its reason is the subject. */
+/** An AMQP error raised by the broker. The error's subject is the broker's reason. */
 export class AmqpError extends BrokerError {
   override name = 'AmqpError'
 
@@ -117,13 +117,13 @@ export class LinkNotFound extends BrokerError {
   }
 }
 
-/** The stream plugin would refuse to create the super stream. */
+/** The stream plugin would reject the super stream. */
 export class SuperStreamRefused extends BrokerError {
   override name = 'SuperStreamRefused'
 
-  /** @param isOld whether to quote characters as Elixir did up to 1.14, like the original of 3.10.8 */
-  constructor(reason: 'reference_already_exists' | 'validation_failed', detail: string, isOld = false) {
-    const quoted = isOld ? `'${detail.replace(/[\\']/g, '\\$&')}'` : `~c${JSON.stringify(detail)}`
+  /** @param useLegacyQuotes whether to quote charlists as Elixir did up to 1.14, like rabbitmqctl 3.10.8 */
+  constructor(reason: 'reference_already_exists' | 'validation_failed', detail: string, useLegacyQuotes = false) {
+    const quoted = useLegacyQuotes ? `'${detail.replace(/[\\']/g, '\\$&')}'` : `~c${JSON.stringify(detail)}`
     super(detail, `{:${reason}, ${quoted}}`, 'software')
   }
 }
@@ -132,32 +132,34 @@ export class SuperStreamRefused extends BrokerError {
 export class StreamUnavailable extends BrokerError {
   override name = 'StreamUnavailable'
 
-  constructor(stream: string, isThere: boolean) {
-    super(stream, isThere ? 'The stream is not available.' : 'The stream does not exist.', 'unavailable')
+  constructor(stream: string, exists: boolean) {
+    super(stream, exists ? 'The stream is not available.' : 'The stream does not exist.', 'unavailable')
   }
 }
 
-/** The broker cannot tell, since one of its plugins is disabled. */
+/** The information is unavailable because the plugin that provides it is disabled. */
 export class PluginDisabled extends ToolError {
   override name = 'PluginDisabled'
 
-  /** @param what a noun, such as `shovels` */
-  constructor(what: string, plugin: string) {
-    super(`the broker does not list ${what}: enable its plugin ${plugin}.`, 'unavailable')
+  /** @param resource a plural noun, such as `shovels` */
+  constructor(resource: string, plugin: string) {
+    super(`the broker does not list ${resource}: enable its plugin ${plugin}.`, 'unavailable')
   }
 }
 
-/** For commands whose original does not say what kind of object is missing. */
-export const objectNotFound = () =>
+/** Creates the error (65) for commands where RabbitMQ's CLI tools do not name the type of the missing object. */
+export const objectNotFoundError = () =>
   new ToolError('Object (queue, stream, exchange, etc) was not found', 'dataError', {layout: 'bare'})
 
-/** Whether an object cannot be removed since somebody else was faster. */
-export const isGone = (error: unknown): boolean =>
+/** Whether an error means that the object does not exist: a 404 response or one of the `…NotFound` errors. */
+export const isNotFound = (error: unknown): boolean =>
   HttpError.is(error, 404) || (error instanceof BrokerError && error.name.endsWith('NotFound'))
 
-/** Waits for a request, and returns nothing if the object is not there, for example because somebody else has removed it. */
-export const ifThere = <T>(request: Promise<T>): Promise<T | undefined> =>
+/**
+ * Resolves to `undefined` instead of rejecting if the object does not exist, for example after a concurrent deletion.
+ */
+export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =>
   request.catch((error) => {
-    if (!isGone(error)) throw error
+    if (!isNotFound(error)) throw error
     return undefined
   })

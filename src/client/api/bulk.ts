@@ -6,55 +6,63 @@ import * as deletionMarks from './deletion_marks.js'
 import {noStatistics} from './statistics.js'
 
 /**
- * Creates many objects of one category at once. Existing objects stay as they are, except parameters, which are
- * replaced. The broker answers 204 even if it has left some out, so the caller must check.
+ * Creates many objects of one category in a single request: `POST /api/definitions`. Existing objects are unchanged,
+ * except parameters, which are replaced. The broker responds with 204 even if it skips objects; see `assertCreated`.
  *
- * @throws HttpError (400) if the broker refuses an object; others may have been created
+ * @throws HttpError (400) if the broker rejects an object; others may have been created
  */
 export const create = (client: HttpClient, category: string, items: readonly JsonObject[]) =>
-  createTogether(client, {[category]: items})
+  createAll(client, {[category]: items})
 
-/** Like `create`, for several categories. What belongs to an exchange comes right after it. */
-export async function createTogether(client: HttpClient, all: Record<string, readonly JsonObject[]>): Promise<void> {
-  await deletionMarks.clearBeforeImport(client, all.exchanges ?? [])
-  await client.post('/definitions', all, {ifLost: 'undone'})
+/**
+ * Like `create`, for several categories in one `POST /api/definitions`, so that objects that depend on an exchange are
+ * created immediately after it.
+ */
+export async function createAll(
+  client: HttpClient,
+  itemsByCategory: Record<string, readonly JsonObject[]>,
+): Promise<void> {
+  await deletionMarks.clearBeforeImport(client, itemsByCategory.exchanges ?? [])
+  await client.post('/definitions', itemsByCategory, {ifLost: 'undone'})
 }
 
-class NotMade extends ToolError {}
+class ImportSkippedError extends ToolError {}
 
 /**
- * Whether an import may have failed because its virtual host is still starting, after somebody else has created it. The broker lists
- * it already, but leaves queues out or refuses them (3.10.8).
+ * Whether an import may have failed because another client has just created the virtual host and it is still starting.
+ * The broker already lists such a virtual host, but skips or rejects its queues (3.10.8).
  */
-export const mayBeTooEarly = (error: unknown): boolean =>
-  error instanceof NotMade || (HttpError.is(error, 400) && error.reason.includes('queue_supervisor_not_found'))
+export const isVhostPossiblyStarting = (error: unknown): boolean =>
+  error instanceof ImportSkippedError ||
+  (HttpError.is(error, 400) && error.reason.includes('queue_supervisor_not_found'))
 
 /**
- * Makes sure that an import has made its queues and bindings. As long as fewer nodes run than the setting
- * `cluster_formation.target_cluster_size_hint` says, the broker leaves out all of them, and answers 204 (3.10.8 to 4.3.6).
+ * Verifies that an import created its queues or bindings, by reading the first: `GET /api/queues/{vhost}/{name}` or
+ * `GET /api/bindings/{vhost}/e/{source}/{q|e}/{destination}`. While fewer nodes are running than
+ * `cluster_formation.target_cluster_size_hint`, the broker skips all of them and responds with 204 (3.10.8 to 4.3.6).
  *
- * @throws ToolError (69)
+ * @throws ToolError (69) if they were skipped
  */
-export async function expectMade(client: HttpClient, category: string, items: readonly JsonObject[]): Promise<void> {
+export async function assertCreated(client: HttpClient, category: string, items: readonly JsonObject[]): Promise<void> {
   const [item] = items
   if (!item || client.isRehearsal || (category !== 'queues' && category !== 'bindings')) return
-  const isMade =
+  const isCreated =
     category === 'queues'
-      ? await isThere(client, item)
-      : (await bindings.between(client, item as unknown as bindings.Identity)).length > 0
-  if (!isMade)
-    throw new NotMade(
+      ? await queueExists(client, item)
+      : (await bindings.listBetween(client, item as unknown as bindings.BindingIdentity)).length > 0
+  if (!isCreated)
+    throw new ImportSkippedError(
       `the broker has made none of the ${category}: it waits until as many nodes run as cluster_formation.target_cluster_size_hint says.`,
       'unavailable',
     )
 }
 
-async function isThere(client: HttpClient, {vhost, name}: JsonObject): Promise<boolean> {
+async function queueExists(client: HttpClient, {vhost, name}: JsonObject): Promise<boolean> {
   try {
     await client.get(path`/queues/${String(vhost)}/${String(name)}`, {columns: 'name', ...noStatistics})
     return true
   } catch (error) {
-    // A name such as `..` cannot be part of a path.
+    // A name such as `..` is not a valid path segment, so the queue cannot be checked.
     if (error instanceof InvalidName) return true
     if (HttpError.is(error, 404)) return false
     throw error

@@ -2,15 +2,15 @@ import {fromPcre, UnsupportedPattern} from '../../lib/erlang/pcre.js'
 import {ToolError} from '../../lib/errors.js'
 
 /**
- * Compiles a pattern as the broker would: it matches the bytes of a name, anywhere in the name. Patterns that JavaScript
- * cannot follow are rejected, so that none is misread.
+ * Compiles a PCRE pattern with the broker's semantics: it is unanchored and matches the UTF-8 bytes of a name. Patterns
+ * that have no JavaScript equivalent are rejected rather than misinterpreted.
  *
- * @throws ToolError (65) for a pattern that cannot be used
+ * @throws ToolError (65) if the pattern is invalid or unsupported
  */
 export function compileBytePattern(pattern: string): (name: string) => boolean {
   try {
-    const regexp = fromPcre(bytes(pattern))
-    return (name) => regexp.test(bytes(name))
+    const regexp = fromPcre(toByteString(pattern))
+    return (name) => regexp.test(toByteString(name))
   } catch (cause) {
     throw new ToolError(`the pattern ${JSON.stringify(pattern)} cannot be used: ${getReason(cause)}.`, 'dataError', {
       cause,
@@ -18,10 +18,10 @@ export function compileBytePattern(pattern: string): (name: string) => boolean {
   }
 }
 
-/** Whether the broker would take a pattern. One that JavaScript cannot follow counts as right. */
-export function isBytePattern(pattern: string): boolean {
+/** Whether the broker would accept a pattern. A pattern that has no JavaScript equivalent is assumed to be valid. */
+export function isValidBytePattern(pattern: string): boolean {
   try {
-    fromPcre(bytes(pattern))
+    fromPcre(toByteString(pattern))
     return true
   } catch (error) {
     return error instanceof UnsupportedPattern
@@ -29,13 +29,14 @@ export function isBytePattern(pattern: string): boolean {
 }
 
 /** Returns a pattern that matches only this name, both in PCRE and in JavaScript. */
-export const exactly = (name: string) => `${startingWith(name)}$`
+export const toExactPattern = (name: string) => `${toPrefixPattern(name)}$`
 
-/** Returns a pattern that matches the names with this prefix. */
-export const startingWith = (prefix: string) => `^${prefix.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`
+/** Returns a pattern that matches names with this prefix, both in PCRE and in JavaScript. */
+export const toPrefixPattern = (prefix: string) => `^${prefix.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`
 
-/** ASCII, which nearly all names are, is its own bytes. */
-const bytes = (text: string) => (/[\x80-\uffff]/.test(text) ? Buffer.from(text, 'utf8').toString('latin1') : text)
+/** Returns one character per UTF-8 byte. ASCII, the common case, needs no conversion. */
+const toByteString = (text: string) =>
+  /[\x80-\uffff]/.test(text) ? Buffer.from(text, 'utf8').toString('latin1') : text
 
-/** The message of JavaScript repeats the pattern before it names the problem. */
+/** JavaScript's error message repeats the pattern before the reason. */
 const getReason = (error: unknown) => (error as Error).message.split(': ').at(-1)

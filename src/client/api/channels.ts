@@ -1,5 +1,5 @@
 import type {HttpClient} from '../http/client.js'
-import {markShared} from './connections.js'
+import {markDuplicateNames} from './connections.js'
 
 export interface Channel {
   /** Such as `10.0.0.5:50123 -> 10.0.0.1:5672 (1)`. */
@@ -22,14 +22,19 @@ export interface Channel {
   idle_since?: string
   message_stats?: {publish?: number}
   connection_details?: {name: string}
-  /** See withClientNames. */
+  /** Added by `connections.withClientNames`. */
   user_provided_name?: string
-  /** Whether another node has a connection of the same name, see markShared. */
+  /** Whether another node has a connection of the same name. Added by `connections.markDuplicateNames`. */
   isShared?: boolean
 }
 
-export const list = async (client: HttpClient, members: string[]) =>
-  markShared(
-    await client.list<Channel>('/channels', {columns: members.join(',')}, {name: 'string'}),
+/**
+ * Lists the channels of the cluster: `GET /api/channels`.
+ *
+ * @param fields the response fields to request
+ */
+export const list = async (client: HttpClient, fields: string[]) =>
+  markDuplicateNames(
+    await client.list<Channel>('/channels', {columns: fields.join(',')}, {name: 'string'}),
     ({connection_details: connection}) => connection?.name,
   )

@@ -7,18 +7,20 @@ import * as consumers from './consumers.js'
 import * as exchanges from './exchanges.js'
 import {isAtLeast} from './versions.js'
 
-/** Somebody who uses a queue, as far as the API tells. */
-export interface Client {
+/** A client that consumes from a queue or may publish to it. */
+export interface QueueClient {
   user: string
-  /** The name of its connection, such as `10.0.0.5:50123 -> 10.0.0.1:5672`. */
+  /** The connection name, such as `10.0.0.5:50123 -> 10.0.0.1:5672`. */
   connection: string
 }
 
-/** An application with all its connections from one host. Texts that it does not send are empty. */
-export interface Application {
-  /** What its developers call it. */
+/**
+ * An application with all its connections from one host. Properties that the client does not send are empty strings.
+ */
+export interface ClientApplication {
+  /** The client-provided connection name. */
   name: string
-  /** Its client library with the version, such as `pika 1.3.2`. */
+  /** The client library and its version, such as `pika 1.3.2`. */
   product: string
   user: string
   host: string
@@ -26,11 +28,11 @@ export interface Application {
   connections: string[]
 }
 
-/** Shovels and federation links of the broker have no user. */
-const isUser = (user: string) => user !== 'none' && user !== ''
+/** The broker's own shovels and federation links have no user. */
+const isRealUser = (user: string) => user !== 'none' && user !== ''
 
-/** What `listApplications` needs to know of connections. */
-export const clientMembers = [
+/** The connection fields that `groupByApplication` reads. */
+export const applicationFields = [
   'name',
   'user',
   'user_provided_name',
@@ -39,67 +41,82 @@ export const clientMembers = [
   'peer_host',
 ] as const
 
-/** Lists the connections of all protocols, with what `listApplications` needs. */
+/** Lists the connections of all protocols, with `applicationFields`: `GET /api/connections`. */
 export const listConnections = (client: HttpClient): Promise<Connection[]> =>
   client.list<Connection>(
     '/connections',
-    {columns: ['type', 'protocol', 'vhost', ...clientMembers].join()},
+    {columns: ['type', 'protocol', 'vhost', ...applicationFields].join()},
     {name: 'string'},
   )
 
-/** Finds out whose connections these are. */
-export function listApplications(connections: readonly Connection[]): Application[] {
-  const found = new Map<string, Application>()
+/** Groups connections by client-provided name, client library, user and host. */
+export function groupByApplication(connections: readonly Connection[]): ClientApplication[] {
+  const applications = new Map<string, ClientApplication>()
   for (const connection of connections) {
-    const {product = '', connection_name: name = '', ...own} = connection.client_properties ?? {}
-    // py-amqp has a name of its own for the version.
-    const {version = own.product_version ?? ''} = own
+    const {product = '', connection_name: name = '', ...properties} = connection.client_properties ?? {}
+    // py-amqp reports its version as `product_version`.
+    const {version = properties.product_version ?? ''} = properties
     const application = {
-      // Clients of MQTT and AMQP 1.0 have other names for it.
-      name: String(connection.user_provided_name || name || own.client_id || connection.container_id || ''),
+      // MQTT clients identify themselves by `client_id`, and AMQP 1.0 clients by `container_id`.
+      name: String(connection.user_provided_name || name || properties.client_id || connection.container_id || ''),
       product: [product, version].filter((text) => text !== '').join(' '),
-      user: isUser(connection.user) ? connection.user : '',
+      user: isRealUser(connection.user) ? connection.user : '',
       host: connection.peer_host ?? '',
     }
     const key = JSON.stringify(application)
-    const known = found.get(key) ?? {...application, connections: []}
-    known.connections.push(connection.name)
-    found.set(key, known)
+    const group = applications.get(key) ?? {...application, connections: []}
+    group.connections.push(connection.name)
+    applications.set(key, group)
   }
-  return [...found.values()]
+  return [...applications.values()]
 }
 
 /**
- * Lists the connections on which one prefetch limit holds for a whole channel, by their names. Quorum queues refuse that before
- * 4.3. From 4.0 on the broker does not tell who sets it. py-amqp does, so Celery does too.
+ * Returns the names of the connections that use global QoS (a per-channel prefetch limit), which quorum queues reject
+ * before 4.3. From 4.0 on the API does not report it, so this returns the connections of py-amqp (and thus Celery),
+ * which sets it.
  */
 export const listWithGlobalPrefetch = (
-  release: string,
+  version: string,
   connections: readonly Connection[],
-  all: readonly Channel[],
+  allChannels: readonly Channel[],
 ): string[] =>
-  isAtLeast(release, '4.0')
-    ? connections.flatMap(({name, client_properties: own}) => (own?.product === 'py-amqp' ? [name] : []))
-    : all.flatMap(({global_prefetch_count: limit, connection_details: own}) => (limit && own ? [own.name] : []))
+  isAtLeast(version, '4.0')
+    ? connections.flatMap(({name, client_properties: details}) => (details?.product === 'py-amqp' ? [name] : []))
+    : allChannels.flatMap(({global_prefetch_count: limit, connection_details: details}) =>
+        limit && details ? [details.name] : [],
+      )
 
-/** The clients that consume from queues, by the names of the queues. */
-export async function listConsuming(client: HttpClient, vhost: string): Promise<Map<string, Client[]>> {
-  const all = await consumers.list(client, vhost, ['queue.name', 'channel_details'])
-  const found = all.flatMap(({queue, channel_details: {user = '', name, connection_name: connection = name}}) =>
-    isUser(user) ? [{queue: queue.name, client: {user, connection}}] : [],
+/**
+ * Lists the consuming clients of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`. Streams are
+ * omitted.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function listConsumersByQueue(consumer: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
+  const allConsumers = await consumers.list(consumer, vhost, ['queue.name', 'channel_details'])
+  const subscriptions = allConsumers.flatMap(
+    ({queue, channel_details: {user = '', name, connection_name: connection = name}}) =>
+      isRealUser(user) ? [{queue: queue.name, client: {user, connection}}] : [],
   )
-  return new Map([...groupBy(found, ({queue}) => queue)].map(([queue, own]) => [queue, own.map(({client}) => client)]))
+  return new Map(
+    [...groupBy(subscriptions, ({queue}) => queue)].map(([queue, group]) => [
+      queue,
+      group.map(({client: consumer}) => consumer),
+    ]),
+  )
 }
 
 /**
- * The clients that may publish straight to any queue of a virtual host, over the default exchange. The API does not tell to
- * which one. None if nobody has used that exchange.
+ * Lists the clients that may be publishing to the default exchange of a virtual host:
+ * `GET /api/exchanges/{vhost}/amq.default` and `GET /api/channels`. The API does not report the target queue. Returns
+ * an empty array if the exchange has not been used.
  */
-export async function listPublishingDirectly(client: HttpClient, vhost: string): Promise<Client[]> {
+export async function listDefaultExchangePublishers(client: HttpClient, vhost: string): Promise<QueueClient[]> {
   const {message_stats: stats} = (await exchanges.find(client, vhost, '')) ?? {}
   if (!stats?.publish_in) return []
-  const members = ['vhost', 'name', 'user', 'connection_details.name', 'message_stats.publish']
-  return (await channels.list(client, members))
-    .filter((channel) => channel.vhost === vhost && channel.message_stats?.publish && isUser(channel.user))
+  const fields = ['vhost', 'name', 'user', 'connection_details.name', 'message_stats.publish']
+  return (await channels.list(client, fields))
+    .filter((channel) => channel.vhost === vhost && channel.message_stats?.publish && isRealUser(channel.user))
     .map(({user, name, connection_details: connection}) => ({user, connection: connection?.name ?? name}))
 }

@@ -10,15 +10,15 @@ export interface Listener {
   port: number
 }
 
-/** Other members depend on the release. */
-export interface FeatureFlag {
+/** The other fields depend on the RabbitMQ version. */
+export interface FeatureFlagStatus {
   name: string
   state: string
-  [member: string]: unknown
+  [field: string]: unknown
 }
 
-export interface Status {
-  /** The node that answers. */
+export interface ClusterStatus {
+  /** The serving node. */
   node: string
   rabbitmq_version: string
   erlang_version: string
@@ -27,14 +27,14 @@ export interface Status {
   /** Only on 4.x. */
   cluster_tags?: Record<string, string>
   listeners: Listener[]
-  nodes: nodes.Node[]
-  /** Missing if the user may not see them. */
-  feature_flags?: FeatureFlag[]
+  nodes: nodes.ClusterNode[]
+  /** Absent if the user may not list feature flags. */
+  feature_flags?: FeatureFlagStatus[]
 }
 
-const overviewMembers = ['node', 'rabbitmq_version', 'erlang_version', 'product_name', 'cluster_name', 'cluster_tags']
-const listenerMembers = ['node', 'protocol', 'ip_address', 'port'].map((member) => `listeners.${member}`)
-const nodeMembers = [
+const overviewFields = ['node', 'rabbitmq_version', 'erlang_version', 'product_name', 'cluster_name', 'cluster_tags']
+const listenerFields = ['node', 'protocol', 'ip_address', 'port'].map((field) => `listeners.${field}`)
+const nodeFields = [
   'name',
   'type',
   'running',
@@ -45,19 +45,22 @@ const nodeMembers = [
   'processors',
 ]
 
-/** Lists what all nodes listen on, or returns nothing if that is hidden from the user. */
+/** Lists the listeners of all nodes: `GET /api/overview`. Returns `undefined` if the API omits them for this user. */
 export const findListeners = async (client: HttpClient): Promise<Listener[] | undefined> =>
-  (await client.get<Partial<Status>>('/overview', {columns: listenerMembers.join(',')}, {listeners: 'list?'})).listeners
+  (await client.get<Partial<ClusterStatus>>('/overview', {columns: listenerFields.join(',')}, {listeners: 'list?'}))
+    .listeners
 
 /**
- * Lists what a node and its plugins listen on. The clustering listener appears when the node has booted.
- * @throws ToolError (77) if they are hidden from the user, (69) if the API has no statistics
+ * Lists the listeners of a node and its plugins: `GET /api/overview`. The clustering listener appears once the node has
+ * booted.
+ *
+ * @throws ToolError (77) if the user lacks the monitoring tag, (69) if management statistics are disabled
  */
 export async function listListeners(client: HttpClient, node: string): Promise<Listener[]> {
   const listeners = await findListeners(client)
   if (listeners) return listeners.filter((listener) => listener.node === node)
   const user = await session.whoami(client)
-  if (session.seesAll(user))
+  if (session.canMonitor(user))
     throw new ToolError(
       'the management API hides the listeners while its statistics are disabled: enable them in the configuration of the broker.',
       'unavailable',
@@ -68,7 +71,12 @@ export async function listListeners(client: HttpClient, node: string): Promise<L
   )
 }
 
-/** A running node has booted when its clustering listener is open: only the client listeners open later. */
+/**
+ * Returns the boot state of a node: `GET /api/overview` and `GET /api/nodes`. A running node has booted once its
+ * clustering listener is open; only the client listeners open later.
+ *
+ * @throws ToolError (77) if the user lacks the monitoring tag, (69) if management statistics are disabled
+ */
 export async function getBootState(client: HttpClient, name: string): Promise<'booted' | 'booting' | 'stopped'> {
   const listeners = await listListeners(client, name)
   if (!(await nodes.list(client, ['name', 'running'])).some((node) => node.name === name && node.running))
@@ -76,24 +84,26 @@ export async function getBootState(client: HttpClient, name: string): Promise<'b
   return listeners.some(({protocol}) => /^clustering/.test(protocol)) ? 'booted' : 'booting'
 }
 
-export async function getStatus(client: HttpClient): Promise<Status> {
-  const overview = await client.get<Status>(
+/** Fetches the status of the cluster: `GET /api/overview`, `GET /api/nodes` and `GET /api/feature-flags`. */
+export async function getStatus(client: HttpClient): Promise<ClusterStatus> {
+  const overview = await client.get<ClusterStatus>(
     '/overview',
-    {columns: [...overviewMembers, ...listenerMembers].join(',')},
+    {columns: [...overviewFields, ...listenerFields].join(',')},
     {listeners: 'list?'},
   )
-  const members = [...nodeMembers, 'applications.name', 'applications.version']
-  return {...overview, nodes: await nodes.list(client, members), ...(await listFeatureFlags(client))}
+  const fields = [...nodeFields, 'applications.name', 'applications.version']
+  return {...overview, nodes: await nodes.list(client, fields), ...(await listFeatureFlags(client))}
 }
 
 /** 3.10.8 shows feature flags only to administrators. */
-async function listFeatureFlags(client: HttpClient): Promise<Pick<Status, 'feature_flags'>> {
+async function listFeatureFlags(client: HttpClient): Promise<Pick<ClusterStatus, 'feature_flags'>> {
   try {
-    return {feature_flags: await client.list<FeatureFlag>('/feature-flags', {}, {name: 'string'})}
+    return {feature_flags: await client.list<FeatureFlagStatus>('/feature-flags', {}, {name: 'string'})}
   } catch (error) {
     if (HttpError.is(error, 401)) return {}
     throw error
   }
 }
 
+/** Sets the cluster name: `PUT /api/cluster-name`. */
 export const rename = (client: HttpClient, name: string) => client.put('/cluster-name', {name})

@@ -4,18 +4,18 @@ import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ConnectionNotFound} from './broker_errors.js'
 import {noStatistics} from './statistics.js'
-import * as releases from './versions.js'
+import * as versions from './versions.js'
 
-/** Some members are missing without statistics, without TLS or with some protocols. */
+/** Some fields are absent without statistics, without TLS or for some protocols. */
 export interface Connection {
   name: string
   node: string
-  /** `network`, or `direct` for a connection within the broker. Stream connections have no type. */
+  /** `network`, or `direct` for a connection inside the broker. Stream connections have no type. */
   type?: string
   /** `AMQP 0-9-1`, `AMQP 1-0`, `Direct 0-9-1`, `MQTT 3.1.1`, `stream`, … */
   protocol?: string
   user: string
-  /** The client's own name for the connection, from its property connection_name. */
+  /** The client-provided name, from the client property `connection_name`. */
   user_provided_name?: string
   vhost: string
   state?: string
@@ -39,107 +39,125 @@ export interface Connection {
   frame_max?: number
   timeout?: number
   client_properties?: JsonObject
-  /** In milliseconds since 1970. */
+  /** In milliseconds since the Unix epoch. */
   connected_at?: number
   recv_oct?: number
   recv_cnt?: number
   send_oct?: number
   send_cnt?: number
   send_pend?: number
-  /** See markShared. */
+  /** Whether another node has a connection of the same name. Added by `markDuplicateNames`. */
   isShared?: boolean
 }
 
 const connectionShape = {protocol: 'string?'} as const
 
 /**
- * Marks connections whose name also exists on another node, as happens when clients connect to their own host. The API
- * closes connections by name and might close the wrong one.
+ * Sets `isShared` on items whose connection name also exists on another node, which happens when clients connect to
+ * localhost. The API closes connections by name, so it might close the wrong one.
  */
-export function markShared<T extends {node: string}>(items: T[], nameOf: (item: T) => string | undefined): T[] {
-  const nodes = new Map<string | undefined, string>()
-  const shared = new Set<string | undefined>()
+export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf: (item: T) => string | undefined): T[] {
+  const nodeByName = new Map<string | undefined, string>()
+  const duplicates = new Set<string | undefined>()
   for (const item of items) {
     const name = nameOf(item)
-    if ((nodes.get(name) ?? item.node) !== item.node) shared.add(name)
-    nodes.set(name, item.node)
+    if ((nodeByName.get(name) ?? item.node) !== item.node) duplicates.add(name)
+    nodeByName.set(name, item.node)
   }
-  return shared.size === 0 ? items : items.map((item) => ({...item, isShared: shared.has(nameOf(item))}))
+  return duplicates.size === 0 ? items : items.map((item) => ({...item, isShared: duplicates.has(nameOf(item))}))
 }
 
-const fetch = async (client: HttpClient, members: string[]) =>
-  markShared(
-    await client.list<Connection>('/connections', {columns: [...new Set(members)].join(',')}, connectionShape),
+const fetchConnections = async (client: HttpClient, fields: string[]) =>
+  markDuplicateNames(
+    await client.list<Connection>('/connections', {columns: [...new Set(fields)].join(',')}, connectionShape),
     ({name}) => name,
   )
 
 /**
- * Lists the AMQP connections of clients, as rabbitmqctl does. The API also lists streams, MQTT and internal
- * connections.
+ * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`. Stream, MQTT and direct connections are
+ * omitted.
+ *
+ * @param fields the response fields to request
  */
-export async function list(client: HttpClient, members: string[]): Promise<Connection[]> {
-  const all = await fetch(client, [...members, 'protocol', 'type'])
+export async function list(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  const connections = await fetchConnections(client, [...fields, 'protocol', 'type'])
   // 3.10.8 reports AMQP 1.0 connections as `direct`, and its rabbitmqctl does not list them.
-  return all.filter(({protocol, type}) => type === 'network' && protocol?.startsWith('AMQP'))
+  return connections.filter(({protocol, type}) => type === 'network' && protocol?.startsWith('AMQP'))
 }
 
 /**
- * Lists the names of all open connections in a virtual host or on a node, of any protocol and including internal ones.
- * Without statistics the API asks the connections themselves up to 4.2. From 4.3 on it lists only connections that are
- * in the statistics, which are usually up to 5 seconds old.
+ * Lists the names of all open connections in a virtual host or on a node, of any protocol and including direct ones:
+ * `GET /api/connections?disable_stats=true`. Up to 4.2 the broker queries the connections themselves. From 4.3 on it
+ * lists only those in its statistics, which are usually up to 5 seconds old.
  */
-export async function listOpen(client: HttpClient, where: {vhost: string} | {node: string}): Promise<string[]> {
-  const all = await client.list<Connection>(
+export async function listOpen(client: HttpClient, scope: {vhost: string} | {node: string}): Promise<string[]> {
+  const connections = await client.list<Connection>(
     '/connections',
     {...noStatistics, columns: 'name,vhost,node'},
     {name: 'string'},
   )
-  const isThere = ({vhost, node}: Connection) => ('node' in where ? node === where.node : vhost === where.vhost)
-  return all.filter(isThere).map(({name}) => name)
+  const isInScope = ({vhost, node}: Connection) => ('node' in scope ? node === scope.node : vhost === scope.vhost)
+  return connections.filter(isInScope).map(({name}) => name)
 }
 
-/** Adds to items the name that the client has given its connection. The API has it only in the list of connections. */
+/** Adds the client-provided name of each item's connection, which only `GET /api/connections` reports. */
 export async function withClientNames<T extends {user_provided_name?: string}>(
   client: HttpClient,
   items: readonly T[],
   connectionOf: (item: T) => string | undefined,
 ): Promise<T[]> {
-  const all = await client.list<Connection>('/connections', {columns: 'name,user_provided_name'}, {name: 'string'})
-  const names = new Map(all.map(({name, user_provided_name: own}) => [name, own]))
+  const connections = await client.list<Connection>(
+    '/connections',
+    {columns: 'name,user_provided_name'},
+    {name: 'string'},
+  )
+  const clientNames = new Map(connections.map(({name, user_provided_name: clientName}) => [name, clientName]))
   return items.map((item) => {
-    const own = names.get(connectionOf(item) ?? '')
-    return own === undefined ? item : {...item, user_provided_name: own}
+    const clientName = clientNames.get(connectionOf(item) ?? '')
+    return clientName === undefined ? item : {...item, user_provided_name: clientName}
   })
 }
 
-/** The reason as the X-Reason header carries it, and the text that clients will read. */
-export interface Reason {
+/** The reason for closing a connection, as the value of the `X-Reason` header and as the text that clients receive. */
+export interface CloseReason {
   header: string
   text: string
 }
 
 /**
- * A header cannot hold control characters or more than 4096 bytes, nor begin or end with a space. Up to 3.11 the broker
- * reads it as UTF-8, from 3.12 on as Latin-1.
+ * Encodes an explanation for the `X-Reason` header, which cannot contain control characters, exceed 4096 bytes, or
+ * begin or end with a space. The broker decodes it as UTF-8 up to 3.11 and as Latin-1 from 3.12 on, so non-ASCII text
+ * needs the version from `GET /api/overview`.
  */
-export async function reason(client: HttpClient, explanation: string): Promise<Reason> {
+export async function toCloseReason(client: HttpClient, explanation: string): Promise<CloseReason> {
   const line = [...explanation.replace(/[^\P{Cc}\t]+/gu, ' ')].slice(0, 1000).join('').trim()
-  const isLatin = /[^\0-\x7f]/.test(line) && (await releases.isSince(client, '3.12'))
-  if (!isLatin) return {header: Buffer.from(line).toString('latin1'), text: line}
+  const isLatin1 = /[^\0-\x7f]/.test(line) && (await versions.isBrokerAtLeast(client, '3.12'))
+  if (!isLatin1) return {header: Buffer.from(line).toString('latin1'), text: line}
   const text = line.replace(/[^\0-\xff]/gu, '?')
   return {header: text, text}
 }
 
-/** Finds the names of connections by the address of their client, such as `10.0.0.5:50123`, or by the name that it uses. */
-export async function findByClient(client: HttpClient, clientName: string): Promise<string[]> {
-  const all = await client.list<Connection>('/connections', {columns: 'name,user_provided_name'}, {name: 'string'})
-  return all
+/**
+ * Returns the names of the connections with a client address, such as `10.0.0.5:50123`, or a client-provided name:
+ * `GET /api/connections`.
+ */
+export async function findByClient(addressOrName: HttpClient, clientName: string): Promise<string[]> {
+  const connections = await addressOrName.list<Connection>(
+    '/connections',
+    {columns: 'name,user_provided_name'},
+    {name: 'string'},
+  )
+  return connections
     .filter(({name, user_provided_name: own}) => own === clientName || name.startsWith(`${clientName} -> `))
     .map(({name}) => name)
 }
 
-/** @throws ConnectionNotFound */
-export async function close(client: HttpClient, name: string, {header}: Reason): Promise<void> {
+/**
+ * Closes a connection: `DELETE /api/connections/{name}`.
+ *
+ * @throws ConnectionNotFound (65)
+ */
+export async function close(client: HttpClient, name: string, {header}: CloseReason): Promise<void> {
   try {
     await client.delete(`${path`/connections/${name}`}?disable_stats=true`, {headers: {'x-reason': header}})
   } catch (error) {
@@ -148,16 +166,23 @@ export async function close(client: HttpClient, name: string, {header}: Reason):
 }
 
 /**
- * Closes the connections one by one. A connection that is already gone counts as closed.
- * @throws ToolError (3) if only some could be closed
+ * Closes connections sequentially: `DELETE /api/connections/{name}` for each. One that no longer exists counts as
+ * closed.
+ *
+ * @throws ToolError (3) if only some were closed
  */
-export async function closeAll(client: HttpClient, names: string[], why: Reason, delayMs: number): Promise<void> {
+export async function closeAll(
+  client: HttpClient,
+  names: string[],
+  closeReason: CloseReason,
+  delayMs: number,
+): Promise<void> {
   client.changes.expected = names.length
   const failures: ToolError[] = []
   for (const [i, name] of names.entries()) {
     if (i > 0 && delayMs > 0) await setTimeout(delayMs)
     try {
-      await close(client, name, why)
+      await close(client, name, closeReason)
     } catch (error) {
       if (error instanceof ConnectionNotFound) continue
       if (!(error instanceof ToolError)) throw error
@@ -168,46 +193,63 @@ export async function closeAll(client: HttpClient, names: string[], why: Reason,
   if (failures[0]) throwPartialFailure(names.length - failures.length, names.length, failures[0])
 }
 
-function throwPartialFailure(closed: number, all: number, first: ToolError): never {
-  if (closed === 0) throw first
-  throw new ToolError(`closed ${closed} of ${all} connections. ${first.message}`, 'partial', {cause: first})
+function throwPartialFailure(closedCount: number, total: number, firstError: ToolError): never {
+  if (closedCount === 0) throw firstError
+  throw new ToolError(`closed ${closedCount} of ${total} connections. ${firstError.message}`, 'partial', {
+    cause: firstError,
+  })
 }
 
-/** @throws ToolError (69) if the release cannot do this */
-export async function closeForUser(client: HttpClient, username: string, {header}: Reason): Promise<void> {
+/**
+ * Closes all connections of a user: `DELETE /api/connections/username/{username}`.
+ *
+ * @throws ToolError (69) if the RabbitMQ version lacks the endpoint
+ */
+export async function closeForUser(client: HttpClient, username: string, {header}: CloseReason): Promise<void> {
   try {
     await client.delete(path`/connections/username/${username}`, {
       headers: {'x-reason': header},
-      // A second request would also close clients that have reconnected since.
+      // A retry would also close clients that have since reconnected.
       ifLost: 'unknown',
     })
   } catch (error) {
     if (HttpError.is(error, 404, 405))
-      throw await releases.missingFeature(client, 'a way to close all connections of a user', '3.10.8')
+      throw await versions.missingFeatureError(client, 'a way to close all connections of a user', '3.10.8')
     throw error
   }
 }
 
-/** @param protocol matches the name and version, such as `MQTT 3.1.1` */
-export async function listByProtocol(client: HttpClient, protocol: RegExp, members: string[]): Promise<Connection[]> {
-  const all = await fetch(client, [...members, 'protocol'])
-  return all.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
+/**
+ * Lists the connections of a protocol: `GET /api/connections`.
+ *
+ * @param protocol tested against the protocol name and version, such as `MQTT 3.1.1`
+ */
+export async function listByProtocol(client: HttpClient, protocol: RegExp, fields: string[]): Promise<Connection[]> {
+  const connections = await fetchConnections(client, [...fields, 'protocol'])
+  return connections.filter((connection) => connection.protocol !== undefined && protocol.test(connection.protocol))
 }
 
 /**
- * Counts the client connections on a node as rabbitmqctl does: AMQP connections and, from 3.12 on, also streams and
- * MQTT.
+ * Counts the client connections of a node as rabbitmqctl does: `GET /api/connections`. AMQP connections count on all
+ * versions, stream and MQTT connections from 3.12 on.
  */
-export async function countOnNode(client: HttpClient, node: string, release: string): Promise<number> {
-  const members = ['node', 'protocol', 'type']
-  const all = releases.isAtLeast(release, '3.12')
-    ? await client.list<Connection>('/connections', {columns: members.join()})
-    : await list(client, members)
-  return all.filter((connection) => connection.node === node && connection.type !== 'direct').length
+export async function countOnNode(client: HttpClient, node: string, version: string): Promise<number> {
+  const fields = ['node', 'protocol', 'type']
+  const connections = versions.isAtLeast(version, '3.12')
+    ? await client.list<Connection>('/connections', {columns: fields.join()})
+    : await list(client, fields)
+  return connections.filter((connection) => connection.node === node && connection.type !== 'direct').length
 }
 
-/** Lists AMQP 1.0 connections. Releases before 4.0 return one item per session, all with the name of the connection. */
-export async function listAmqp10(client: HttpClient, members: string[]): Promise<Connection[]> {
-  const all = await listByProtocol(client, /^AMQP 1[.-]0$/, [...members, 'name', 'node'])
-  return [...new Map(all.map((each) => [JSON.stringify([each.node, each.name]), each])).values()]
+/**
+ * Lists AMQP 1.0 connections: `GET /api/connections`. Before 4.0 the API returns one item per session, each with the
+ * name of the connection, so the items are deduplicated.
+ */
+export async function listAmqp10(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  const connections = await listByProtocol(client, /^AMQP 1[.-]0$/, [...fields, 'name', 'node'])
+  return [
+    ...new Map(
+      connections.map((connection) => [JSON.stringify([connection.node, connection.name]), connection]),
+    ).values(),
+  ]
 }

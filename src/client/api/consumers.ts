@@ -15,84 +15,102 @@ export interface Consumer {
   /** `up`, `waiting`, `suspected_down` … */
   activity_status: string
   arguments: JsonObject
-  /** See withClientNames. */
+  /** Added by `connections.withClientNames`. */
   user_provided_name?: string
   channel_details: {name: string; connection_name?: string; user?: string}
 }
 
 /**
- * Lists the consumers in a virtual host. Like the original, leaves out consumers of streams and returns none for an
- * unknown virtual host.
+ * Lists the consumers of a virtual host: `GET /api/consumers/{vhost}`, and `GET /api/queues/{vhost}` for the queue
+ * types. Like rabbitmqctl, omits consumers of streams and returns an empty array for an unknown virtual host.
  *
- * @param members the members to ask for, `queue.name` among them
- * @throws ToolError (77) if the virtual host may exist but is hidden from the user
+ * @param fields the response fields to request; must include `queue.name`
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function list(client: HttpClient, vhost: string, members: string[]): Promise<Consumer[]> {
-  const fetch = (path: string, ...more: string[]) =>
+export async function list(client: HttpClient, vhost: string, fields: string[]): Promise<Consumer[]> {
+  const fetchConsumers = (path: string, ...extraFields: string[]) =>
     client.list<Consumer>(
       path,
-      {columns: [...members, ...more.map((member) => `queue.${member}`)].join()},
+      {columns: [...fields, ...extraFields.map((field) => `queue.${field}`)].join()},
       {queue: 'object', channel_details: 'object'},
     )
-  const all = await vhosts.listContentsIfAny(client, vhost, 'consumers', fetch, ({queue}) => queue.vhost)
-  // An empty list can also mean that the user has no access: up to 4.0 for all users but administrators, later for
-  // monitors.
-  if (all.length === 0 && session.isAdministrator(await session.whoami(client))) return []
-  const types = new Map((await queues.list(client, vhost, ['name', 'type'])).map(({name, type}) => [name, type]))
-  return all.filter(({queue}) => types.get(queue.name) !== 'stream')
+  const consumers = await vhosts.listContentsOrEmpty(
+    client,
+    vhost,
+    'consumers',
+    fetchConsumers,
+    ({queue}) => queue.vhost,
+  )
+  // An empty list can also mean that the user has no access: up to 4.0 for all but administrators, later for monitoring
+  // users.
+  if (consumers.length === 0 && session.isAdministrator(await session.whoami(client))) return []
+  const queueTypes = new Map((await queues.list(client, vhost, ['name', 'type'])).map(({name, type}) => [name, type]))
+  return consumers.filter(({queue}) => queueTypes.get(queue.name) !== 'stream')
 }
 
-/** Lists who consumes from which queue, in all virtual hosts. */
-export const listEverywhere = (client: HttpClient) =>
+/** Lists the queue and connection name of each consumer in all virtual hosts: `GET /api/consumers`. */
+export const listAll = (client: HttpClient) =>
   client.list<Pick<Consumer, 'channel_details'> & {queue: {name: string; vhost: string}}>(
     '/consumers',
     {columns: 'queue.vhost,queue.name,channel_details.connection_name'},
     {queue: 'object', channel_details: 'object'},
   )
 
-/** Counts the consumers of each queue in a virtual host, by the queue's name. New ones are counted within five seconds. */
+/**
+ * Counts the consumers of a virtual host, keyed by queue name: `GET /api/consumers/{vhost}`. New consumers appear
+ * within five seconds.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
 export async function countByQueue(client: HttpClient, vhost: string): Promise<Map<string, number>> {
-  const all = await vhosts.listContentsIfAny(
+  const consumers = await vhosts.listContentsOrEmpty(
     client,
     vhost,
     'consumers',
-    (path, ...more) =>
+    (path, ...extraFields) =>
       client.list<Consumer>(
         path,
-        {columns: ['name', ...more].map((member) => `queue.${member}`).join()},
+        {columns: ['name', ...extraFields].map((field) => `queue.${field}`).join()},
         {queue: 'object'},
       ),
     ({queue}) => queue.vhost,
   )
   const counts = new Map<string, number>()
-  for (const {queue} of all) counts.set(queue.name, (counts.get(queue.name) ?? 0) + 1)
+  for (const {queue} of consumers) counts.set(queue.name, (counts.get(queue.name) ?? 0) + 1)
   return counts
 }
 
 /**
- * Lists queues for somebody who is about to delete some. The statistics know of messages and consumers up to ten seconds late, so
- * these are counted without them.
+ * Lists queues with message and consumer counts that are recent enough to decide on a deletion:
+ * `GET /api/queues/{vhost}` and `GET /api/consumers/{vhost}`. Queue statistics lag by up to ten seconds, so they are
+ * avoided where possible.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listQueuesWithCounts(
   client: HttpClient,
   vhost: string,
-  members: string[],
+  fields: string[],
 ): Promise<queues.Queue[]> {
-  const isLive = (member: string) => queues.needsNoStatistics([member])
-  // Other users see only their own consumers, but the statistics of a queue count all.
-  const counts = members.includes('consumers') && session.seesAll(await session.whoami(client))
-  const others = members.filter((member) => !isLive(member) && !(counts && member === 'consumers'))
-  const [all, more, consumers] = await Promise.all([
-    queues.list(client, vhost, [...new Set(['name', 'type', ...members.filter(isLive), ...(counts ? ['state'] : [])])]),
-    others.length > 0 ? queues.list(client, vhost, ['name', ...others]) : [],
-    counts ? countByQueue(client, vhost) : undefined,
+  const isLiveField = (field: string) => queues.needsNoStatistics([field])
+  // Other users can list only their own consumers, whereas queue statistics count all of them.
+  const canCountConsumers = fields.includes('consumers') && session.canMonitor(await session.whoami(client))
+  const statisticsFields = fields.filter(
+    (field) => !isLiveField(field) && !(canCountConsumers && field === 'consumers'),
+  )
+  const [liveQueues, queuesWithStatistics, consumerCounts] = await Promise.all([
+    queues.list(client, vhost, [
+      ...new Set(['name', 'type', ...fields.filter(isLiveField), ...(canCountConsumers ? ['state'] : [])]),
+    ]),
+    statisticsFields.length > 0 ? queues.list(client, vhost, ['name', ...statisticsFields]) : [],
+    canCountConsumers ? countByQueue(client, vhost) : undefined,
   ])
-  const statistics = new Map(more.map((queue) => [queue.name, queue]))
-  const whole = all.map((queue) => ({
-    ...statistics.get(queue.name),
+  const statisticsByName = new Map(queuesWithStatistics.map((queue) => [queue.name, queue]))
+  const merged = liveQueues.map((queue) => ({
+    ...statisticsByName.get(queue.name),
     ...queue,
-    // The consumers of a queue that is down are unknown: they return with it.
-    ...(consumers && isAvailable(queue) && {consumers: consumers.get(queue.name) ?? 0}),
+    // The consumer count of a queue that is down is unknown: its consumers return when it recovers.
+    ...(consumerCounts && isAvailable(queue) && {consumers: consumerCounts.get(queue.name) ?? 0}),
   }))
-  return queues.withLeaders(client, whole, members)
+  return queues.withLeaders(client, merged, fields)
 }

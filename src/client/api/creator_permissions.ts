@@ -8,7 +8,7 @@ import * as session from './session.js'
 import {noStatistics} from './statistics.js'
 
 /** The virtual hosts were created, but their creator may still have all permissions in them (exit code 3). */
-export class CreatorPermissionsLeft extends ToolError {
+export class PermissionCleanupError extends ToolError {
   constructor(
     readonly vhosts: readonly string[],
     cause: ToolError,
@@ -24,12 +24,13 @@ export class CreatorPermissionsLeft extends ToolError {
 }
 
 /**
- * Creates virtual hosts without the side effect of the API, which gives the caller `.*` in each (all versions;
- * rabbitmqctl does not). Afterwards the caller has the permissions that `default_users` gives it, or none.
+ * Creates virtual hosts and undoes a side effect of the API, which grants the caller `.*` in each (all versions;
+ * rabbitmqctl does not). Afterwards the caller has the permissions configured in `default_users`, or none:
+ * `GET /api/config/effective`, then `PUT` or `DELETE /api/permissions/{vhost}/{user}`.
  *
  * @param vhosts the names of virtual hosts that do not exist yet
- * @param create sends the request that creates them, with `ifLost` as its option. It must not change the caller.
- * @throws the error of `create`; CreatorPermissionsLeft
+ * @param create sends the request that creates them, passing `ifLost` as its option; must not modify the caller's user
+ * @throws PermissionCleanupError (3) if the permissions could not be reset; any error of `create`
  */
 export async function withoutCreatorPermissions(
   client: HttpClient,
@@ -41,11 +42,11 @@ export async function withoutCreatorPermissions(
   const resetAll = () => resetPermissions(client, vhosts, caller, defaults)
   try {
     await create(async () => {
-      await awaitGrants(client, vhosts, caller)
+      await waitForCreatorPermissions(client, vhosts, caller)
       return 'undone'
     })
   } catch (error) {
-    // The broker may have created some before it refused one.
+    // The broker may have created some virtual hosts before it rejected one.
     if (HttpError.is(error, 400, 500)) await resetAll().catch(() => {})
     throw error
   }
@@ -62,38 +63,44 @@ async function resetPermissions(
   caller: string,
   defaults: DefaultPermissions | undefined,
 ): Promise<void> {
-  const left: string[] = []
+  const failedVhosts: string[] = []
   let cause: ToolError | undefined
   for (const vhost of vhosts) {
     try {
-      const grant = path`/permissions/${vhost}/${caller}`
+      const permissionsPath = path`/permissions/${vhost}/${caller}`
       const permissions = defaults?.(vhost)
-      await (permissions ? client.put(grant, permissions) : client.delete(grant))
+      await (permissions ? client.put(permissionsPath, permissions) : client.delete(permissionsPath))
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
       // The virtual host was not created, or the caller is not an internal user and got no permissions.
       if (HttpError.is(error, 400, 404)) continue
-      left.push(vhost)
+      failedVhosts.push(vhost)
       cause ??= error
     }
   }
-  if (cause) throw new CreatorPermissionsLeft(left, cause)
+  if (cause) throw new PermissionCleanupError(failedVhosts, cause)
 }
 
-type Grant = Record<'user' | 'vhost' | 'configure' | 'write' | 'read', string>
+type UserPermissions = Record<'user' | 'vhost' | 'configure' | 'write' | 'read', string>
 
-/** A user of another authentication backend never gets the permissions. */
+/** Limits the wait, because a user from another authentication backend is never granted the permissions. */
 const grantTimeoutMs = 5000
 
-/** The broker finishes an import after its connection is lost. Its grant comes last, and must not follow the reset. */
-async function awaitGrants(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
-  for (const end = Date.now() + grantTimeoutMs; Date.now() < end; await setTimeout(100)) {
+/**
+ * The broker completes an import even if the connection is lost. It grants the permissions last, which must not happen
+ * after the reset.
+ */
+async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
+  for (const deadline = Date.now() + grantTimeoutMs; Date.now() < deadline; await setTimeout(100)) {
     const existing = await client.list<{name: string}>('/vhosts', {columns: 'name', ...noStatistics})
     const created = existing.filter(({name}) => vhosts.includes(name))
-    const grants = await client.list<Grant>('/permissions')
-    const granted = new Set(grants.filter((grant) => grant.user === caller && isFull(grant)).map(({vhost}) => vhost))
-    if (created.every(({name}) => granted.has(name))) return
+    const grants = await client.list<UserPermissions>('/permissions')
+    const grantedVhosts = new Set(
+      grants.filter((grant) => grant.user === caller && isFullAccess(grant)).map(({vhost}) => vhost),
+    )
+    if (created.every(({name}) => grantedVhosts.has(name))) return
   }
 }
 
-const isFull = ({configure, write, read}: Grant) => [configure, write, read].every((pattern) => pattern === '.*')
+const isFullAccess = ({configure, write, read}: UserPermissions) =>
+  [configure, write, read].every((pattern) => pattern === '.*')

@@ -4,12 +4,13 @@ import {HttpError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {compileBytePattern} from './byte_pattern.js'
 
-/** Returns the permissions that a user gets in a new virtual host, or `undefined` if it gets none. */
+/** Returns the permissions that a user is granted in a new virtual host, or `undefined` if there are none. */
 export type DefaultPermissions = (vhost: string) => Record<'configure' | 'write' | 'read', string> | undefined
 
 /**
- * Reads what `default_users.NAME.*` in rabbitmq.conf gives a user in new virtual hosts: `GET /api/config/effective`, for
- * administrators. Versions without that endpoint (before 3.10.13 and 3.11.5) do not have the setting either.
+ * Reads the permissions that `default_users.NAME.*` in rabbitmq.conf grants a user in new virtual hosts:
+ * `GET /api/config/effective` (administrators only). Versions without that endpoint (before 3.10.13 and 3.11.5) do not
+ * have the setting either.
  *
  * @throws ToolError or SyntaxError if the configuration cannot be read
  */
@@ -30,8 +31,8 @@ export async function getDefaultPermissions(client: HttpClient, username: string
   return (vhost) => (matches(vhost) ? permissions : undefined)
 }
 
-const findValue = (pairs: Term | undefined, key: string): Term | undefined =>
-  getPairs(pairs ?? [])?.find(([name]) => textOf(name) === key)?.[1]
+const findValue = (proplist: Term | undefined, key: string): Term | undefined =>
+  getPairs(proplist ?? [])?.find(([name]) => textOf(name) === key)?.[1]
 
 /** A pattern that is not set matches everything (rabbit_db_vhost_defaults.erl). */
 function readPattern(settings: Term, key: string): string {

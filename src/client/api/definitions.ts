@@ -3,16 +3,16 @@ import {HttpError, ToolError} from '../../lib/errors.js'
 import {canonical, isObject, type Json, type JsonObject} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
 import {VhostNotFound} from './broker_errors.js'
-import {CreatorPermissionsLeft, withoutCreatorPermissions} from './creator_permissions.js'
+import {PermissionCleanupError, withoutCreatorPermissions} from './creator_permissions.js'
 import * as deletionMarks from './deletion_marks.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
 
-/** All definitions by category, such as users and queues, and the release of the broker. */
+/** All definitions by category, such as `users` and `queues`, and the RabbitMQ version. */
 export type Definitions = Record<string, Json>
 
-/** The members that identify an item of each category. All but the last name the virtual host or user it belongs to. */
-const keys: Record<string, string[]> = {
+/** The fields that identify an item of each category, in sort order. */
+const identityFields: Record<string, string[]> = {
   users: ['name'],
   vhosts: ['name'],
   permissions: ['vhost', 'user'],
@@ -28,31 +28,31 @@ const keys: Record<string, string[]> = {
 /** The categories that belong to a virtual host. Users do not, and permissions are imported with users. */
 const vhostCategories = ['parameters', 'policies', 'queues', 'exchanges', 'bindings'] as const
 
-const categoriesShape = Object.fromEntries(Object.keys(keys).map((category) => [category, 'list?' as const]))
+const categoriesShape = Object.fromEntries(Object.keys(identityFields).map((category) => [category, 'list?' as const]))
 
 /**
- * Exports definitions as rabbitmqctl does. The API's export lacks the metadata and limits of virtual hosts and the
- * types of queues up to 4.0, contains the cluster's own global parameters, and has another order. See `all_definitions`
- * in rabbit_definitions.erl.
+ * Exports definitions in the form that rabbitmqctl does: `GET /api/definitions` and `GET /api/vhosts`. The API's export
+ * lacks the metadata and limits of virtual hosts and the queue types up to 4.0, includes internal global parameters,
+ * and is ordered differently. See `all_definitions` in rabbit_definitions.erl.
  *
- * @param vhost export only this virtual host
- * @throws VhostNotFound
+ * @param vhost limits the export to this virtual host
+ * @throws VhostNotFound (65)
  */
 export async function exportAll(client: HttpClient, vhost?: string): Promise<Definitions> {
-  // On 4.x the export of a single virtual host is broken JSON if its name is not ASCII, so everything is exported.
-  const [whole, known] = await Promise.all([
+  // On 4.x the export of a single virtual host is invalid JSON if its name is not ASCII, so everything is exported.
+  const [response, existingVhosts] = await Promise.all([
     client.get<Record<string, JsonObject[]>>('/definitions', {}, categoriesShape),
     vhosts.list(client, ['name', 'metadata']),
   ])
-  if (vhost !== undefined && !known.some(({name}) => name === vhost)) throw new VhostNotFound(vhost)
-  const all = vhost === undefined ? whole : selectVhost(whole, vhost)
-  const metadata = new Map(known.map((vhost) => [vhost.name, vhost.metadata as JsonObject | undefined]))
+  if (vhost !== undefined && !existingVhosts.some(({name}) => name === vhost)) throw new VhostNotFound(vhost)
+  const selected = vhost === undefined ? response : selectVhost(response, vhost)
+  const metadata = new Map(existingVhosts.map((vhost) => [vhost.name, vhost.metadata as JsonObject | undefined]))
   const limits = new Map(
-    (all.parameters ?? []).flatMap(({component, vhost, value}) =>
+    (selected.parameters ?? []).flatMap(({component, vhost, value}) =>
       component === 'vhost-limits' ? [[String(vhost), value as JsonObject] as const] : [],
     ),
   )
-  const complete: Record<string, (item: JsonObject) => JsonObject | undefined> = {
+  const normalizers: Record<string, (item: JsonObject) => JsonObject | undefined> = {
     vhosts: ({name, ...vhost}) => ({
       name: String(name),
       limits: vhost.limits ?? limits.get(String(name)) ?? {},
@@ -61,29 +61,29 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
     queues: (queue) => ({type: (queue.arguments as JsonObject)['x-queue-type'] ?? 'classic', ...queue}),
     global_parameters: (parameter) => (String(parameter.name).startsWith('internal') ? undefined : parameter),
   }
-  const categories = Object.keys(keys).map((category): [string, Json] => {
-    const {[category]: finish = keep} = complete
-    const items = (all[category] ?? []).map(finish).filter((item) => item !== undefined)
+  const categories = Object.keys(identityFields).map((category): [string, Json] => {
+    const {[category]: normalize = identity} = normalizers
+    const items = (selected[category] ?? []).map(normalize).filter((item) => item !== undefined)
     return [category, sortBy(items, (item) => getKey(category, item))]
   })
-  const {rabbit_version = '', rabbitmq_version = rabbit_version} = whole as Definitions
-  return sortMembers(
+  const {rabbit_version = '', rabbitmq_version = rabbit_version} = response as Definitions
+  return sortKeys(
     Object.fromEntries([...categories, ...Object.entries({rabbit_version, rabbitmq_version})]),
   ) as Definitions
 }
 
 /**
- * Selects the definitions of one virtual host. A file that was exported from a single virtual host does not list it,
- * and its items name no virtual host or one under its old name.
+ * Selects the definitions of one virtual host. A file that was exported from a single virtual host has no `vhosts`
+ * list, and its items name no virtual host or the one they were exported from, so all of them are assigned to `vhost`.
  */
 export function selectVhost(definitions: JsonObject, vhost: string): Record<string, JsonObject[]> {
   const selected: Record<string, JsonObject[]> = {
     vhosts: getItems(definitions, 'vhosts').filter(({name}) => name === vhost),
   }
-  const isOfMany = 'vhosts' in definitions
+  const isClusterExport = 'vhosts' in definitions
   for (const category of vhostCategories) {
     const items = getItems(definitions, category)
-    selected[category] = isOfMany
+    selected[category] = isClusterExport
       ? items.filter((item) => item.vhost === vhost)
       : items.map((item) => ({...item, vhost}))
   }
@@ -91,31 +91,33 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
 }
 
 /**
- * Imports definitions with `POST /api/definitions`, and waits until the broker has finished. An error does not undo what
- * was already imported. The import may change the caller's password or tags, so it is the last request: new virtual
- * hosts, in which the caller's permissions have to be reset, are imported before it.
+ * Imports definitions and waits for the broker to finish: `POST /api/definitions`. A failed import is not rolled back.
+ * The import may change the caller's password or tags, so it is the last request: new virtual hosts, in which the
+ * caller's permissions have to be reset, are imported first.
  *
- * @throws VhostNotFound, on 3.x; ToolError (69) with the text of the broker; CreatorPermissionsLeft (3)
+ * @throws VhostNotFound (65) on 3.x
+ * @throws ToolError (69) with the broker's message if it rejects the definitions
+ * @throws PermissionCleanupError (3)
  */
 export async function importAll(client: HttpClient, definitions: JsonObject): Promise<void> {
   const existing = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
-  const added = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
-  const rest = {...repairOperatorPolicies(definitions)}
+  const newVhosts = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
+  const body = {...repairOperatorPolicies(definitions)}
   await deletionMarks.clearBeforeImport(client, getItems(definitions, 'exchanges'))
-  let left: CreatorPermissionsLeft | undefined
+  let cleanupError: PermissionCleanupError | undefined
   try {
-    if (added.length > 0) {
-      left = await importNewVhosts(client, added, getItems(definitions, 'permissions'))
-      rest.vhosts = (definitions.vhosts as JsonObject[]).filter((item) => !added.includes(item))
+    if (newVhosts.length > 0) {
+      cleanupError = await importNewVhosts(client, newVhosts, getItems(definitions, 'permissions'))
+      body.vhosts = (definitions.vhosts as JsonObject[]).filter((item) => !newVhosts.includes(item))
     }
-    await client.post('/definitions', rest)
+    await client.post('/definitions', body)
   } catch (error) {
-    if (HttpError.is(error, 400)) throw toRefusal(error.reason, added.length > 0)
+    if (HttpError.is(error, 400)) throw toImportError(error.reason, newVhosts.length > 0)
     if (HttpError.is(error, 500))
-      throw new ToolError(`${error.message} ${partialImport}`, 'unavailable', {cause: error})
+      throw new ToolError(`${error.message} ${partialImportNotice}`, 'unavailable', {cause: error})
     throw error
   }
-  if (left) throw left
+  if (cleanupError) throw cleanupError
 }
 
 /** @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite */
@@ -125,33 +127,36 @@ async function importNewVhosts(client: HttpClient, items: JsonObject[], permissi
     await withoutCreatorPermissions(client, names, (ifLost) => client.post('/definitions', {vhosts: items}, {ifLost}))
     return undefined
   } catch (error) {
-    if (!(error instanceof CreatorPermissionsLeft)) throw error
+    if (!(error instanceof PermissionCleanupError)) throw error
     const {name: caller} = await session.whoami(client)
     const isOverwritten = (name: string) => permissions.some(({user, vhost}) => user === caller && vhost === name)
     return error.vhosts.every(isOverwritten) ? undefined : error
   }
 }
 
-/** Returns the objects in one category of definitions, such as `queues`. The broker refuses whatever else is there. */
+/**
+ * Returns the objects in one category of definitions, such as `queues`. Other values are skipped; the broker rejects
+ * them.
+ */
 export const getItems = (definitions: JsonObject, category: string): JsonObject[] => {
   const items = definitions[category]
   return Array.isArray(items) ? items.filter((item) => item !== null && typeof item === 'object') : []
 }
 
 /**
- * Whether an import is known to change nothing, by a comparison with `GET /api/definitions`. A field or a category that
- * the export does not have counts as changed.
+ * Whether importing the definitions is known to be a no-op, by comparison with `GET /api/definitions`. A field or
+ * category that is absent from the export counts as changed.
  */
-export async function areImported(client: HttpClient, definitions: JsonObject): Promise<boolean> {
+export async function isAlreadyImported(client: HttpClient, definitions: JsonObject): Promise<boolean> {
   const exported = await exportAll(client)
   return Object.entries(repairOperatorPolicies(definitions)).every(([category, items]) => {
     // Other fields describe the export, such as `rabbit_version`.
-    if (!Object.hasOwn(keys, category)) return !Array.isArray(items) || items.length === 0
+    if (!Object.hasOwn(identityFields, category)) return !Array.isArray(items) || items.length === 0
     if (!Array.isArray(items)) return false
     const stored = new Map(getItems(exported, category).map((item) => [getKey(category, item), item]))
     return items.every((item) => {
       const current = isObject(item) && stored.get(getKey(category, item))
-      return current && isImported(category, item, current)
+      return current && matchesStored(category, item, current)
     })
   })
 }
@@ -163,22 +168,24 @@ const importDefaults: Record<string, JsonObject> = {
   policies: {priority: 0, 'apply-to': 'all'},
 }
 
-function isImported(category: string, item: JsonObject, stored: JsonObject): boolean {
+function matchesStored(category: string, item: JsonObject, stored: JsonObject): boolean {
   // Some versions export `internal` only if it is true.
   const current = Object.fromEntries([['internal', false], ...listFields(stored)])
-  const given = listFields(item)
-  const reset = Object.entries(importDefaults[category] ?? {}).filter(
-    // Up to 4.0, a default queue type that was never set is the text `undefined`.
-    ([name]) => !given.some(([each]) => each === name) && (current[name] ?? 'undefined') !== 'undefined',
+  const fields = listFields(item)
+  const defaultedFields = Object.entries(importDefaults[category] ?? {}).filter(
+    // Up to 4.0, a default queue type that was never set is the string `undefined`.
+    ([name]) => !fields.some(([field]) => field === name) && (current[name] ?? 'undefined') !== 'undefined',
   )
-  return [...given, ...reset].every(([name, value]) => name in current && canonical(value) === canonical(current[name]))
+  return [...fields, ...defaultedFields].every(
+    ([name, value]) => name in current && canonical(value) === canonical(current[name]),
+  )
 }
 
 /** Lists the fields of an item with those of its `metadata`. rabbitmqctl exports limits as a list of pairs. */
 function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
-  const fields = [...Object.entries(item), ...Object.entries(isObject(metadata) ? metadata : {metadata})]
+  const entries = [...Object.entries(item), ...Object.entries(isObject(metadata) ? metadata : {metadata})]
   const isPairs = (value: Json) => Array.isArray(value) && value.every(Array.isArray)
-  return fields.map(([name, value]) => [
+  return entries.map(([name, value]) => [
     name,
     name === 'limits' && isPairs(value) ? Object.fromEntries(value as [string, Json][]) : value,
   ])
@@ -186,7 +193,7 @@ function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
 
 /**
  * Up to 4.0 rabbitmqctl exports the definition of an operator policy as a list of pairs, such as `[["max-length",3]]`,
- * which no release can import.
+ * which no version can import.
  */
 function repairOperatorPolicies(definitions: JsonObject): JsonObject {
   const {parameters} = definitions
@@ -205,50 +212,54 @@ const repairParameter = ({value, ...parameter}: JsonObject): JsonObject => {
   return {...parameter, value: {...policy, definition: Object.fromEntries(definition as [string, Json][])}}
 }
 
-function toRefusal(reason: string, hasNewVhosts: boolean): ToolError {
+function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
   const [, vhost] = /^no_such_vhost: (".*")$/s.exec(reason) ?? []
   if (vhost !== undefined) return new VhostNotFound(JSON.parse(vhost) as string)
-  const isWhole = !hasNewVhosts && /body size limit|parse_json/i.test(reason)
-  return new ToolError(isWhole ? reason : `${unquoteBinary(reason).trimEnd()}\n${partialImport}`, 'unavailable', {
-    layout: 'block',
-  })
+  const isNothingImported = !hasNewVhosts && /body size limit|parse_json/i.test(reason)
+  return new ToolError(
+    isNothingImported ? reason : `${unquoteBinary(reason).trimEnd()}\n${partialImportNotice}`,
+    'unavailable',
+    {
+      layout: 'block',
+    },
+  )
 }
 
-const partialImport = 'Some of the definitions may have been imported.'
+const partialImportNotice = 'Some of the definitions may have been imported.'
 
 /** 4.0.5 prints some reasons as Erlang terms, such as `<<"Validation failed\n">>`. */
 function unquoteBinary(reason: string): string {
-  const [, inner] = /^<<(".*")>>$/s.exec(reason) ?? []
+  const [, quoted] = /^<<(".*")>>$/s.exec(reason) ?? []
   try {
-    return inner ? (JSON.parse(inner) as string) : reason
+    return quoted ? (JSON.parse(quoted) as string) : reason
   } catch {
     return reason
   }
 }
 
 const getKey = (category: string, item: JsonObject) =>
-  (keys[category] ?? [])
-    .map((name) => (typeof item[name] === 'string' ? item[name] : stringifyMember(sortMembers(item[name] ?? ''))))
+  (identityFields[category] ?? [])
+    .map((name) => (typeof item[name] === 'string' ? item[name] : stringifyField(sortKeys(item[name] ?? ''))))
     .join('\0')
 
-const keep = (item: JsonObject) => item
+const identity = (item: JsonObject) => item
 
 const sortBy = <T>(items: T[], key: (item: T) => string): T[] =>
   items
     .map((item) => ({item, key: key(item)}))
-    .sort((one, other) => byBytes(one.key, other.key))
+    .sort((a, b) => byBytes(a.key, b.key))
     .map(({item}) => item)
 
-/** Sorts the members of every object by name, like small maps in Erlang. */
-function sortMembers(value: Json): Json {
-  if (Array.isArray(value)) return value.map(sortMembers)
+/** Sorts the keys of every object recursively, like small maps in Erlang. */
+function sortKeys(value: Json): Json {
+  if (Array.isArray(value)) return value.map(sortKeys)
   if (value === null || typeof value !== 'object' || Object.getPrototypeOf(value) !== Object.prototype) return value
   return Object.fromEntries(
     Object.entries(value)
-      .sort(([one], [other]) => byBytes(one, other))
-      .map(([name, member]) => [name, sortMembers(member)]),
+      .sort(([a], [b]) => byBytes(a, b))
+      .map(([name, fieldValue]) => [name, sortKeys(fieldValue)]),
   )
 }
 
-const stringifyMember = (value: Json) =>
+const stringifyField = (value: Json) =>
   JSON.stringify(value, (_, item) => (typeof item === 'bigint' ? `${item}n` : item)) as string

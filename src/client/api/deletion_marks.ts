@@ -1,34 +1,41 @@
 import {HttpError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ifThere} from './broker_errors.js'
+import {ignoreNotFound} from './broker_errors.js'
 import * as parameters from './parameters.js'
 
 /**
- * The broker marks an exchange with a runtime parameter of this component while it deletes it. If the client of the API goes away at
- * that moment, the mark stays. From then on the broker answers each declaration of the exchange with success, and creates nothing
- * (3.10.8 to 4.3.6).
+ * The component of the runtime parameter with which the broker marks an exchange while deleting it. If the HTTP client
+ * disconnects at that moment, the mark remains, and every later declaration of the exchange succeeds without creating
+ * it (3.10.8 to 4.3.6).
  */
 export const component = 'exchange-delete-in-progress'
 
-/** It has the name of its exchange. */
-export interface Mark {
+/** A mark has the same name as its exchange. */
+export interface DeletionMark {
   vhost: string
   name: string
 }
 
-/** Lists the marks of all virtual hosts that the user can see. That needs the policymaker tag. */
-export const list = (client: HttpClient) => client.list<Mark>(path`/parameters/${component}`, {}, {name: 'string'})
+/**
+ * Lists the deletion marks in all virtual hosts visible to the user: `GET /api/parameters/exchange-delete-in-progress`.
+ * Requires the policymaker tag.
+ */
+export const list = (client: HttpClient) =>
+  client.list<DeletionMark>(path`/parameters/${component}`, {}, {name: 'string'})
 
-/** Lets the broker create exchanges again. */
-export async function clear(client: HttpClient, isMeant: (mark: Mark) => boolean): Promise<void> {
-  for (const {vhost, name} of (await list(client)).filter(isMeant))
-    await ifThere(parameters.clear(client, {vhost, component, name}))
+/**
+ * Clears the matching marks, so that their exchanges can be declared again:
+ * `GET /api/parameters/exchange-delete-in-progress`, then `DELETE …/{vhost}/{name}` for each.
+ */
+export async function clear(client: HttpClient, predicate: (mark: DeletionMark) => boolean): Promise<void> {
+  for (const {vhost, name} of (await list(client)).filter(predicate))
+    await ignoreNotFound(parameters.clear(client, {vhost, component, name}))
 }
 
 /**
- * Clears the marks of the exchanges that an import is about to create. It does nothing for a user who may not see marks,
- * whose import the broker refuses too.
+ * Clears the marks of the exchanges that an import is about to create, with the requests of `clear`. Does nothing if
+ * the user may not list marks, since the broker rejects that user's import too.
  */
 export async function clearBeforeImport(client: HttpClient, exchanges: readonly JsonObject[]): Promise<void> {
   if (exchanges.length === 0) return
@@ -39,5 +46,12 @@ export async function clearBeforeImport(client: HttpClient, exchanges: readonly 
   }
 }
 
-/** The words of the command that clears a mark. */
-export const clearingWords = ({vhost, name}: Mark) => ['clear_parameter', '-p', vhost, '--', component, name]
+/** Returns the arguments of the `clear_parameter` command that clears a mark. */
+export const toClearCommandArgs = ({vhost, name}: DeletionMark) => [
+  'clear_parameter',
+  '-p',
+  vhost,
+  '--',
+  component,
+  name,
+]

@@ -5,89 +5,97 @@ import {compileBytePattern} from './byte_pattern.js'
 import type {NamedPolicy} from './policies.js'
 import {isAtLeast} from './versions.js'
 
-/** What policies look at: the name, and of a queue also its type. Neither needs to exist. */
-export type Target = {queue: string; type: string} | {exchange: string}
+/** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
+export type PolicyTarget = {queue: string; type: string} | {exchange: string}
 
-/** The policies of one virtual host, and the release of the broker, such as `4.0.5`, whose rules decide between them. */
+/** The policies of one virtual host, and the RabbitMQ version, such as `4.0.5`, whose matching rules apply. */
 export interface PolicyRules {
   policies: readonly NamedPolicy[]
   operatorPolicies: readonly NamedPolicy[]
-  release: string
+  version: string
 }
 
 export interface EffectivePolicy {
   policy: NamedPolicy | undefined
   operatorPolicy: NamedPolicy | undefined
-  /** What both set together, like `effective_policy_definition` of a queue. Arguments of the queue are not in it. */
+  /** The merged definition, like a queue's `effective_policy_definition`. It does not include queue arguments. */
   definition: JsonObject
 }
 
-/** Finds out which policy and operator policy the broker applies to a queue or an exchange, and what they set. */
-export const effectivePolicy = (target: Target, rules: PolicyRules): EffectivePolicy =>
-  possiblePolicies(target, rules)[0] as EffectivePolicy
+/**
+ * Determines the policy and operator policy that the broker applies to a queue or an exchange, and their merged
+ * definition. If the result is ambiguous, returns the first of `resolvePossiblePolicies`.
+ *
+ * @see https://www.rabbitmq.com/docs/policies
+ */
+export const resolveEffectivePolicy = (target: PolicyTarget, rules: PolicyRules): EffectivePolicy =>
+  resolvePossiblePolicies(target, rules)[0] as EffectivePolicy
 
 /**
- * Like `effectivePolicy`, but returns every answer that is possible. There are several if policies of the same priority
- * match, between which the broker chooses by no rule, or if a pattern cannot be read.
+ * Like `resolveEffectivePolicy`, but returns every possible result. There are several if policies of equal priority
+ * match, in which case the broker's choice is undefined, or if a pattern cannot be compiled.
  */
-export function possiblePolicies(
-  target: Target,
-  {policies, operatorPolicies, release}: PolicyRules,
+export function resolvePossiblePolicies(
+  target: PolicyTarget,
+  {policies, operatorPolicies, version}: PolicyRules,
 ): EffectivePolicy[] {
-  const operators = listPossible(operatorPolicies, target, release)
-  return listPossible(policies, target, release).flatMap((policy) =>
-    operators.map((operatorPolicy) => ({
+  const operatorCandidates = listCandidates(operatorPolicies, target, version)
+  return listCandidates(policies, target, version).flatMap((policy) =>
+    operatorCandidates.map((operatorPolicy) => ({
       policy,
       operatorPolicy,
-      definition: merge(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
+      definition: mergeDefinitions(policy?.definition ?? {}, operatorPolicy?.definition ?? {}),
     })),
   )
 }
 
 /**
- * Lists the policies that match, the highest priority first. Only the first one is in effect. Those of the same priority are
- * sorted by name.
+ * Lists the matching policies by descending priority, then by name. Only the first one is in effect.
  *
- * @throws ToolError (65) for a pattern that cannot be read
+ * @throws ToolError (65) if a pattern cannot be compiled
  */
-export const listMatching = (all: readonly NamedPolicy[], target: Target, release: string): NamedPolicy[] =>
-  all
-    .filter((policy) => isFor(target, policy, release) && compileBytePattern(policy.pattern)(nameOf(target)))
+export const listMatching = (policies: readonly NamedPolicy[], target: PolicyTarget, version: string): NamedPolicy[] =>
+  policies
+    .filter((policy) => isApplicable(target, policy, version) && compileBytePattern(policy.pattern)(nameOf(target)))
     .sort(byPriority)
 
-/** Each of these may be the one in effect; `undefined` stands for none. */
-function listPossible(all: readonly NamedPolicy[], target: Target, release: string): (NamedPolicy | undefined)[] {
-  const found: NamedPolicy[] = []
-  let certain: NamedPolicy | undefined
-  for (const {policy, isMatch} of prepare(all)) {
-    if (certain && Number(policy.priority) < Number(certain.priority)) break
-    if (isMatch?.(nameOf(target)) === false || !isFor(target, policy, release)) continue
-    found.push(policy)
-    if (isMatch) certain ??= policy
+/** Lists the policies that may be in effect. `undefined` stands for no policy. */
+function listCandidates(
+  policies: readonly NamedPolicy[],
+  target: PolicyTarget,
+  version: string,
+): (NamedPolicy | undefined)[] {
+  const candidates: NamedPolicy[] = []
+  let definiteMatch: NamedPolicy | undefined
+  for (const {policy, isMatch} of compilePolicies(policies)) {
+    if (definiteMatch && Number(policy.priority) < Number(definiteMatch.priority)) break
+    if (isMatch?.(nameOf(target)) === false || !isApplicable(target, policy, version)) continue
+    candidates.push(policy)
+    if (isMatch) definiteMatch ??= policy
   }
-  return certain ? found : [...found, undefined]
+  return definiteMatch ? candidates : [...candidates, undefined]
 }
 
-const nameOf = (target: Target) => ('queue' in target ? target.queue : target.exchange)
+const nameOf = (target: PolicyTarget) => ('queue' in target ? target.queue : target.exchange)
 
-interface Prepared {
+interface CompiledPolicy {
   policy: NamedPolicy
-  /** Missing for a pattern that cannot be read. */
+  /** `undefined` if the pattern cannot be compiled. */
   isMatch: ((name: string) => boolean) | undefined
 }
 
-const prepared = new WeakMap<readonly NamedPolicy[], Prepared[]>()
+const compiledPolicyCache = new WeakMap<readonly NamedPolicy[], CompiledPolicy[]>()
 
-/** Sorts and compiles policies, once for all queues that they are compared with. */
-function prepare(all: readonly NamedPolicy[]): Prepared[] {
-  const known = prepared.get(all)
-  if (known) return known
-  const sorted = all.toSorted(byPriority).map((policy) => ({policy, isMatch: compileIfReadable(policy.pattern)}))
-  prepared.set(all, sorted)
+/** Sorts and compiles policies. The result is cached, because the same list is matched against many queues. */
+function compilePolicies(policies: readonly NamedPolicy[]): CompiledPolicy[] {
+  const cached = compiledPolicyCache.get(policies)
+  if (cached) return cached
+  const sorted = policies.toSorted(byPriority).map((policy) => ({policy, isMatch: tryCompilePattern(policy.pattern)}))
+  compiledPolicyCache.set(policies, sorted)
   return sorted
 }
 
-function compileIfReadable(pattern: string): Prepared['isMatch'] {
+function tryCompilePattern(pattern: string): CompiledPolicy['isMatch'] {
   try {
     return compileBytePattern(pattern)
   } catch (error) {
@@ -96,71 +104,81 @@ function compileIfReadable(pattern: string): Prepared['isMatch'] {
   }
 }
 
-const byPriority = (one: NamedPolicy, other: NamedPolicy) =>
-  Number(other.priority) - Number(one.priority) || byBytes(one.name, other.name)
+const byPriority = (a: NamedPolicy, b: NamedPolicy) =>
+  Number(b.priority) - Number(a.priority) || byBytes(a.name, b.name)
 
-/** Whether a policy applies to such objects at all, whatever their names. */
-const isFor = (target: Target, policy: NamedPolicy, release: string): boolean =>
-  isMeantFor(target, policy) && ('exchange' in target || findForeignSettings(policy, target.type, release).length === 0)
+/** Whether a policy can apply to this type of object, regardless of its name. */
+const isApplicable = (target: PolicyTarget, policy: NamedPolicy, version: string): boolean =>
+  matchesApplyTo(target, policy) &&
+  ('exchange' in target || findUnsupportedSettings(policy, target.type, version).length === 0)
 
-function isMeantFor(target: Target, {'apply-to': to}: NamedPolicy): boolean {
-  if ('exchange' in target) return to === 'all' || to === 'exchanges'
-  return to === 'all' || to === 'queues' || to === typeTargets[target.type]
+function matchesApplyTo(target: PolicyTarget, {'apply-to': applyTo}: NamedPolicy): boolean {
+  if ('exchange' in target) return applyTo === 'all' || applyTo === 'exchanges'
+  return applyTo === 'all' || applyTo === 'queues' || applyTo === applyToByQueueType[target.type]
 }
-
-/** Lists the settings that a type of queue does not support. A single one switches the whole policy off for such queues. */
-export function findForeignSettings(
-  {definition}: Pick<NamedPolicy, 'definition'>,
-  type: string,
-  release: string,
-): string[] {
-  const foreign = listUnsupportedSettings(type, release)
-  return Object.keys(definition).filter((setting) => foreign.has(setting))
-}
-
-/** A setting that a type of queue does not support, or another policy that is in effect. */
-export type Obstacle = {setting: string} | {policy: NamedPolicy}
 
 /**
- * Finds out why a policy does nothing for a queue that it matches: it has a setting that such queues do not support, or
- * another policy is in effect. Nothing if it does not match, or is in effect itself.
+ * Lists the keys of a policy that a queue type does not support. A single one disables the whole policy for such
+ * queues.
  */
-export function findObstacle(
+export function findUnsupportedSettings(
+  {definition}: Pick<NamedPolicy, 'definition'>,
+  type: string,
+  version: string,
+): string[] {
+  const unsupportedKeys = listUnsupportedSettings(type, version)
+  return Object.keys(definition).filter((setting) => unsupportedKeys.has(setting))
+}
+
+/**
+ * Why a policy does not apply: a setting that the queue type does not support, or another policy that takes precedence.
+ */
+export type PolicyBlocker = {setting: string} | {policy: NamedPolicy}
+
+/**
+ * Determines why a policy has no effect on a queue that it matches.
+ *
+ * @returns `undefined` if the policy does not match the queue, or is in effect
+ */
+export function findPolicyBlocker(
   policy: NamedPolicy,
   queue: {name: string; type: string},
   rules: PolicyRules,
-): Obstacle | undefined {
+): PolicyBlocker | undefined {
   const target = {queue: queue.name, type: queue.type}
-  if (!isMeantFor(target, policy) || !compileIfReadable(policy.pattern)?.(queue.name)) return undefined
-  const [setting] = findForeignSettings(policy, queue.type, rules.release)
+  if (!matchesApplyTo(target, policy) || !tryCompilePattern(policy.pattern)?.(queue.name)) return undefined
+  const [setting] = findUnsupportedSettings(policy, queue.type, rules.version)
   if (setting !== undefined) return {setting}
-  const other = effectivePolicy(target, rules).policy
-  return other && other !== policy ? {policy: other} : undefined
+  const effective = resolveEffectivePolicy(target, rules).policy
+  return effective && effective !== policy ? {policy: effective} : undefined
 }
 
-const typeTargets: Partial<Record<string, string>> = {
+const applyToByQueueType: Partial<Record<string, string>> = {
   classic: 'classic_queues',
   quorum: 'quorum_queues',
   stream: 'streams',
   rabbit_mqtt_qos0_queue: 'qos0_queues',
 }
 
-/** An operator policy limits what a policy sets. Where a value is no limit, that of the operator counts. */
-function merge(own: JsonObject, operator: JsonObject): JsonObject {
-  const both = Object.entries(operator).map(([name, limit]): [string, Json] => {
-    const value = own[name]
+/**
+ * If both set a limit, the stricter one applies, and for `target-group-size` the larger value. For other settings, the
+ * operator policy takes precedence.
+ */
+function mergeDefinitions(policyDefinition: JsonObject, operatorDefinition: JsonObject): JsonObject {
+  const mergedEntries = Object.entries(operatorDefinition).map(([name, limit]): [string, Json] => {
+    const value = policyDefinition[name]
     if (value === undefined) return [name, limit]
-    // From 4.0 on a negative delivery limit is none.
-    const isLargest = name === 'target-group-size' || (name === 'delivery-limit' && [value, limit].some(isNegative))
-    if (!isLargest && !smallestCounts.has(name)) return [name, limit]
-    return [name, Number(value) > Number(limit) === isLargest ? value : limit]
+    // From 4.0 on a negative delivery limit means unlimited.
+    const prefersLarger = name === 'target-group-size' || (name === 'delivery-limit' && [value, limit].some(isNegative))
+    if (!prefersLarger && !lowerWinsSettings.has(name)) return [name, limit]
+    return [name, Number(value) > Number(limit) === prefersLarger ? value : limit]
   })
-  return {...own, ...Object.fromEntries(both)}
+  return {...policyDefinition, ...Object.fromEntries(mergedEntries)}
 }
 
 const isNegative = (value: Json) => Number(value) < 0
 
-const smallestCounts = new Set([
+const lowerWinsSettings = new Set([
   'message-ttl',
   'expires',
   'max-length',
@@ -170,46 +188,53 @@ const smallestCounts = new Set([
   'delivery-limit',
 ])
 
-/** Policy settings that a type of queue does not support, by release. Taken from `capabilities` of its Erlang module. */
+/**
+ * Policy keys that a queue type does not support, by RabbitMQ version. Taken from `capabilities` in the type's Erlang
+ * module.
+ */
 interface UnsupportedSettings {
   always: string
   since: Record<string, string>
   before: Record<string, string>
 }
 
-const selectors = 'selector-fields selector-field-max-bytes'
-const classicOnly =
+const selectorSettings = 'selector-fields selector-field-max-bytes'
+const classicOnlySettings =
   'max-priority queue-mode queue-master-locator ha-mode ha-params ha-sync-mode ha-sync-batch-size ha-promote-on-shutdown ha-promote-on-failure'
 
-const unsupported: Partial<Record<string, UnsupportedSettings>> = {
+const unsupportedByQueueType: Partial<Record<string, UnsupportedSettings>> = {
   classic: {
     always: 'max-age stream-max-segment-size-bytes initial-cluster-size delivery-limit dead-letter-strategy',
-    since: {'3.12.7': 'max-in-memory-length max-in-memory-bytes target-group-size', '4.3': selectors},
+    since: {'3.12.7': 'max-in-memory-length max-in-memory-bytes target-group-size', '4.3': selectorSettings},
     before: {'4.0': 'queue-leader-locator'},
   },
   quorum: {
-    always: `${classicOnly} max-age stream-max-segment-size-bytes initial-cluster-size`,
-    since: {'4.3': selectors},
+    always: `${classicOnlySettings} max-age stream-max-segment-size-bytes initial-cluster-size`,
+    since: {'4.3': selectorSettings},
     before: {'4.2': 'single-active-consumer'},
   },
   stream: {
-    always: `${classicOnly} expires message-ttl dead-letter-exchange dead-letter-routing-key dead-letter-strategy max-length max-in-memory-length max-in-memory-bytes overflow delivery-limit`,
-    since: {'3.12.7': 'target-group-size', '4.3': selectors},
+    always: `${classicOnlySettings} expires message-ttl dead-letter-exchange dead-letter-routing-key dead-letter-strategy max-length max-in-memory-length max-in-memory-bytes overflow delivery-limit`,
+    since: {'3.12.7': 'target-group-size', '4.3': selectorSettings},
     before: {'4.2': 'single-active-consumer'},
   },
 }
 
-const known = new Map<string, Set<string>>()
+const unsupportedSettingsCache = new Map<string, Set<string>>()
 
-/** A policy with an unsupported setting does not apply to the queue at all. */
-function listUnsupportedSettings(type: string, release: string): Set<string> {
-  const key = `${type} ${release}`
-  const found = known.get(key)
-  if (found) return found
-  const {always = '', since = {}, before = {}} = unsupported[type] ?? {}
-  const added = Object.entries(since).flatMap(([from, names]) => (isAtLeast(release, from) ? [names] : []))
-  const dropped = Object.entries(before).flatMap(([until, names]) => (isAtLeast(release, until) ? [] : [names]))
-  const settings = new Set([always, ...added, ...dropped].flatMap((names) => names.split(' ')))
-  known.set(key, settings)
+/** A policy with one of these settings does not apply to the queue at all. */
+function listUnsupportedSettings(type: string, version: string): Set<string> {
+  const key = `${type} ${version}`
+  const cached = unsupportedSettingsCache.get(key)
+  if (cached) return cached
+  const {always = '', since = {}, before = {}} = unsupportedByQueueType[type] ?? {}
+  const newlyUnsupported = Object.entries(since).flatMap(([sinceVersion, names]) =>
+    isAtLeast(version, sinceVersion) ? [names] : [],
+  )
+  const notYetSupported = Object.entries(before).flatMap(([untilVersion, names]) =>
+    isAtLeast(version, untilVersion) ? [] : [names],
+  )
+  const settings = new Set([always, ...newlyUnsupported, ...notYetSupported].flatMap((names) => names.split(' ')))
+  unsupportedSettingsCache.set(key, settings)
   return settings
 }

@@ -1,25 +1,27 @@
 import {HttpError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
-import {featureMissingFromApi} from './versions.js'
+import {missingFromApiError} from './versions.js'
 
 /**
- * Returns the application environment of the node that answers, as Erlang prints it. Only administrators may see it,
- * from 3.9.27, 3.10.13 and 3.11.5 on.
+ * Fetches the application environment of the serving node as printed Erlang terms: `GET /api/config/effective` (since
+ * 3.9.27, 3.10.13 and 3.11.5; administrators only).
  *
- * @throws ToolError (69) if the release does not have it
+ * @throws MissingFromApi (69) if the RabbitMQ version lacks the endpoint
  */
 export async function getText(client: HttpClient): Promise<string> {
   try {
     return await client.text('/config/effective')
   } catch (error) {
     if (HttpError.is(error, 404))
-      throw await featureMissingFromApi(client, "a node's application environment in its API", '3.10.13')
+      throw await missingFromApiError(client, "a node's application environment in its API", '3.10.13')
     throw error
   }
 }
 
-/** Returns undefined if the user may not see it or the release does not have it. */
-export async function getTextIfAny(client: HttpClient): Promise<string | undefined> {
+/**
+ * Like `getText`, but returns `undefined` if `GET /api/config/effective` does not exist or the user may not read it.
+ */
+export async function findText(client: HttpClient): Promise<string | undefined> {
   try {
     return await client.text('/config/effective')
   } catch (error) {

@@ -1,7 +1,7 @@
 import {isAtLeast} from './versions.js'
 
-/** The applications of Erlang and of RabbitMQ itself, in all releases. They are not plugins. */
-const core = new Set(
+/** The applications of Erlang/OTP and of the RabbitMQ core, across all versions. They are not plugins. */
+const coreApplications = new Set(
   (
     'amqp10_common asn1 aten common_test compiler credentials_obfuscation crypto csv cuttlefish eldap enough erts eunit ' +
     'ftp gen_batch_server getopt goldrush horus inets jsx kernel khepri khepri_mnesia_migration lager mnesia observer ' +
@@ -12,9 +12,10 @@ const core = new Set(
 )
 
 /**
- * Whether every node runs this application. If not, it is a plugin or belongs to one.
+ * Whether an Erlang application belongs to Erlang/OTP or the RabbitMQ core. Any other is a plugin or a plugin's
+ * dependency.
  *
- * @param release of the broker: from 4.1 on, RabbitMQ itself needs `cowlib`
+ * @param version the RabbitMQ version; the core depends on `cowlib` from 4.1 on
  */
-export const isCore = (name: string, release: string): boolean =>
-  core.has(name) || (name === 'cowlib' && isAtLeast(release, '4.1'))
+export const isCoreApplication = (name: string, version: string): boolean =>
+  coreApplications.has(name) || (name === 'cowlib' && isAtLeast(version, '4.1'))

@@ -21,21 +21,26 @@ export interface Exchange {
 }
 
 /**
- * Lists the exchanges in a virtual host. Like the original, returns none for an unknown virtual host.
+ * Lists the exchanges of a virtual host: `GET /api/exchanges/{vhost}`. Like rabbitmqctl, returns an empty array for an
+ * unknown virtual host.
  *
- * @param members the members to ask for
- * @throws ToolError (77) if the virtual host may exist but is hidden from the user
+ * @param fields the response fields to request
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export const list = (client: HttpClient, vhost: string, members: string[]) =>
-  vhosts.listContentsIfAny(client, vhost, 'exchanges', (from, ...more) =>
-    client.list<Exchange>(from, {columns: [...members, ...more].join(), ...noStatistics}, {name: 'string'}),
+export const list = (client: HttpClient, vhost: string, fields: string[]) =>
+  vhosts.listContentsOrEmpty(client, vhost, 'exchanges', (requestPath, ...extraFields) =>
+    client.list<Exchange>(
+      requestPath,
+      {columns: [...fields, ...extraFields].join(), ...noStatistics},
+      {name: 'string'},
+    ),
   )
 
-/** Lists the names of the exchanges in all virtual hosts. */
-export const listEverywhere = (client: HttpClient) =>
+/** Lists the virtual host and name of every exchange: `GET /api/exchanges`. */
+export const listAll = (client: HttpClient) =>
   client.list<{vhost: string; name: string}>('/exchanges', {columns: 'vhost,name'}, {name: 'string', vhost: 'string'})
 
-/** The types of exchanges that the broker knows, also those of its plugins. */
+/** Lists the exchange types that the broker supports, including those of plugins: `GET /api/overview`. */
 export const listTypes = async (client: HttpClient): Promise<string[]> =>
   (
     await client.get<{exchange_types: {name: string}[]}>(
@@ -45,7 +50,14 @@ export const listTypes = async (client: HttpClient): Promise<string[]> =>
     )
   ).exchange_types.map(({name}) => name)
 
-/** One exchange, or nothing. The default exchange, which has no name, is called `amq.default` in a path. After a 404 it asks for the virtual host too. */
+/**
+ * Fetches an exchange: `GET /api/exchanges/{vhost}/{name}`, and `GET /api/vhosts/{vhost}` after a 404. The default
+ * exchange is addressed as `amq.default`.
+ *
+ * @returns `undefined` if the exchange does not exist
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
 export async function find(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
   try {
     return await client.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, {}, {name: 'string'})
@@ -56,31 +68,51 @@ export async function find(client: HttpClient, vhost: string, name: string): Pro
   }
 }
 
-/** The exchange that gets the messages which no binding matches, if there is one: by an argument or by a policy. */
-export async function alternateOf(client: HttpClient, vhost: string, exchange: Exchange): Promise<string | undefined> {
-  const own = exchange.arguments['alternate-exchange']
-  if (own !== undefined) return String(own)
+/**
+ * Returns the name of an exchange's alternate exchange, from its arguments or else its policy:
+ * `GET /api/policies/{vhost}/{name}`. Returns `undefined` if it has none.
+ *
+ * @see https://www.rabbitmq.com/docs/ae
+ */
+export async function findAlternateExchange(
+  client: HttpClient,
+  vhost: string,
+  exchange: Exchange,
+): Promise<string | undefined> {
+  const argument = exchange.arguments['alternate-exchange']
+  if (argument !== undefined) return String(argument)
   if (!exchange.policy) return undefined
   const policy = await client.get<{definition: JsonObject}>(path`/policies/${vhost}/${exchange.policy}`)
   const alternate = policy.definition['alternate-exchange']
   return alternate === undefined ? undefined : String(alternate)
 }
 
-/** What a new exchange is like. The API would make it transient if `durable` were left out. */
-export type Declaration = Pick<Exchange, 'type' | 'durable' | 'auto_delete' | 'internal' | 'arguments'>
+/** The properties of a new exchange. The API would create a transient exchange if `durable` were omitted. */
+export type ExchangeDeclaration = Pick<Exchange, 'type' | 'durable' | 'auto_delete' | 'internal' | 'arguments'>
 
 /**
- * Creates an exchange. One that is there stays as it is, and the API says so only for some members.
- * @throws ToolError (77) if an interrupted deletion is in the way, and the user may not clear its mark
+ * Declares an exchange: `PUT /api/exchanges/{vhost}/{name}`. An existing exchange is unchanged, and the API reports a
+ * mismatch only for some properties.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the user lacks permissions, or may not clear the mark left by an interrupted deletion
  */
-export async function declare(client: HttpClient, vhost: string, name: string, exchange: Declaration): Promise<void> {
-  session.expectOneLine(name)
+export async function declare(
+  client: HttpClient,
+  vhost: string,
+  name: string,
+  exchange: ExchangeDeclaration,
+): Promise<void> {
+  session.assertNoNewline(name)
   await declareWith(client, vhost, name, () => put(client, vhost, name, exchange))
 }
 
 /**
- * Like `declare`, for a caller that builds the request itself.
- * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again after a mark was cleared
+ * Like `declare`, for a caller that builds the request itself. Verifies a creation with
+ * `GET /api/exchanges/{vhost}/{name}`.
+ *
+ * @param send sends `PUT /api/exchanges/{vhost}/{name}` and returns its status; called again after a deletion mark is
+ *   cleared
  */
 export async function declareWith(
   client: HttpClient,
@@ -88,22 +120,22 @@ export async function declareWith(
   name: string,
   send: () => Promise<number>,
 ): Promise<void> {
-  const isCalledNew = (await send()) === 201
-  // A failed check is no reason to report the declaration as failed.
-  if (!isCalledNew || client.isRehearsal || (await find(client, vhost, name).catch(() => true))) return
+  const isReportedCreated = (await send()) === 201
+  // A failed verification does not mean that the declaration failed.
+  if (!isReportedCreated || client.isRehearsal || (await find(client, vhost, name).catch(() => true))) return
   try {
     await deletionMarks.clear(client, (mark) => mark.vhost === vhost && mark.name === name)
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
     throw new ToolError(
-      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${shellWords(deletionMarks.clearingWords({vhost, name}))}`,
+      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${shellWords(deletionMarks.toClearCommandArgs({vhost, name}))}`,
       'noPermission',
     )
   }
   await send()
 }
 
-async function put(client: HttpClient, vhost: string, name: string, exchange: Declaration): Promise<number> {
+async function put(client: HttpClient, vhost: string, name: string, exchange: ExchangeDeclaration): Promise<number> {
   try {
     return await client.put(path`/exchanges/${vhost}/${name}`, exchange)
   } catch (error) {
@@ -114,15 +146,17 @@ async function put(client: HttpClient, vhost: string, name: string, exchange: De
 }
 
 /**
- * Deletes an exchange with its bindings.
- * @throws ExchangeNotFound; ToolError (65) for one that is in use
+ * Deletes an exchange and its bindings: `DELETE /api/exchanges/{vhost}/{name}`.
+ *
+ * @throws ExchangeNotFound (69)
+ * @throws ToolError (65) if `ifUnused` is set and the exchange is the source of a binding
  */
 export async function remove(client: HttpClient, vhost: string, name: string, ifUnused = false): Promise<void> {
-  session.expectOneLine(name)
+  session.assertNoNewline(name)
   if (!(await find(client, vhost, name))) throw new ExchangeNotFound(name)
-  // 4.x answers 500 in place of this reason when the name of the virtual host is not ASCII.
-  const bound = ifUnused ? await client.list(path`/exchanges/${vhost}/${name}/bindings/source`) : []
-  if (bound.length > 0) throw new ToolError(`exchange '${name}' in vhost '${vhost}' has bindings.`, 'dataError')
+  // Checked here because 4.x responds with 500 instead of this reason if the name of the virtual host is not ASCII.
+  const bindings = ifUnused ? await client.list(path`/exchanges/${vhost}/${name}/bindings/source`) : []
+  if (bindings.length > 0) throw new ToolError(`exchange '${name}' in vhost '${vhost}' has bindings.`, 'dataError')
   try {
     await client.delete(`${path`/exchanges/${vhost}/${name}`}${ifUnused ? '?if-unused=true' : ''}`)
   } catch (error) {

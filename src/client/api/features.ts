@@ -2,7 +2,7 @@ import {HttpError, ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {FeatureFlagUnsupported} from './broker_errors.js'
 import * as nodeVersions from './node_versions.js'
-import {missingFeature} from './versions.js'
+import {missingFeatureError} from './versions.js'
 
 export interface FeatureFlag {
   name: string
@@ -23,41 +23,46 @@ export interface DeprecatedFeature {
   doc_url: string
 }
 
+/** Lists the feature flags: `GET /api/feature-flags`. */
 export const listFlags = (client: HttpClient) =>
   client.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'})
 
-/** 3.13 has a flag of this name too, so 4.2.5 enables it in a mixed cluster. Some nodes then refuse every login. */
-const khepri = 'khepri_db'
+/**
+ * 3.13 also has a flag of this name, so 4.2.5 enables it in a mixed-version cluster. Some nodes then reject every
+ * login.
+ */
+const khepriFlag = 'khepri_db'
 
 /**
- * Enables a feature flag, which cannot be undone: `PUT /api/feature-flags/{name}/enable`. The API would enable an
- * experimental one without asking; rabbitmqctl does not.
+ * Enables a feature flag, which is irreversible: `PUT /api/feature-flags/{name}/enable`. Like rabbitmqctl, and unlike
+ * the API, requires an opt-in for an experimental flag.
  *
- * @param hasOptedIn whether to enable an experimental flag
- * @throws FeatureFlagUnsupported; ToolError (64) for an experimental flag, (69) with the text of the broker, or for
- * `khepri_db` unless all nodes are known to run the same version
+ * @throws FeatureFlagUnsupported (64)
+ * @throws ToolError (64) for an experimental flag without the opt-in; (69) with the broker's message, or for
+ *   `khepri_db` unless all nodes are known to run the same version
  */
 export async function enableFlag(client: HttpClient, name: string, hasOptedIn: boolean): Promise<void> {
-  const flag = (await listFlags(client)).find((each) => each.name === name)
+  const flag = (await listFlags(client)).find((candidate) => candidate.name === name)
   if (!flag) throw new FeatureFlagUnsupported(name)
   if (flag.stability === 'experimental' && !hasOptedIn) {
     throw new ToolError(
-      // "if to enable" is a typo of the original.
+      // "if to enable" reproduces a typo in rabbitmqctl.
       `Feature flag ${name} requires the user to explicitly opt-in.\nUse --opt-in with a specific feature flag name if to enable an opt-in flag`,
       'usage',
       {layout: 'block'},
     )
   }
-  if (name === khepri && flag.state !== 'enabled') await assertSameVersion(client, `feature flag ${name}`)
+  if (name === khepriFlag && flag.state !== 'enabled') await assertSameVersion(client, `feature flag ${name}`)
   await enable(client, name)
 }
 
 /**
- * Enables all stable flags. The API takes one flag per request, so every precondition is checked before the first.
+ * Enables all stable feature flags: `PUT /api/feature-flags/{name}/enable` for each. All preconditions are checked
+ * before the first request.
  *
  * @returns the names of the flags that were not enabled before
- * @throws FeatureFlagUnsupported if a node lacks one of them; ToolError (69) unless all nodes are known to run the same
- * version, or with the text of the broker
+ * @throws FeatureFlagUnsupported (64) if a node lacks one of them
+ * @throws ToolError (69) unless all nodes are known to run the same version, or with the broker's message
  */
 export async function enableAllFlags(client: HttpClient): Promise<string[]> {
   const pending = (await listFlags(client)).filter(
@@ -68,8 +73,8 @@ export async function enableAllFlags(client: HttpClient): Promise<string[]> {
   if (unavailable) throw new FeatureFlagUnsupported(unavailable.name)
   // The state is not enough: while the old nodes are down, 4.2.5 reports the flags that they lack as disabled.
   await assertSameVersion(client, 'all feature flags')
-  // If the broker refuses another flag, the metadata has not been migrated yet.
-  const names = pending.map(({name}) => name).sort((one, other) => Number(one === khepri) - Number(other === khepri))
+  // Khepri goes last, so that the metadata is not migrated if the broker rejects another flag.
+  const names = pending.map(({name}) => name).sort((a, b) => Number(a === khepriFlag) - Number(b === khepriFlag))
   for (const name of names) await enable(client, name)
   return names
 }
@@ -94,17 +99,18 @@ async function enable(client: HttpClient, name: string): Promise<void> {
 }
 
 /**
- * @param which all features that the broker knows, or only those in use
- * @throws ToolError (69) for releases before 3.13
+ * Lists all deprecated features, or those in use: `GET /api/deprecated-features[/used]` (since 3.13).
+ *
+ * @throws ToolError (69) before 3.13
  */
-export async function listDeprecated(client: HttpClient, which: 'all' | 'used'): Promise<DeprecatedFeature[]> {
+export async function listDeprecated(client: HttpClient, scope: 'all' | 'used'): Promise<DeprecatedFeature[]> {
   try {
     return await client.list<DeprecatedFeature>(
-      `/deprecated-features${which === 'used' ? '/used' : ''}`,
+      `/deprecated-features${scope === 'used' ? '/used' : ''}`,
       {},
       {name: 'string'},
     )
   } catch (error) {
-    throw HttpError.is(error, 404) ? await missingFeature(client, 'a list of deprecated features', '3.13') : error
+    throw HttpError.is(error, 404) ? await missingFeatureError(client, 'a list of deprecated features', '3.13') : error
   }
 }

@@ -4,8 +4,8 @@ import {HttpError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {LinkNotFound, PluginDisabled} from './broker_errors.js'
 
-/** The connection of an exchange or a queue to its upstream. */
-export interface Link {
+/** A link from a federated exchange or queue to its upstream. */
+export interface FederationLink {
   id: string
   node: string
   vhost: string
@@ -27,14 +27,16 @@ export interface Link {
 }
 
 /**
- * @param which all links of the cluster, or those that are neither running nor starting
- * @throws ToolError (69) if the management plugin of federation is disabled
+ * Lists the federation links of the cluster: `GET /api/federation-links[/state/down/]`.
+ *
+ * @param scope `down` selects the links that are neither running nor starting
+ * @throws PluginDisabled (69) if rabbitmq_federation_management is disabled
  */
-export async function list(client: HttpClient, which: 'all' | 'down'): Promise<Link[]> {
+export async function list(client: HttpClient, scope: 'all' | 'down'): Promise<FederationLink[]> {
   try {
     return await retryOn500(() =>
-      client.list<Link>(
-        which === 'all' ? '/federation-links' : '/federation-links/state/down/',
+      client.list<FederationLink>(
+        scope === 'all' ? '/federation-links' : '/federation-links/state/down/',
         {},
         {status: 'string?'},
       ),
@@ -46,15 +48,20 @@ export async function list(client: HttpClient, which: 'all' | 'down'): Promise<L
 }
 
 /**
- * Retries on 500: up to 4.0 the API answers so while a link is down and two channels have no statistics yet, which
- * usually lasts less than 5 seconds.
+ * Up to 4.0 the API responds with 500 while a link is down and two channels have no statistics yet, which usually lasts
+ * less than 5 seconds.
  */
-const retryOn500 = <T>(ask: () => Promise<T>): Promise<T> =>
-  pRetry(ask, {retries: 5, minTimeout: 250, shouldRetry: ({error}) => HttpError.is(error, 500)})
+const retryOn500 = <T>(request: () => Promise<T>): Promise<T> =>
+  pRetry(request, {retries: 5, minTimeout: 250, shouldRetry: ({error}) => HttpError.is(error, 500)})
 
-/** @throws LinkNotFound */
+/**
+ * Restarts a federation link: `DELETE /api/federation-links/vhost/{vhost}/{id}/{node}/restart`.
+ *
+ * @throws LinkNotFound (69)
+ * @throws PluginDisabled (69) if rabbitmq_federation_management is disabled
+ */
 export async function restart(client: HttpClient, node: string, id: string): Promise<void> {
-  const link = (await list(client, 'all')).find((each) => each.id === id && each.node === node)
+  const link = (await list(client, 'all')).find((candidate) => candidate.id === id && candidate.node === node)
   if (!link) throw new LinkNotFound(id)
   try {
     await client.delete(path`/federation-links/vhost/${link.vhost}/${id}/${node}/restart`, {ifLost: 'unknown'})

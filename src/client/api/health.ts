@@ -1,37 +1,34 @@
 import {HttpError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
-import {isSince, missingFeature} from './versions.js'
+import {isBrokerAtLeast, missingFeatureError} from './versions.js'
 import * as vhosts from './vhosts.js'
 
-/**
- * A resource alarm of one node. Alarms for file descriptors exist up to 4.2, and only the node that answers reports
- * them.
- */
+/** A resource alarm on one node. File descriptor alarms exist up to 4.2, and only the serving node reports them. */
 export interface Alarm {
   node: string
   resource: 'disk' | 'memory' | 'file descriptors'
 }
 
-/** Names of resources that differ between the API and rabbitmqctl. */
-const resources: Readonly<Record<string, Alarm['resource']>> = {'disk space': 'disk'}
+/** Resource names that differ between the API and rabbitmqctl. */
+const resourceNames: Readonly<Record<string, Alarm['resource']>> = {'disk space': 'disk'}
 
-const readAlarms = ({passed, alarms}: Result): Alarm[] =>
-  passed ? [] : alarms.map(({node, resource}) => ({node, resource: resources[resource] ?? resource}))
+const readAlarms = ({passed, alarms}: HealthCheckResult): Alarm[] =>
+  passed ? [] : alarms.map(({node, resource}) => ({node, resource: resourceNames[resource] ?? resource}))
 
-/** A queue, a stream or, from 3.12 on, another replicated part of the broker. */
-export interface Endangered {
+/** A queue, a stream or, from 3.12 on, another replicated component that would be at risk if the node stopped. */
+export interface CriticalQueue {
   readable_name: string
   name: string
   virtual_host: string
   type: string
 }
 
-/** The expiry dates of the certificates in a file (UTC), or an error. The hour has one digit or two. */
-export type Ends = readonly (string | {error: string})[] | {error: string}
+/** The expiry dates (UTC) of the certificates in a file, or an error. The hour may have only one digit. */
+export type CertificateExpiry = readonly (string | {error: string})[] | {error: string}
 
 /** A listener whose certificates expire soon, or whose certificate files the node cannot read. */
-export interface Expiring {
+export interface ExpiringListener {
   node: string
   protocol: string
   /** An IPv6 address is written without brackets. */
@@ -39,16 +36,16 @@ export interface Expiring {
   port: number
   certfile: string
   cacertfile: string
-  certfile_expires_on: Ends
-  cacertfile_expires_on: Ends
+  certfile_expires_on: CertificateExpiry
+  cacertfile_expires_on: CertificateExpiry
 }
 
-/** What a check can return besides its result. */
-interface Details {
+/** The fields that a health check response may have besides its status. */
+interface HealthCheckDetails {
   reason?: string
   alarms: Alarm[]
-  queues: Endangered[]
-  expired: Expiring[]
+  queues: CriticalQueue[]
+  expired: ExpiringListener[]
   'virtual-hosts': string[]
   online: number
   target: number
@@ -56,116 +53,177 @@ interface Details {
 
 const detailsShape = {alarms: 'list?', queues: 'list?', expired: 'list?', 'virtual-hosts': 'list?'} as const
 
-export type Result = ({passed: true} | {passed: false}) & Details
+export type HealthCheckResult = ({passed: true} | {passed: false}) & HealthCheckDetails
 
 /**
- * Runs a health check on the node that answers. The checks exist since 3.8.10, see
- * https://www.rabbitmq.com/docs/http-api-reference#get-apihealthchecksalarms
+ * Runs a health check on the serving node: `GET /api/health/checks{check}` (since 3.8.10).
  *
- * @throws HttpError for any status but 200 and 503, such as 404 if the release does not have the check
+ * @param check the rest of the path, such as `/alarms`
+ * @throws HttpError for any status but 200 and 503, such as 404 if the RabbitMQ version lacks the check
+ * @see https://www.rabbitmq.com/docs/http-api-reference#get-apihealthchecksalarms
  */
-export async function runCheck(client: HttpClient, check: string): Promise<Result> {
+export async function runCheck(client: HttpClient, check: string): Promise<HealthCheckResult> {
   try {
-    return {...(await client.get<Details>(`/health/checks${check}`, {}, detailsShape)), passed: true}
+    return {...(await client.get<HealthCheckDetails>(`/health/checks${check}`, {}, detailsShape)), passed: true}
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed')
-      return {...(error.body as unknown as Details), passed: false}
+      return {...(error.body as unknown as HealthCheckDetails), passed: false}
     throw error
   }
 }
 
-/** Runs a check that nothing can replace. @throws ToolError (69) if the release does not have it */
-async function requireCheck(client: HttpClient, check: string, feature: string, since: string): Promise<Result> {
+/**
+ * Runs a check that has no fallback.
+ *
+ * @throws ToolError (69) if the RabbitMQ version lacks it
+ */
+async function runRequiredCheck(
+  client: HttpClient,
+  check: string,
+  feature: string,
+  since: string,
+): Promise<HealthCheckResult> {
   try {
     return await runCheck(client, check)
   } catch (error) {
-    // 3.10.8 answers 400 to an unknown path that contains anything but letters.
-    const isRefused = HttpError.is(error, 400, 404) && !(await isSince(client, since))
-    throw isRefused ? await missingFeature(client, feature, since) : error
+    // 3.10.8 responds with 400 to an unknown path that contains anything but letters.
+    const isUnsupported = HttpError.is(error, 400, 404) && !(await isBrokerAtLeast(client, since))
+    throw isUnsupported ? await missingFeatureError(client, feature, since) : error
   }
 }
 
-/** Runs a check that has a substitute on older releases. */
-async function runCheckOr<T>(
+/** Runs a check, or its fallback on versions that lack it. */
+async function runCheckWithFallback<T>(
   client: HttpClient,
   check: string,
-  read: (result: Result) => T,
+  readResult: (result: HealthCheckResult) => T,
   fallback: () => Promise<T>,
 ): Promise<T> {
   try {
-    return read(await runCheck(client, check))
+    return readResult(await runCheck(client, check))
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
     return fallback()
   }
 }
 
-/** Lists the alarms in the cluster. 3.8.9 has no health checks, so there they come from the statistics of the nodes. */
+/**
+ * Lists the alarms in the cluster: `GET /api/health/checks/alarms`, or `GET /api/nodes` on 3.8.9, which has no health
+ * checks.
+ */
 export const listAlarms = (client: HttpClient): Promise<Alarm[]> =>
-  runCheckOr(client, '/alarms', readAlarms, () => listNodeAlarms(client))
+  runCheckWithFallback(client, '/alarms', readAlarms, () => listNodeAlarms(client))
 
-/** Lists the alarms of the node that answers. */
+/**
+ * Lists the alarms of the serving node: `GET /api/health/checks/local-alarms`, or `GET /api/nodes` before 3.8.10.
+ *
+ * @param node the name of the serving node, for the fallback
+ */
 export const listLocalAlarms = (client: HttpClient, node: string | undefined): Promise<Alarm[]> =>
-  runCheckOr(client, '/local-alarms', readAlarms, async () =>
+  runCheckWithFallback(client, '/local-alarms', readAlarms, async () =>
     (await listNodeAlarms(client)).filter((alarm) => alarm.node === node),
   )
 
 async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
-  const all = await nodes.list(client, ['name', 'mem_alarm', 'disk_free_alarm'])
-  return all.flatMap(nodes.alarmsOf)
+  const statuses = await nodes.list(client, ['name', 'mem_alarm', 'disk_free_alarm'])
+  return statuses.flatMap(nodes.toAlarms)
 }
 
-/** Lists the virtual hosts that are down on the node that answers. */
+/**
+ * Lists the virtual hosts that are down on the serving node: `GET /api/health/checks/virtual-hosts`, or
+ * `GET /api/vhosts` before 3.8.10.
+ *
+ * @param node the name of the serving node, for the fallback
+ */
 export const listDownVhosts = (client: HttpClient, node: string | undefined): Promise<string[]> =>
-  runCheckOr(
+  runCheckWithFallback(
     client,
     '/virtual-hosts',
     (result) => (result.passed ? [] : result['virtual-hosts']),
     () => vhosts.listDownOn(client, `${node}`),
   )
 
+/**
+ * Checks for listener certificates that expire soon: `GET /api/health/checks/certificate-expiration/{within}/{unit}`.
+ *
+ * @throws ToolError (69) before 3.8.10
+ */
 export const checkCertificates = (client: HttpClient, within: number | bigint, unit: string) =>
-  requireCheck(
+  runRequiredCheck(
     client,
     path`/certificate-expiration/${`${within}`}/${unit}`,
     'a health check for certificates',
     '3.8.10',
   )
 
+/**
+ * Checks whether stopping the serving node would cost a queue its quorum:
+ * `GET /api/health/checks/node-is-quorum-critical`.
+ *
+ * @throws ToolError (69) before 3.8.10
+ */
 export const checkQuorum = (client: HttpClient) =>
-  requireCheck(client, '/node-is-quorum-critical', 'a health check for quorums', '3.8.10')
+  runRequiredCheck(client, '/node-is-quorum-critical', 'a health check for quorums', '3.8.10')
 
-/** Removed in 4.0 together with mirrored queues. */
+/**
+ * Checks whether stopping the serving node would leave a mirrored queue without a synchronised replica:
+ * `GET /api/health/checks/node-is-mirror-sync-critical`. The endpoint was removed in 4.0, with classic queue mirroring.
+ *
+ * @throws ToolError (69) before 3.8.10
+ */
 export const checkMirrors = (client: HttpClient) =>
-  requireCheck(client, '/node-is-mirror-sync-critical', 'a health check for queue mirrors', '3.8.10')
+  runRequiredCheck(client, '/node-is-mirror-sync-critical', 'a health check for queue mirrors', '3.8.10')
 
+/**
+ * Checks that the metadata store is initialized: `GET /api/health/checks/metadata-store/initialized` (since 4.0.6).
+ *
+ * @throws ToolError (69) on earlier versions
+ */
 export const checkMetadataStore = (client: HttpClient) =>
-  requireCheck(client, '/metadata-store/initialized', 'a health check for the metadata store', '4.0.6')
+  runRequiredCheck(client, '/metadata-store/initialized', 'a health check for the metadata store', '4.0.6')
 
+/**
+ * Checks that the metadata store is initialized and has data:
+ * `GET /api/health/checks/metadata-store/initialized/with-data` (since 4.0.6).
+ *
+ * @throws ToolError (69) on earlier versions
+ */
 export const checkMetadataStoreWithData = (client: HttpClient) =>
-  requireCheck(client, '/metadata-store/initialized/with-data', 'a health check for the metadata store', '4.0.6')
+  runRequiredCheck(client, '/metadata-store/initialized/with-data', 'a health check for the metadata store', '4.0.6')
 
+/**
+ * Checks that the cluster has reached its target size: `GET /api/health/checks/reached-target-cluster-size` (since
+ * 4.2.4).
+ *
+ * @throws ToolError (69) on earlier versions
+ */
 export const checkClusterSize = (client: HttpClient) =>
-  requireCheck(client, '/reached-target-cluster-size', 'a health check for the cluster size', '4.2.4')
+  runRequiredCheck(client, '/reached-target-cluster-size', 'a health check for the cluster size', '4.2.4')
 
-/** @param vhost undefined for all virtual hosts */
-export function checkLeaders(client: HttpClient, pattern: string, vhost?: string): Promise<Result> {
-  // A path cannot contain an empty segment, `.` or `..`, so such a pattern is written as a group.
+/**
+ * Checks for quorum queues without an elected leader (since 4.1.0):
+ * `GET /api/health/checks/quorum-queues-without-elected-leaders/vhost/{vhost}/pattern/{pattern}`, or
+ * `…/all-vhosts/pattern/{pattern}` if `vhost` is omitted.
+ *
+ * @throws ToolError (69) on earlier versions
+ */
+export function checkLeaders(client: HttpClient, pattern: string, vhost?: string): Promise<HealthCheckResult> {
+  // A path segment cannot be empty, `.` or `..`, so such a pattern is wrapped in a non-capturing group.
   const segment = /^\.{0,2}$/.test(pattern) ? `(?:${pattern})` : pattern
-  const of = vhost === undefined ? path`/all-vhosts/pattern/${segment}` : path`/vhost/${vhost}/pattern/${segment}`
-  return requireCheck(
+  const suffix = vhost === undefined ? path`/all-vhosts/pattern/${segment}` : path`/vhost/${vhost}/pattern/${segment}`
+  return runRequiredCheck(
     client,
-    `/quorum-queues-without-elected-leaders${of}`,
+    `/quorum-queues-without-elected-leaders${suffix}`,
     'a health check for queue leaders',
     '4.1.0',
   )
 }
 
 /**
- * Runs the old health check of 3.x.
+ * Runs the legacy health check of 3.x: `GET /api/healthchecks/node[/{node}]`.
  *
- * @param node by default the node that answers
- * @returns why the check failed, or undefined
+ * @param node defaults to the serving node
+ * @returns the reason for the failure, or `undefined` if the check passed
  */
 export async function checkNode(client: HttpClient, node?: string): Promise<string | undefined> {
   try {

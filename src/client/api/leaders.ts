@@ -14,50 +14,53 @@ interface Queue {
   slave_nodes?: string[]
 }
 
-/** The number of leaders on a node, by type of queue. */
-export interface Load {
+/** The number of leaders on a node, by queue type. */
+export interface LeaderCounts {
   node: string
   counts: Record<string, number>
 }
 
-const pollMs = 300
-/** The work counts as finished when no leader has moved for this time. */
-const stillMs = 2000
+const pollIntervalMs = 300
+/** Rebalancing is considered finished when no leader has moved for this long. */
+const settleTimeMs = 2000
 
 /**
- * Distributes the leaders of replicated queues evenly across the nodes. The API does not report when it has finished,
- * so this waits until the leaders are even or no longer move.
+ * Rebalances the leaders of replicated queues across the nodes: `POST /api/rebalance/queues`. The API does not report
+ * completion, so this polls `GET /api/queues` until the leaders are balanced or stop moving.
  *
- * @param type `all`, or a single type
- * @returns the nodes that have leaders, with a count for each type
+ * @param type `all`, or a single queue type
+ * @returns the nodes that host leaders, with a count for each type
  * @throws MissingFromApi (69) if queues of other types are replicated, because the API would move them too
  */
-export async function rebalance(client: HttpClient, type: string): Promise<Load[]> {
+export async function rebalance(client: HttpClient, type: string): Promise<LeaderCounts[]> {
   const types = await listTypes(client)
   let queues = await listReplicated(client, types)
-  const others = type === 'all' ? [] : queues.filter((queue) => queue.type !== type)
-  if (others.length > 0) {
+  const otherTypeQueues = type === 'all' ? [] : queues.filter((queue) => queue.type !== type)
+  if (otherTypeQueues.length > 0) {
     throw new MissingFromApi(
       `the management API can only rebalance all replicated queues at once, and not all of them are of type ${type}`,
       'use all',
     )
   }
   await client.post('/rebalance/queues', {})
-  const running = (await nodes.list(client, ['name', 'running'])).filter((node) => node.running).length
-  for (let moved = Date.now(); !isEven(queues, running) && Date.now() - moved < stillMs; ) {
-    await setTimeout(pollMs)
-    const now = await listReplicated(client, types)
-    if (now.map(getLeader).join() !== queues.map(getLeader).join()) moved = Date.now()
-    queues = now
+  const runningNodeCount = (await nodes.list(client, ['name', 'running'])).filter((node) => node.running).length
+  for (
+    let lastMoveTime = Date.now();
+    !isBalanced(queues, runningNodeCount) && Date.now() - lastMoveTime < settleTimeMs;
+  ) {
+    await setTimeout(pollIntervalMs)
+    const latest = await listReplicated(client, types)
+    if (latest.map(getLeader).join() !== queues.map(getLeader).join()) lastMoveTime = Date.now()
+    queues = latest
   }
   return countLeaders(queues, types)
 }
 
-/** The types of queues whose leaders the release can move. */
+/** Lists the queue types that the broker can rebalance, based on its version: `GET /api/overview`. */
 export const listTypes = async (client: HttpClient): Promise<string[]> =>
-  (await overview.majorRelease(client)) < 4 ? ['quorum', 'classic'] : ['quorum', 'stream']
+  (await overview.getMajorVersion(client)) < 4 ? ['quorum', 'classic'] : ['quorum', 'stream']
 
-/** Lists the queues that have a leader, in the same order each time. */
+/** Lists the replicated queues that have a leader, in a stable order. */
 async function listReplicated(client: HttpClient, types: string[]): Promise<Queue[]> {
   const queues = await client.list<Queue>(
     '/queues',
@@ -72,19 +75,19 @@ async function listReplicated(client: HttpClient, types: string[]): Promise<Queu
 
 const getLeader = ({leader, node}: Queue) => leader ?? node
 
-const isEven = (queues: Queue[], nodes: number) =>
-  listLeaders(queues).every((node) => countOnNode(queues, node) <= Math.ceil(queues.length / nodes))
+const isBalanced = (queues: Queue[], nodeCount: number) =>
+  listLeaderNodes(queues).every((node) => countOnNode(queues, node) <= Math.ceil(queues.length / nodeCount))
 
-const listLeaders = (queues: Queue[]) => [...new Set(queues.map((queue) => getLeader(queue) ?? ''))].sort(byBytes)
+const listLeaderNodes = (queues: Queue[]) => [...new Set(queues.map((queue) => getLeader(queue) ?? ''))].sort(byBytes)
 
 const countOnNode = (queues: Queue[], node: string) => queues.filter((queue) => getLeader(queue) === node).length
 
-function countLeaders(queues: Queue[], types: string[]): Load[] {
-  return listLeaders(queues).map((node) => {
+function countLeaders(queues: Queue[], types: string[]): LeaderCounts[] {
+  return listLeaderNodes(queues).map((node) => {
     const counts: Record<string, number> = {}
     for (const type of types) {
-      const ofType = queues.filter((queue) => queue.type === type)
-      counts[type] = countOnNode(ofType, node)
+      const queuesOfType = queues.filter((queue) => queue.type === type)
+      counts[type] = countOnNode(queuesOfType, node)
     }
     return {node, counts}
   })

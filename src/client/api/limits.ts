@@ -6,7 +6,7 @@ import {ParameterNotFound, UserNotFound, VhostNotFound} from './broker_errors.js
 import * as users from './users.js'
 import * as vhosts from './vhosts.js'
 
-/** Limits by name, sorted by name. */
+/** Limit values keyed by name, in sorted order. */
 export type Limits = JsonObject
 
 export interface VhostLimits {
@@ -20,57 +20,74 @@ export interface UserLimits {
 }
 
 /** 3.10.8 returns an empty list instead of an empty object. */
-type Wire<T extends string> = Record<T, string> & {value: Limits | []}
+type LimitsResponse<T extends string> = Record<T, string> & {value: Limits | []}
 
-/** Returns undefined if no limits are set. @throws VhostNotFound; ToolError (77) if it may be hidden from the user */
+/**
+ * Fetches the limits of a virtual host: `GET /api/vhost-limits/{vhost}`.
+ *
+ * @returns `undefined` if no limits are set
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
 export async function getForVhost(client: HttpClient, vhost: string): Promise<Limits | undefined> {
-  const fetch = (path: string) => client.list<Wire<'vhost'>>(path, {}, {vhost: 'string', value: 'object'})
-  const [first] = await vhosts.listContents(client, vhost, 'vhost-limits', fetch)
+  const fetchLimits = (path: string) =>
+    client.list<LimitsResponse<'vhost'>>(path, {}, {vhost: 'string', value: 'object'})
+  const [first] = await vhosts.listContents(client, vhost, 'vhost-limits', fetchLimits)
   const limits = first && sortByName(first.value)
-  // The original does not distinguish between no limits and an empty set of limits.
+  // rabbitmqctl does not distinguish between no limits and an empty set of limits.
   return limits && Object.keys(limits).length > 0 ? limits : undefined
 }
 
-/** Lists only virtual hosts that have limits. */
+/** Lists the virtual hosts that have limits: `GET /api/vhost-limits`. */
 export async function listForVhosts(client: HttpClient): Promise<VhostLimits[]> {
-  const all = await client.list<Wire<'vhost'>>('/vhost-limits', {}, {vhost: 'string', value: 'object'})
-  return all.map(({vhost, value}) => ({vhost, limits: sortByName(value)}))
+  const response = await client.list<LimitsResponse<'vhost'>>('/vhost-limits', {}, {vhost: 'string', value: 'object'})
+  return response.map(({vhost, value}) => ({vhost, limits: sortByName(value)}))
 }
 
 const getVhostPath = (vhost: string) => path`/parameters/vhost-limits/${vhost}/limits`
 
 /**
- * Replaces the limits of a virtual host. They are one runtime parameter, so a single request sets them all;
- * `/vhost-limits` would need one request per limit.
+ * Replaces the limits of a virtual host: `PUT /api/parameters/vhost-limits/{vhost}/limits`. They are stored as one
+ * runtime parameter, so a single request sets them all; `/api/vhost-limits` would need one request per limit.
  *
- * @throws VhostNotFound; ToolError (69) with the text of the broker if it refuses them
+ * @throws VhostNotFound (65)
+ * @throws ToolError (69) with the broker's message if it rejects them
  */
-export async function setVhost(client: HttpClient, vhost: string, limits: Limits): Promise<void> {
+export async function setForVhost(client: HttpClient, vhost: string, limits: Limits): Promise<void> {
   try {
     await client.put(getVhostPath(vhost), {value: limits})
   } catch (error) {
     if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
-    throw HttpError.is(error, 400) ? withBrokerText(error) : error
+    throw HttpError.is(error, 400) ? toValidationError(error) : error
   }
 }
 
-/** @throws ParameterNotFound, also for an unknown virtual host; ToolError (77) if it may be hidden from the user */
-export async function clearVhost(client: HttpClient, vhost: string): Promise<void> {
+/**
+ * Clears all limits of a virtual host: `DELETE /api/parameters/vhost-limits/{vhost}/limits`.
+ *
+ * @throws ParameterNotFound (69) if it has no limits or does not exist
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function clearForVhost(client: HttpClient, vhost: string): Promise<void> {
   try {
     await client.delete(getVhostPath(vhost))
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await getForVhost(client, vhost).catch((reason) => {
-      if (!(reason instanceof VhostNotFound)) throw reason
+    await getForVhost(client, vhost).catch((lookupError) => {
+      if (!(lookupError instanceof VhostNotFound)) throw lookupError
     })
     throw new ParameterNotFound('limits')
   }
 }
 
-/** @throws UserNotFound */
+/**
+ * Fetches the limits of a user: `GET /api/user-limits/{user}`. Returns an empty object if none are set.
+ *
+ * @throws UserNotFound (69)
+ */
 export async function getForUser(client: HttpClient, username: string): Promise<Limits> {
   try {
-    const [first] = await client.list<Wire<'user'>>(path`/user-limits/${username}`, {}, {value: 'object'})
+    const [first] = await client.list<LimitsResponse<'user'>>(path`/user-limits/${username}`, {}, {value: 'object'})
     return first ? sortByName(first.value) : {}
   } catch (error) {
     if (HttpError.is(error, 404)) throw new UserNotFound(username)
@@ -80,92 +97,99 @@ export async function getForUser(client: HttpClient, username: string): Promise<
   }
 }
 
-/** Lists only users that have limits. */
+/** Lists the users that have limits: `GET /api/user-limits`. */
 export async function listForUsers(client: HttpClient): Promise<UserLimits[]> {
-  const all = await client.list<Wire<'user'>>('/user-limits', {}, {user: 'string', value: 'object'})
-  return all.map(({user, value}) => ({user, limits: sortByName(value)}))
+  const response = await client.list<LimitsResponse<'user'>>('/user-limits', {}, {user: 'string', value: 'object'})
+  return response.map(({user, value}) => ({user, limits: sortByName(value)}))
 }
 
 /**
- * Adds limits to those that a user already has. The API sets them one by one. Those that the broker may refuse go
- * first, so that a refusal usually leaves nothing changed.
+ * Sets limits of a user and keeps its other limits: `PUT /api/user-limits/{user}/{name}` for each. Limits that the
+ * broker may reject are sent first, so that a rejection usually leaves the user unchanged.
  *
- * @throws UserNotFound; ToolError (69) with the text of the broker if it refuses one, (3) if others were already set
+ * @throws UserNotFound (69)
+ * @throws ToolError (69) with the broker's message if it rejects a limit, (3) if others were already set
  */
-export async function setUser(client: HttpClient, username: string, limits: Limits): Promise<void> {
-  const all = Object.keys(limits)
-  const valid = all.filter((name) => isValid(name, limits[name]))
-  const names = [...all.filter((name) => !valid.includes(name)), ...valid]
+export async function setForUser(client: HttpClient, username: string, limits: Limits): Promise<void> {
+  const allNames = Object.keys(limits)
+  const validNames = allNames.filter((name) => isValidUserLimit(name, limits[name]))
+  const names = [...allNames.filter((name) => !validNames.includes(name)), ...validNames]
   if (names.length === 0) await getForUser(client, username)
   client.changes.expected = names.length
   for (const [i, name] of names.entries()) {
     try {
       await client.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
     } catch (error) {
-      const reason = await nameAllUnknownLimits(client, username, limits, toRefusal(error, username))
-      if (i === 0 || !(reason instanceof ToolError)) throw reason
-      const done = names.slice(0, i).join(', ')
-      const left = names.slice(i).join(', ')
-      throw new ToolError(`for user '${username}', ${done} was set but ${left} was not: ${reason.message}`, 'partial', {
-        cause: error,
-      })
+      const failure = await combineUnknownLimitErrors(client, username, limits, toUserLimitError(error, username))
+      if (i === 0 || !(failure instanceof ToolError)) throw failure
+      const appliedNames = names.slice(0, i).join(', ')
+      const remainingNames = names.slice(i).join(', ')
+      throw new ToolError(
+        `for user '${username}', ${appliedNames} was set but ${remainingNames} was not: ${failure.message}`,
+        'partial',
+        {
+          cause: error,
+        },
+      )
     }
   }
 }
 
 /**
- * @param limit a name, or `all`
- * @throws UserNotFound
+ * Clears a limit of a user: `DELETE /api/user-limits/{user}/{name}`.
+ *
+ * @param limit a limit name, or `all`
+ * @throws UserNotFound (69)
  */
-export async function clearUser(client: HttpClient, username: string, limit: string): Promise<void> {
+export async function clearForUser(client: HttpClient, username: string, limit: string): Promise<void> {
   try {
     await client.delete(path`/user-limits/${username}/${limit}`)
   } catch (error) {
-    // 3.10.8 answers 500 for an unknown user.
+    // 3.10.8 responds with 500 for an unknown user.
     if (HttpError.is(error, 404, 500) && !(await users.exists(client, username))) throw new UserNotFound(username)
     throw error
   }
 }
 
-const known = new Set(['max-connections', 'max-channels'])
+const userLimitNames = new Set(['max-connections', 'max-channels'])
 
-const isValid = (name: string, value: Json | undefined) =>
-  known.has(name) && (typeof value === 'bigint' || Number.isInteger(value))
+const isValidUserLimit = (name: string, value: Json | undefined) =>
+  userLimitNames.has(name) && (typeof value === 'bigint' || Number.isInteger(value))
 
-function toRefusal(error: unknown, username: string): unknown {
+function toUserLimitError(error: unknown, username: string): unknown {
   if (!HttpError.is(error, 400)) return error
   const [kind] = Array.isArray(error.body.reason) ? error.body.reason : []
-  return kind === 'no_such_user' ? new UserNotFound(username) : withBrokerText(error)
+  return kind === 'no_such_user' ? new UserNotFound(username) : toValidationError(error)
 }
 
-const unknownTerms = /^Unrecognised terms \[(.*)\] in user-limits$/s
+const unknownTermsPattern = /^Unrecognised terms \[(.*)\] in user-limits$/s
 
-/** The original names all unknown limits in one error. Here each is tried in turn, which changes nothing. */
-async function nameAllUnknownLimits(
+/** rabbitmqctl reports all unknown limits in one error. To match it, each is sent in turn, which changes nothing. */
+async function combineUnknownLimitErrors(
   client: HttpClient,
   username: string,
   limits: Limits,
-  reason: unknown,
+  failure: unknown,
 ): Promise<unknown> {
-  const names = Object.keys(limits).filter((name) => !known.has(name))
-  if (names.length < 2 || !(reason instanceof ToolError) || !unknownTerms.test(reason.message)) return reason
+  const names = Object.keys(limits).filter((name) => !userLimitNames.has(name))
+  if (names.length < 2 || !(failure instanceof ToolError) || !unknownTermsPattern.test(failure.message)) return failure
   const terms: string[] = []
   for (const name of names.sort(byBytes)) {
     try {
       await client.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
-      return reason
+      return failure
     } catch (error) {
-      const [, term] = (HttpError.is(error, 400) && unknownTerms.exec(error.reason)) || []
-      if (term === undefined) return reason
+      const [, term] = (HttpError.is(error, 400) && unknownTermsPattern.exec(error.reason)) || []
+      if (term === undefined) return failure
       terms.push(term)
     }
   }
-  const isShort = terms.join().length < 58 && !terms.join().includes('\n')
-  const message = `Unrecognised terms [${terms.join(isShort ? ',' : `,\n${' '.repeat(20)}`)}] in user-limits`
+  const fitsOnOneLine = terms.join().length < 58 && !terms.join().includes('\n')
+  const message = `Unrecognised terms [${terms.join(fitsOnOneLine ? ',' : `,\n${' '.repeat(20)}`)}] in user-limits`
   return new ToolError(message, 'unavailable', {layout: 'block'})
 }
 
-const withBrokerText = ({reason}: HttpError) => new ToolError(reason, 'unavailable', {layout: 'block'})
+const toValidationError = ({reason}: HttpError) => new ToolError(reason, 'unavailable', {layout: 'block'})
 
 const sortByName = (value: Limits | []): Limits =>
-  Object.fromEntries(Object.entries(value).sort(([one], [other]) => byBytes(one, other)))
+  Object.fromEntries(Object.entries(value).sort(([a], [b]) => byBytes(a, b)))

@@ -6,39 +6,41 @@ import * as shovels from './shovels.js'
 import {listIfVisible, type Snapshot} from './snapshot.js'
 
 /**
- * Adds the shovels and federation links. This can take five seconds.
- * @param vhost undefined for all that the user may see
+ * Adds shovels and federation links to a snapshot: `GET /api/shovels` and `GET /api/federation-links`. Polls for up to
+ * five seconds while any is starting.
+ *
+ * @param vhost defaults to all virtual hosts visible to the user
  */
 export async function addLinks(client: HttpClient, snapshot: Snapshot, vhost?: string): Promise<Snapshot> {
   const hidden = [...snapshot.hidden]
   // A static shovel has no virtual host.
-  const isHere = (each: {vhost?: string}) => vhost === undefined || (each.vhost ?? vhost) === vhost
-  const listShovels = async () => (await shovels.list(client)).filter(isHere)
-  const listLinks = async () => (await federation.list(client, 'all')).filter(isHere)
-  const [running, links] = await Promise.all([
+  const isInVhost = (item: {vhost?: string}) => vhost === undefined || (item.vhost ?? vhost) === vhost
+  const listShovels = async () => (await shovels.list(client)).filter(isInVhost)
+  const listLinks = async () => (await federation.list(client, 'all')).filter(isInVhost)
+  const [shovelStatuses, links] = await Promise.all([
     listIfVisible(
       'shovels',
-      settle(listShovels, ({state}) => state),
+      pollWhileStarting(listShovels, ({state}) => state),
       hidden,
     ),
     listIfVisible(
       'federation links',
-      settle(listLinks, ({status}) => status),
+      pollWhileStarting(listLinks, ({status}) => status),
       hidden,
     ),
   ])
-  return {...snapshot, shovels: running, links, hidden: hidden.sort()}
+  return {...snapshot, shovels: shovelStatuses, links, hidden: hidden.sort()}
 }
 
 /**
- * Waits for what is starting. A shovel or link that cannot connect starts again and again. On 3.10.8 such a shovel has no other
- * state.
+ * Polls until no item is `starting`, for at most five seconds. A shovel or link that cannot connect restarts
+ * repeatedly, and on 3.10.8 such a shovel never reports another state.
  */
-async function settle<T>(list: () => Promise<T[]>, stateOf: (item: T) => string): Promise<T[]> {
+async function pollWhileStarting<T>(list: () => Promise<T[]>, stateOf: (item: T) => string): Promise<T[]> {
   const deadline = Date.now() + 5000
   for (;;) {
-    const found = await list()
-    if (!found.some((item) => stateOf(item) === 'starting') || Date.now() > deadline) return found
+    const items = await list()
+    if (!items.some((item) => stateOf(item) === 'starting') || Date.now() > deadline) return items
     await setTimeout(500)
   }
 }

@@ -5,36 +5,48 @@ import {listMatching} from './effective_policy.js'
 import * as overview from './overview.js'
 import * as policies from './policies.js'
 import * as queues from './queues.js'
-import * as releases from './versions.js'
+import * as versions from './versions.js'
 
 type NamedPolicy = policies.NamedPolicy
 
 /**
- * Lists the policies that can apply to a queue, by pattern, type and settings; the one in force comes first.
- * @throws QueueNotFound; ToolError (65) for a pattern that cannot be used, (69) for releases before 3.10, which had
- * other rules
+ * Lists the policies that match a queue by pattern, type and settings, the effective one first:
+ * `GET /api/queues/{vhost}/{name}` and `GET /api/policies/{vhost}`.
+ *
+ * @throws QueueNotFound (64)
+ * @throws ToolError (65) if a pattern cannot be compiled, (69) before 3.10, which had other matching rules
  */
 export async function listForQueue(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
-  const {rabbitmq_version: release} = await overview.get(client)
-  if (!releases.isAtLeast(release, '3.10'))
-    throw await releases.missingFeature(client, 'the present rules for matching policies', '3.10')
+  const {rabbitmq_version: version} = await overview.get(client)
+  if (!versions.isAtLeast(version, '3.10'))
+    throw await versions.missingFeatureError(client, 'the present rules for matching policies', '3.10')
   const {type, policy} = await queues.get(client, vhost, name, ['type', 'policy'])
-  const all = await policies.listInVhost(client, 'policies', vhost)
-  return withInForceFirst(listMatching(all, {queue: name, type}, release), policy)
+  const vhostPolicies = await policies.listInVhost(client, 'policies', vhost)
+  return sortEffectiveFirst(listMatching(vhostPolicies, {queue: name, type}, version), policy)
 }
 
-/** Like `listForQueue`, but the exchange need not exist. */
+/**
+ * Like `listForQueue`, for an exchange: `GET /api/policies/{vhost}` and `GET /api/exchanges/{vhost}/{name}`. The
+ * exchange need not exist. Returns an empty array for an unknown virtual host.
+ */
 export async function listForExchange(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
   try {
-    const all = await policies.listInVhost(client, 'policies', vhost)
-    return withInForceFirst(listMatching(all, {exchange: name}, ''), await findPolicyInForce(client, vhost, name))
+    const vhostPolicies = await policies.listInVhost(client, 'policies', vhost)
+    return sortEffectiveFirst(
+      listMatching(vhostPolicies, {exchange: name}, ''),
+      await findEffectivePolicyName(client, vhost, name),
+    )
   } catch (error) {
     if (error instanceof VhostNotFound) return []
     throw error
   }
 }
 
-async function findPolicyInForce(client: HttpClient, vhost: string, exchange: string): Promise<string | undefined> {
+async function findEffectivePolicyName(
+  client: HttpClient,
+  vhost: string,
+  exchange: string,
+): Promise<string | undefined> {
   try {
     return (await client.get<{policy?: string}>(path`/exchanges/${vhost}/${exchange || 'amq.default'}`)).policy
   } catch (error) {
@@ -43,9 +55,9 @@ async function findPolicyInForce(client: HttpClient, vhost: string, exchange: st
   }
 }
 
-/** If several policies have the same priority, the API shows only which of them is in force. */
-const withInForceFirst = (matching: NamedPolicy[], inForce: string | null | undefined) =>
+/** Among policies of equal priority, the API reveals only which one is in effect. */
+const sortEffectiveFirst = (matching: NamedPolicy[], effectiveName: string | null | undefined) =>
   matching.toSorted(
-    (one, other) =>
-      Number(other.priority) - Number(one.priority) || Number(other.name === inForce) - Number(one.name === inForce),
+    (a, b) =>
+      Number(b.priority) - Number(a.priority) || Number(b.name === effectiveName) - Number(a.name === effectiveName),
   )

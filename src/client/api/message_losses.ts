@@ -1,12 +1,12 @@
 import {Float} from '../../lib/float.js'
 import {isObject, type Json, type JsonObject} from '../../lib/json.js'
-import type {Message, Properties, Received} from './messages.js'
+import type {Message, MessageProperties, ReceivedMessage} from './messages.js'
 
 /**
- * Says why the management API cannot publish a value: it refuses null, which it prints as the text `undefined`, and it prints
- * bytes in words.
+ * Returns why the management API cannot publish a value, or `undefined` if it can. The API rejects null, which it
+ * renders as the string `undefined`, and it renders bytes that are not UTF-8 as a description.
  */
-const whyUnpublishable = (value: Json): string | undefined => {
+const describeUnpublishable = (value: Json): string | undefined => {
   if (value === null || value === 'undefined') return 'is null, or the text undefined'
   return typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
     ? 'has bytes that are no text'
@@ -14,59 +14,62 @@ const whyUnpublishable = (value: Json): string | undefined => {
 }
 
 /**
- * Says what a number may have been. The management API prints timestamps and decimals as numbers: the decimal 3.14 is
- * `2.314`, with its number of decimal places in front.
+ * Returns a reason if a number may stand for another AMQP type. The management API renders timestamps and decimals as
+ * numbers: the decimal 3.14 becomes `2.314`, with its scale before the point.
  */
-function whyUncertain(value: Json): string | undefined {
+function describeAmbiguousNumber(value: Json): string | undefined {
   const text = value instanceof Float ? `${value.value}.0` : typeof value === 'number' ? String(value) : ''
   if (/^\d{10}$/.test(text)) return 'may be a timestamp, which would come back as a number'
   return /^\d{1,3}\.(0|[1-9]\d*)$/.test(text) ? 'may be a decimal, which would come back with another value' : undefined
 }
 
-type Judge = (value: Json) => string | undefined
+type ValueCheck = (value: Json) => string | undefined
 
-/** Looks into lists and tables too. */
-function find(value: Json, judge: Judge): string | undefined {
-  const inner = Array.isArray(value) ? value : isObject(value) ? Object.values(value) : []
-  for (const item of inner) {
-    const found = find(item, judge)
-    if (found) return found
+/** Applies a check recursively to arrays and tables, and returns the first problem. */
+function findProblem(value: Json, check: ValueCheck): string | undefined {
+  const children = Array.isArray(value) ? value : isObject(value) ? Object.values(value) : []
+  for (const item of children) {
+    const problem = findProblem(item, check)
+    if (problem) return problem
   }
-  return judge(value)
+  return check(value)
 }
 
-/** The headers that the management API cannot publish, each with the reason. */
-export const unpublishable = (headers: JsonObject): Map<string, string> =>
+/** Returns the headers that the management API cannot publish, as a map from header name to reason. */
+export const findUnpublishableHeaders = (headers: JsonObject): Map<string, string> =>
   new Map(
     Object.entries(headers).flatMap(([name, value]) => {
-      const why = find(value, whyUnpublishable)
-      return why ? [[name, why] as const] : []
+      const reason = findProblem(value, describeUnpublishable)
+      return reason ? [[name, reason] as const] : []
     }),
   )
 
-/** The largest request that every release accepts. */
-const mostBytes = 8_000_000
+/** The largest request body that every RabbitMQ version accepts. */
+const maxRequestBytes = 8_000_000
 
 /**
- * Says why a message would not come back as it was if it left the broker now.
- * @param findUser the user that would publish it
+ * Returns why a message could not be republished unchanged over the management API, or `undefined` if it could.
+ *
+ * @param findUser returns the name of the user that would publish it; called only if the message has a `user_id`
  */
-export async function whyNotRestorable(
-  message: Received,
+export async function findRestoreBlocker(
+  message: ReceivedMessage,
   findUser: () => Promise<string>,
 ): Promise<string | undefined> {
-  const {headers = {}, ...properties} = propertiesOf(message)
+  const {headers = {}, ...properties} = getProperties(message)
   const {exchange, routing_key, payload} = message
   for (const [name, value] of Object.entries({...properties, exchange, routing_key})) {
-    const why = whyUnpublishable(value as Json)
-    if (why) return `its ${name} ${why}`
+    const reason = describeUnpublishable(value as Json)
+    if (reason) return `its ${name} ${reason}`
   }
   for (const [name, value] of Object.entries(headers)) {
-    // The broker itself has written the times in x-death, and does not read them.
-    const why = find(value, whyUnpublishable) ?? (name === 'x-death' ? undefined : find(value, whyUncertain))
-    if (why) return `its header '${name}' ${why}`
+    // The broker wrote the timestamps in x-death itself, and does not read them.
+    const reason =
+      findProblem(value, describeUnpublishable) ??
+      (name === 'x-death' ? undefined : findProblem(value, describeAmbiguousNumber))
+    if (reason) return `its header '${name}' ${reason}`
   }
-  if (Buffer.byteLength(JSON.stringify(payload)) + 100_000 > mostBytes)
+  if (Buffer.byteLength(JSON.stringify(payload)) + 100_000 > maxRequestBytes)
     return 'it is larger than the 8 MB that the management API can publish'
   const {user_id: user} = properties
   return user === undefined || user === (await findUser())
@@ -74,5 +77,6 @@ export async function whyNotRestorable(
     : `its user_id is '${user}', and only this user can publish it again`
 }
 
-export const propertiesOf = ({properties}: Pick<Message, 'properties'>): Properties =>
-  Array.isArray(properties) ? {} : (properties as Properties)
+/** Returns the properties of a message as an object. The API returns an empty array if there are none. */
+export const getProperties = ({properties}: Pick<Message, 'properties'>): MessageProperties =>
+  Array.isArray(properties) ? {} : (properties as MessageProperties)

@@ -8,97 +8,109 @@ import * as session from './session.js'
 import {assertAvailable} from './unavailable_queues.js'
 import * as vhosts from './vhosts.js'
 
-/** The properties of a message by their AMQP names, with its headers among them. */
-export type Properties = JsonObject & {headers?: JsonObject}
+/** The properties of a message by their AMQP names, including its headers. */
+export type MessageProperties = JsonObject & {headers?: JsonObject}
 
 export interface Message {
-  /** The exchange that it was published to; the default one has no name. */
+  /** The exchange that it was published to; empty for the default exchange. */
   exchange: string
   routing_key: string
-  /** An empty list where a message has none. */
-  properties: Properties | []
+  /** An empty array if the message has no properties. */
+  properties: MessageProperties | []
   /** Text in UTF-8, or bytes in Base64. */
   payload: string
   payload_encoding: 'string' | 'base64'
 }
 
-/** A message as a queue gives it. */
-export interface Received extends Message {
-  /** Of the whole payload, also where it was truncated. */
+/** A message fetched from a queue. */
+export interface ReceivedMessage extends Message {
+  /** The size of the whole payload, even if `payload` is truncated. */
   payload_bytes: number
   redelivered: boolean
-  /** How many messages were behind it. */
+  /** The number of messages that remained in the queue. */
   message_count: number
-  /** The queue that it comes from. */
+  /** The queue that it was fetched from. */
   queue: string
 }
 
 /**
- * Publishes a message and waits for the broker's confirmation. A publish is never repeated.
+ * Publishes a message and waits for the broker's confirmation: `POST /api/exchanges/{vhost}/{name}/publish`. Never
+ * retried.
  *
- * @returns whether a queue took it
- * @throws ToolError (65) when there is no such exchange or virtual host, (69) when a queue refuses it, (75) when it may have
- * been published, (77) without permission
+ * @returns whether the message was routed to a queue
+ * @throws ToolError (65) if the exchange or virtual host does not exist, (69) if a queue rejects the message, (75) if
+ *   it was not confirmed and may have been published, (77) if the user lacks permissions
  */
 export async function publish(client: HttpClient, vhost: string, {exchange, ...message}: Message): Promise<boolean> {
   try {
     const {value, source} = await client.submit(path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`, message)
     return value === undefined || expectObject<{routed: boolean}>(value, {routed: 'boolean'}, source).routed
   } catch (error) {
-    throw await explainRefusal(client, vhost, exchange, error)
+    throw await toPublishError(client, vhost, exchange, error)
   }
 }
 
-async function explainRefusal(client: HttpClient, vhost: string, exchange: string, error: unknown): Promise<unknown> {
+async function toPublishError(client: HttpClient, vhost: string, exchange: string, error: unknown): Promise<unknown> {
   const reason = error instanceof HttpError ? error.reason : ''
-  const isBad = HttpError.is(error, 400)
-  if (error instanceof UnknownOutcome || (isBad && /confirm|time[d_ -]*out/i.test(reason)))
+  const isBadRequest = HttpError.is(error, 400)
+  if (error instanceof UnknownOutcome || (isBadRequest && /confirm|time[d_ -]*out/i.test(reason)))
     return new ToolError('the broker did not confirm the message: it may have been published.', 'temporary', {
       cause: error,
     })
-  // 3.10.8 answers 401 if the virtual host does not exist, and 400 with AMQP's own 404 if the exchange does not.
+  // 3.10.8 responds with 401 if the virtual host does not exist, and with 400 and AMQP reply code 404 if the exchange
+  // does not.
   if (HttpError.is(error, 401, 404) && !(await vhosts.exists(client, vhost)))
     return vhosts.explainNotFound(client, vhost)
-  if (HttpError.is(error, 404) || (isBad && /^404 /.test(reason)))
+  if (HttpError.is(error, 404) || (isBadRequest && /^404 /.test(reason)))
     return new ToolError(`there is no exchange '${exchange}' in vhost '${vhost}'.`, 'dataError', {
       cause: new ExchangeNotFound(exchange),
     })
-  if (!isBad) return session.withPermissionHint(client, vhost, error)
+  if (!isBadRequest) return session.withPermissionHint(client, vhost, error)
   return new ToolError(
     `the broker refused the message: ${reason}`,
     /^403 /.test(reason) ? 'noPermission' : 'unavailable',
   )
 }
 
-/** What becomes of messages that were read: they go back to their place, they are gone, or they are dead letters. */
-export type Fate = 'keep' | 'remove' | 'reject'
+/**
+ * What happens to fetched messages: `keep` requeues them, `remove` acknowledges them, and `reject` dead-letters them.
+ */
+export type AckMode = 'keep' | 'remove' | 'reject'
 
-/** Rejected messages are never put back: each time would count as a failed delivery. */
-const ackModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
+/** `reject_requeue_true` is never used, because each requeue would count as a failed delivery. */
+const apiAckModes = {keep: 'ack_requeue_true', remove: 'ack_requeue_false', reject: 'reject_requeue_false'} as const
 
 /**
- * Reads messages from the head of a queue.
+ * Fetches messages from the head of a queue: `POST /api/queues/{vhost}/{name}/get`.
  *
- * @param truncate how many bytes of each payload are wanted, by default all
- * @throws ToolError (65) when there is no such queue, (69) for a stream; QueueUnavailable
+ * @param truncate the maximum number of bytes of each payload; unlimited by default
+ * @throws ToolError (65) if the queue does not exist, (69) for a stream
+ * @throws QueueUnavailable (69)
+ * @throws TooLarge (69) if the response is too large to read
  */
 export async function get(
   client: HttpClient,
   {vhost, name}: {vhost: string; name: string},
-  {count, fate, truncate}: {count: number; fate: Fate; truncate?: number | undefined},
-): Promise<Received[]> {
-  session.expectOneLine(name)
-  const body = {count, ackmode: ackModes[fate], encoding: 'auto', ...(truncate !== undefined && {truncate})}
-  const from = path`/queues/${vhost}/${name}/get`
+  {count, ackMode, truncate}: {count: number; ackMode: AckMode; truncate?: number | undefined},
+): Promise<ReceivedMessage[]> {
+  session.assertNoNewline(name)
+  const body = {count, ackmode: apiAckModes[ackMode], encoding: 'auto', ...(truncate !== undefined && {truncate})}
+  const requestPath = path`/queues/${vhost}/${name}/get`
   try {
-    const {value, source} = await (fate === 'keep' ? client.ask(from, body) : client.submit(from, body))
+    const {value, source} = await (ackMode === 'keep'
+      ? client.ask(requestPath, body)
+      : client.submit(requestPath, body))
     if (value === undefined) return []
-    const found = expectList<Omit<Received, 'queue'>>(value, {payload: 'string', payload_encoding: 'string'}, source)
-    return found.map((message) => ({...message, queue: name}))
+    const messages = expectList<Omit<ReceivedMessage, 'queue'>>(
+      value,
+      {payload: 'string', payload_encoding: 'string'},
+      source,
+    )
+    return messages.map((message) => ({...message, queue: name}))
   } catch (error) {
     if (HttpError.is(error, 404)) {
       await assertAvailable(client, vhost, [name])
-      throw queues.missing(vhost, name)
+      throw queues.notFoundError(vhost, name)
     }
     if (error instanceof TooLarge)
       throw new TooLarge(`${count} messages of '${name}' are too large for one answer: get fewer with --count.`)
@@ -108,14 +120,13 @@ export async function get(
   }
 }
 
-/** Headers in which the broker counts deliveries. */
-const counts = new Set(['x-delivery-count', 'x-acquired-count'])
+const deliveryCountHeaders = new Set(['x-delivery-count', 'x-acquired-count'])
 
-/** The headers that a message had when it was published. */
-export const withoutCounts = (headers: JsonObject = {}): JsonObject =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !counts.has(name)))
+/** Returns headers without the delivery counters that the broker adds. */
+export const omitDeliveryCounts = (headers: JsonObject = {}): JsonObject =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !deliveryCountHeaders.has(name)))
 
-/** The types that AMQP has for the properties of a message, besides its headers. */
+/** The AMQP types of the message properties other than `headers`. */
 const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {
   content_type: 'text',
   content_encoding: 'text',
@@ -135,10 +146,12 @@ const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {
 export const propertyNames = Object.keys(propertyTypes)
 
 /**
- * A property with the type that AMQP wants: `expiration` is a text, whatever it looks like.
- * @throws ToolError (64) for a property that there is not, which the broker would drop without a word
+ * Converts a property value from the command line to its AMQP type. `expiration` is a string, even though it is
+ * numeric.
+ *
+ * @throws ToolError (64) for an invalid number, or an unknown property, which the broker would silently drop
  */
-export function propertyOf(name: string, text: string): Json {
+export function parseProperty(name: string, text: string): Json {
   const type = propertyTypes[name]
   if (!type)
     throw new ToolError(`there is no property '${name}': use one of ${propertyNames.join(', ')}, or --header.`, 'usage')

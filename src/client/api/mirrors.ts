@@ -5,54 +5,63 @@ import {type HttpClient, path} from '../http/client.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
 
-/** Lists the mirrored queues of which a mirror lacks messages. That is only in the statistics. */
+/** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues`. Requires statistics. */
 export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
-  const all = await client.list<Queue>(
+  const queues = await client.list<Queue>(
     '/queues',
     {columns: 'vhost,name,slave_nodes,synchronised_slave_nodes'},
     {vhost: 'string', name: 'string'},
   )
-  return all.filter(({slave_nodes: mirrors = [], synchronised_slave_nodes: complete = []}) =>
-    mirrors.some((node) => !complete.includes(node)),
+  return queues.filter(({slave_nodes: mirrors = [], synchronised_slave_nodes: synchronised = []}) =>
+    mirrors.some((node) => !synchronised.includes(node)),
   )
 }
 
-const pollMs = 250
-/** The state comes from statistics that are usually renewed every 5 seconds, so the queue may seem idle for a while. */
-const patienceMs = 10_000
+const pollIntervalMs = 250
+/**
+ * The state comes from statistics, which usually refresh every 5 seconds, so a synchronising queue may appear idle for
+ * a while.
+ */
+const idleTimeoutMs = 10_000
 
 /**
- * Synchronises the mirrors of a queue and waits until they are done, as rabbitmqctl does. The API answers at once, even
- * if it cannot synchronise the queue.
+ * Synchronises the mirrors of a queue and waits for completion, as rabbitmqctl does:
+ * `POST /api/queues/{vhost}/{name}/actions`, then polls `GET /api/queues/{vhost}/{name}`. The API responds immediately,
+ * even if it cannot synchronise the queue.
  *
- * @throws ToolError (69) with the text of 3.10.8 if there is nothing to synchronise, or if somebody stops it
+ * @throws ToolError (69) with the message of rabbitmqctl 3.10.8 if the queue is missing or not mirrored, or if
+ *   synchronisation stops before it is complete
  */
 export async function synchronise(client: HttpClient, vhost: string, name: string): Promise<void> {
-  const queue = await findQueue(client, vhost, name)
-  if (!queue.slave_nodes) throw originalError('not_mirrored')
+  const queue = await getClassicQueue(client, vhost, name)
+  if (!queue.slave_nodes) throw rabbitmqctlError('not_mirrored')
   await startAction(client, vhost, name, 'sync')
   await waitUntilSynchronised(client, vhost, name)
 }
 
 /**
- * Stops the synchronisation of a queue.
+ * Cancels the synchronisation of a queue: `POST /api/queues/{vhost}/{name}/actions`.
  *
  * @returns whether the queue was synchronising, according to the statistics
- * @throws ToolError (69) for a queue that cannot have mirrors
+ * @throws ToolError (69) if the queue is missing or cannot have mirrors
  */
 export async function cancel(client: HttpClient, vhost: string, name: string): Promise<boolean> {
-  const {slave_nodes, state} = await findQueue(client, vhost, name)
+  const {slave_nodes, state} = await getClassicQueue(client, vhost, name)
   if (!slave_nodes) return false
   await startAction(client, vhost, name, 'cancel_sync')
   return state === 'syncing'
 }
 
-/** @throws ToolError (69) for releases that cannot mirror queues */
-export async function expectMirrors(client: HttpClient): Promise<void> {
-  const {rabbitmq_version: release} = await overview.get(client)
-  if (Number.parseInt(release, 10) < 4) return
+/**
+ * Checks that the broker supports classic queue mirroring, based on its version: `GET /api/overview`.
+ *
+ * @throws ToolError (69) from 4.0 on
+ */
+export async function assertMirroringSupported(client: HttpClient): Promise<void> {
+  const {rabbitmq_version: version} = await overview.get(client)
+  if (Number.parseInt(version, 10) < 4) return
   throw new ToolError(
-    `RabbitMQ ${release} cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.`,
+    `RabbitMQ ${version} cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.`,
     'unavailable',
   )
 }
@@ -60,13 +69,17 @@ export async function expectMirrors(client: HttpClient): Promise<void> {
 const startAction = (client: HttpClient, vhost: string, name: string, action: 'sync' | 'cancel_sync') =>
   client.post(path`/queues/${vhost}/${name}/actions`, {action})
 
-/** Waits until all mirrors are synchronised. A state other than `syncing` may be outdated. */
+/** Polls until all mirrors are synchronised. A state other than `syncing` may be stale. */
 async function waitUntilSynchronised(client: HttpClient, vhost: string, name: string): Promise<void> {
-  for (let seen = Date.now(); ; await setTimeout(pollMs)) {
-    const {state, slave_nodes = [], synchronised_slave_nodes: done = []} = await findQueue(client, vhost, name)
-    if (slave_nodes.every((node) => done.includes(node))) return
-    if (state === 'syncing') seen = Date.now()
-    else if (Date.now() - seen > patienceMs)
+  for (let lastSyncingTime = Date.now(); ; await setTimeout(pollIntervalMs)) {
+    const {
+      state,
+      slave_nodes = [],
+      synchronised_slave_nodes: synchronised = [],
+    } = await getClassicQueue(client, vhost, name)
+    if (slave_nodes.every((node) => synchronised.includes(node))) return
+    if (state === 'syncing') lastSyncingTime = Date.now()
+    else if (Date.now() - lastSyncingTime > idleTimeoutMs)
       throw new ToolError(
         `the broker stopped before the mirrors of queue '${name}' were synchronised: try again.`,
         'unavailable',
@@ -74,16 +87,16 @@ async function waitUntilSynchronised(client: HttpClient, vhost: string, name: st
   }
 }
 
-async function findQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {
-  const queue = await get(client, vhost, name)
+async function getClassicQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {
+  const queue = await findQueue(client, vhost, name)
   if (queue?.slave_nodes) return queue
-  await expectMirrors(client)
-  if (!queue) throw originalError('not_found')
-  if (queue.type !== 'classic') throw originalError(`${queue.type}_queue_not_supported`)
+  await assertMirroringSupported(client)
+  if (!queue) throw rabbitmqctlError('not_found')
+  if (queue.type !== 'classic') throw rabbitmqctlError(`${queue.type}_queue_not_supported`)
   return queue
 }
 
-async function get(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
+async function findQueue(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
   const columns = 'type,state,slave_nodes,synchronised_slave_nodes'
   try {
     return await client.get<Queue>(path`/queues/${vhost}/${name}`, {columns})
@@ -93,4 +106,4 @@ async function get(client: HttpClient, vhost: string, name: string): Promise<Que
   }
 }
 
-const originalError = (reason: string) => new ToolError(reason, 'unavailable', {layout: 'block'})
+const rabbitmqctlError = (reason: string) => new ToolError(reason, 'unavailable', {layout: 'block'})

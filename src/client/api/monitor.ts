@@ -1,29 +1,29 @@
 import {HttpError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {startingWith} from './byte_pattern.js'
-import {withoutStatistics} from './statistics.js'
+import {toPrefixPattern} from './byte_pattern.js'
+import {queueTotalsOnly} from './statistics.js'
 import * as vhosts from './vhosts.js'
 
-/** A number that the broker counts, with how it changes. */
-export interface Details {
-  /** Per second, in the last seconds. */
+/** The rate and history of a metric, from one of the API's `*_details` fields. */
+export interface MetricDetails {
+  /** Per second, over the last few seconds. */
   rate?: number
-  /** The same for all the time that was asked for. */
+  /** Per second, averaged over the requested period. */
   avg_rate?: number
-  /** The newest first. The time is in milliseconds since 1970. */
+  /** Newest first. Timestamps are in milliseconds since the Unix epoch. */
   samples?: {sample: number; timestamp: number}[]
 }
 
-type Rates = Partial<Record<'publish' | 'deliver_get' | 'ack' | 'redeliver', number>> &
-  Partial<Record<`${'publish' | 'deliver_get' | 'ack' | 'redeliver'}_details`, Details>>
+type MessageStats = Partial<Record<'publish' | 'deliver_get' | 'ack' | 'redeliver', number>> &
+  Partial<Record<`${'publish' | 'deliver_get' | 'ack' | 'redeliver'}_details`, MetricDetails>>
 
-/** The whole cluster. Statistics are missing if the broker does not collect them. */
-export interface Totals {
+/** Cluster-wide totals. The statistics are absent if the broker does not collect them. */
+export interface ClusterTotals {
   cluster_name: string
   rabbitmq_version: string
   object_totals?: Partial<Record<'queues' | 'connections' | 'channels' | 'consumers', number>>
-  queue_totals?: {messages_ready?: number; messages_unacknowledged?: number; messages_details?: Details}
-  message_stats?: Rates
+  queue_totals?: {messages_ready?: number; messages_unacknowledged?: number; messages_details?: MetricDetails}
+  message_stats?: MessageStats
 }
 
 export interface MonitoredNode {
@@ -55,38 +55,45 @@ export interface MonitoredQueue {
   leader?: string
   members?: string[]
   policy?: string | null
-  messages_details?: Details
-  message_stats?: Rates
+  messages_details?: MetricDetails
+  message_stats?: MessageStats
 }
 
 export interface MonitoredConnection {
   name: string
-  /** What the client calls its connection. */
+  /** The client-provided connection name. */
   user_provided_name?: string
   user?: string
   vhost?: string
   state?: string
   channels?: number
-  recv_oct_details?: Details
-  send_oct_details?: Details
+  recv_oct_details?: MetricDetails
+  send_oct_details?: MetricDetails
 }
 
-/** Five minutes in steps of 20 seconds; rates are of the last seconds. */
-const history = {lengths_age: '300', lengths_incr: '20', msg_rates_age: '60', msg_rates_incr: '5'}
+/**
+ * Requests five minutes of queue lengths at 20-second intervals, and one minute of message rates at 5-second intervals.
+ */
+const historyQuery = {lengths_age: '300', lengths_incr: '20', msg_rates_age: '60', msg_rates_incr: '5'}
 
-const rates = ['publish', 'deliver_get', 'ack', 'redeliver'].map((name) => `message_stats.${name}_details.rate`).join()
+const rateColumns = ['publish', 'deliver_get', 'ack', 'redeliver']
+  .map((name) => `message_stats.${name}_details.rate`)
+  .join()
 
-export const getTotals = (client: HttpClient): Promise<Totals> =>
-  client.get<Totals>(
+/** Fetches cluster-wide totals, rates and recent samples: `GET /api/overview`. */
+export const getTotals = (client: HttpClient): Promise<ClusterTotals> =>
+  client.get<ClusterTotals>(
     '/overview',
     {
-      ...history,
-      columns: `cluster_name,rabbitmq_version,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rates}`,
+      ...historyQuery,
+      columns: `cluster_name,rabbitmq_version,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`,
     },
     {cluster_name: 'string', rabbitmq_version: 'string'},
   )
 
-/** Returns none for a user who may not see the nodes. */
+/**
+ * Lists the nodes with their resource usage: `GET /api/nodes`. Returns an empty array if the user may not list nodes.
+ */
 export const listNodes = (client: HttpClient): Promise<MonitoredNode[]> =>
   client
     .list<MonitoredNode>(
@@ -99,10 +106,10 @@ export const listNodes = (client: HttpClient): Promise<MonitoredNode[]> =>
       throw error
     })
 
-/** Which queues to list: the broker sorts and selects them. */
-export interface Selection {
+/** The filter, sort order and page size of a queue listing, which the broker applies. */
+export interface QueueSelection {
   vhost?: string | undefined
-  /** A part of the name. */
+  /** A substring of the queue name. */
   filter: string
   sort: 'messages_ready' | 'messages_unacknowledged' | 'name' | 'vhost'
   isDescending: boolean
@@ -110,18 +117,21 @@ export interface Selection {
 }
 
 /**
- * Lists the first queues of a selection with their totals, and says how many it has. Nothing needs statistics.
- * @throws VhostNotFound; ToolError (77) if the virtual host may be hidden from the user
+ * Lists the first page of queues with their message counts, without statistics: `GET /api/queues[/{vhost}]`.
+ *
+ * @returns the page, and the total number of queues that match the filter
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listQueues(
   client: HttpClient,
-  selection: Selection,
+  selection: QueueSelection,
 ): Promise<{items: MonitoredQueue[]; total: number}> {
   const {vhost, filter, sort, isDescending, count} = selection
   const query = {
     ...{page: '1', page_size: `${count}`, sort, sort_reverse: `${isDescending}`},
-    ...(filter !== '' && {name: startingWith(filter).slice(1), use_regex: 'true'}),
-    ...withoutStatistics,
+    ...(filter !== '' && {name: toPrefixPattern(filter).slice(1), use_regex: 'true'}),
+    ...queueTotalsOnly,
     columns: 'vhost,name,type,state,messages_ready,messages_unacknowledged',
   }
   try {
@@ -136,22 +146,22 @@ export async function listQueues(
   }
 }
 
-const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rates}`
+const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
 
-/** Adds the statistics of one queue. A queue that has just been deleted stays as it is. */
+/** Adds statistics to a queue: `GET /api/queues/{vhost}/{name}`. Returns the queue unchanged if it has been deleted. */
 export async function addStatistics(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
   try {
-    const where = path`/queues/${queue.vhost}/${queue.name}`
-    const found = await client.get<Partial<MonitoredQueue>>(where, {...history, columns: queueColumns})
+    const queuePath = path`/queues/${queue.vhost}/${queue.name}`
+    const statistics = await client.get<Partial<MonitoredQueue>>(queuePath, {...historyQuery, columns: queueColumns})
     // 3.10 has no totals for a single queue until it has statistics.
-    return {...found, ...queue}
+    return {...statistics, ...queue}
   } catch (error) {
     if (HttpError.is(error, 404)) return queue
     throw error
   }
 }
 
-/** Lists the connections that send or receive most. */
+/** Lists the connections from which the broker receives the most bytes per second: `GET /api/connections`. */
 export async function listConnections(client: HttpClient, count: number): Promise<MonitoredConnection[]> {
   const {items} = await client.get<{items: MonitoredConnection[]}>(
     '/connections',

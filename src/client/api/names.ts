@@ -1,8 +1,8 @@
 import {type HttpClient, path} from '../http/client.js'
-import {startingWith} from './byte_pattern.js'
+import {toPrefixPattern} from './byte_pattern.js'
 import {noStatistics} from './statistics.js'
 
-/** Kinds of objects, named as in the API. */
+/** Resource types, named as in the API. */
 export type NameKind =
   | 'connections'
   | 'exchanges'
@@ -17,31 +17,35 @@ export type NameKind =
   | 'users'
   | 'vhosts'
 
-interface Named {
+interface NamedObject {
   name: string
   type?: string
 }
 
-/** How many names are asked for where the API has pages. */
-export const mostNames = 500
+/** The maximum number of names requested from a paginated endpoint. */
+export const namePageSize = 500
 
-/** Lists the names of objects that start with a prefix, without any statistics. */
+/**
+ * Lists the names of the objects that start with a prefix: `GET /api/{kind}[/{vhost}]`, with streams from
+ * `GET /api/queues/{vhost}` and shovels from `GET /api/parameters/shovel/{vhost}`. Connections, exchanges, queues and
+ * streams are limited to one page.
+ */
 export async function listNames(client: HttpClient, kind: NameKind, vhost: string, prefix: string): Promise<string[]> {
-  const found = await ask(client, kind, vhost, prefix)
-  const isWanted = ({name, type}: Named) => name.startsWith(prefix) && (kind !== 'streams' || type === 'stream')
-  return found.filter(isWanted).map(({name}) => name)
+  const objects = await fetchObjects(client, kind, vhost, prefix)
+  const isMatch = ({name, type}: NamedObject) => name.startsWith(prefix) && (kind !== 'streams' || type === 'stream')
+  return objects.filter(isMatch).map(({name}) => name)
 }
 
-function ask(client: HttpClient, kind: NameKind, vhost: string, prefix: string): Promise<Named[]> {
-  const list = (where: string) => client.list<Named>(where, {columns: 'name'}, {name: 'string'})
+function fetchObjects(client: HttpClient, kind: NameKind, vhost: string, prefix: string): Promise<NamedObject[]> {
+  const list = (requestPath: string) => client.list<NamedObject>(requestPath, {columns: 'name'}, {name: 'string'})
   switch (kind) {
     case 'connections':
-      return askPage(client, '/connections', prefix)
+      return fetchFirstPage(client, '/connections', prefix)
     case 'exchanges':
-      return askPage(client, path`/exchanges/${vhost}`, prefix)
+      return fetchFirstPage(client, path`/exchanges/${vhost}`, prefix)
     case 'queues':
     case 'streams':
-      return askPage(client, path`/queues/${vhost}`, prefix)
+      return fetchFirstPage(client, path`/queues/${vhost}`, prefix)
     case 'policies':
       return list(path`/policies/${vhost}`)
     case 'operator-policies':
@@ -53,14 +57,14 @@ function ask(client: HttpClient, kind: NameKind, vhost: string, prefix: string):
   }
 }
 
-async function askPage(client: HttpClient, where: string, prefix: string): Promise<Named[]> {
-  const {items} = await client.get<{items: Named[]}>(
-    where,
+async function fetchFirstPage(client: HttpClient, requestPath: string, prefix: string): Promise<NamedObject[]> {
+  const {items} = await client.get<{items: NamedObject[]}>(
+    requestPath,
     {
       page: '1',
-      page_size: `${mostNames}`,
-      // The broker ignores case here.
-      ...(prefix !== '' && {name: startingWith(prefix), use_regex: 'true'}),
+      page_size: `${namePageSize}`,
+      // The broker's filter is case-insensitive.
+      ...(prefix !== '' && {name: toPrefixPattern(prefix), use_regex: 'true'}),
       ...noStatistics,
       columns: 'name,type',
     },

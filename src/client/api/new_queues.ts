@@ -6,68 +6,71 @@ import {now} from '../http/deadline.js'
 import type {Queue} from './queue.js'
 
 /** Statistics are collected every 5 seconds, and quorum queues report at the same interval. */
-const patienceMs = 10_000
-const pauseMs = 500
+const statisticsTimeoutMs = 10_000
+const pollIntervalMs = 500
 
-/** The members that `isLasting` reads. One of the two lists must have them. */
-export const signs = ['state', 'exclusive', 'auto_delete'] as const
+/** The fields that `isLongLived` reads. One of the two listings must have them. */
+export const lifetimeFields = ['state', 'exclusive', 'auto_delete'] as const
 
-/** Temporary queues are not worth waiting for: if clients create them all the time, every list would be delayed. */
-const isLasting = ({state = 'running', exclusive, auto_delete: isTemporary}: Queue) =>
-  state === 'running' && !exclusive && !isTemporary
+/** Temporary queues are not waited for: if clients create them continuously, every listing would be delayed. */
+const isLongLived = ({state = 'running', exclusive, auto_delete: isAutoDelete}: Queue) =>
+  state === 'running' && !exclusive && !isAutoDelete
 
 /**
- * `live` comes from the queues themselves, `counted` from the statistics. For streams only the statistics have the
- * counts.
+ * `live` is reported by the queues themselves. `counted` comes from the statistics database, which is the only source
+ * of counts for streams.
  */
-export interface Lists {
+export interface QueueListings {
   live: Queue[]
   counted: Queue[]
 }
 
 /**
- * Adds missing members to queues. Waits for the statistics of new queues, because only the statistics contain the
- * number of consumers.
+ * Fills in missing fields of queues. Polls for up to ten seconds for the statistics of new queues, because only the
+ * statistics contain the consumer count. Does not poll if `GET /api/overview` reports that statistics are disabled.
  *
- * @param isWhole whether a queue has all members that were asked for
- * @param count fetches the statistics again
+ * @param isComplete whether a queue has all requested fields
+ * @param fetchStatistics lists the queues with statistics again
  */
-export async function fillMissing(
+export async function fillMissingFields(
   client: HttpClient,
   queues: Queue[],
-  lists: Lists,
-  isWhole: (queue: Queue) => boolean,
-  count: () => Promise<Queue[]>,
+  listings: QueueListings,
+  isComplete: (queue: Queue) => boolean,
+  fetchStatistics: () => Promise<Queue[]>,
 ): Promise<Queue[]> {
-  const live = indexByName(lists.live)
-  const fill = (counted: Map<string, Queue>) =>
+  const live = indexByName(listings.live)
+  const fill = (statisticsByKey: Map<string, Queue>) =>
     queues.flatMap((queue) => {
-      if (isWhole(queue)) return [queue]
-      const own = counted.get(getKey(queue))
+      if (isComplete(queue)) return [queue]
+      const statistics = statisticsByKey.get(getKey(queue))
       // The queue may have been deleted in the meantime.
-      if (!own) return []
-      return isWhole(own) ? [own] : [{...own, ...live.get(getKey(queue))}]
+      if (!statistics) return []
+      return isComplete(statistics) ? [statistics] : [{...statistics, ...live.get(getKey(queue))}]
     })
-  const isAwaited = (queue: Queue) => !isWhole(queue) && isLasting(queue)
-  let all = fill(indexByName(lists.counted))
-  if (!all.some(isAwaited) || !(await hasStatistics(client))) return all
-  const end = now() + patienceMs
+  const isPending = (queue: Queue) => !isComplete(queue) && isLongLived(queue)
+  let result = fill(indexByName(listings.counted))
+  if (!result.some(isPending) || !(await hasStatistics(client))) return result
+  const deadline = now() + statisticsTimeoutMs
   try {
-    while (all.some(isAwaited) && now() < end) {
-      await setTimeout(pauseMs)
-      all = fill(indexByName(await count()))
+    while (result.some(isPending) && now() < deadline) {
+      await setTimeout(pollIntervalMs)
+      result = fill(indexByName(await fetchStatistics()))
     }
   } catch (error) {
-    // When --timeout is over, an incomplete list is better than none.
+    // When --timeout expires, an incomplete list is better than none.
     if (!(error instanceof TimedOut)) throw error
   }
-  return all
+  return result
 }
 
 const getKey = ({vhost, name}: Queue) => JSON.stringify([vhost, name])
 
 const indexByName = (queues: Queue[]) => new Map(queues.map((queue) => [getKey(queue), queue]))
 
-/** The broker may be configured without statistics, like the plain Docker image. */
+/**
+ * Whether management statistics are enabled: `GET /api/overview`. They are disabled in the plain Docker image, for
+ * example.
+ */
 export const hasStatistics = async (client: HttpClient) =>
   !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats

@@ -6,17 +6,17 @@ import * as nodes from './nodes.js'
 export interface NodeVersion {
   name: string
   running: boolean
-  /** Such as `4.2.5`. Undefined if the node is down or has no statistics. */
+  /** Such as `4.2.5`; `undefined` if the node is down or has no statistics. */
   version: string | undefined
 }
 
 /** A node reports its version with its statistics, 5 to 10 seconds after it has booted (seen on 4.2.5). */
 const statisticsTimeoutMs = 30_000
-const pollMs = 500
+const pollIntervalMs = 500
 
 /**
- * Lists the RabbitMQ version of each cluster member: the application `rabbit` in `GET /api/nodes`. The field
- * `rabbitmq_version` is absent for nodes of 3.13.7, and `/api/overview` describes only the node that responds.
+ * Lists the RabbitMQ version of each cluster member, from the application `rabbit` in `GET /api/nodes`. The field
+ * `rabbitmq_version` is absent for nodes of 3.13.7, and `/api/overview` describes only the serving node.
  *
  * @throws HttpError (77) unless the user has the monitoring tag
  */
@@ -30,14 +30,14 @@ export async function list(client: HttpClient): Promise<NodeVersion[]> {
 }
 
 /**
- * Like `list`, but polls for up to 30 seconds while all nodes of a cluster run and one has not reported its version.
- * After that, the version stays undefined.
+ * Like `list`, but polls `GET /api/nodes` for up to 30 seconds while all nodes of a cluster are running and one has not
+ * reported its version. After that, the version remains `undefined`.
  */
 export async function listWhenReported(client: HttpClient): Promise<NodeVersion[]> {
   const deadline = Date.now() + statisticsTimeoutMs
   let members = await list(client)
   while (isAwaitingStatistics(members) && Date.now() < deadline) {
-    await setTimeout(pollMs)
+    await setTimeout(pollIntervalMs)
     members = await list(client)
   }
   return members
@@ -47,17 +47,17 @@ const isAwaitingStatistics = (members: readonly NodeVersion[]) =>
   members.length > 1 && members.every(({running}) => running) && members.some(({version}) => version === undefined)
 
 /**
- * Finds out why the nodes are not known to run the same version.
+ * Explains why the nodes are not known to run the same version.
  *
- * @returns a clause such as `node rabbit@mq3 is down`, or undefined for one version or a single running node
+ * @returns a clause such as `node rabbit@mq3 is down`, or `undefined` for one version or a single running node
  */
 export function findMismatch(members: readonly NodeVersion[]): string | undefined {
   if (members.length === 0) return 'the management API lists no nodes'
-  const down = members.find(({running}) => !running)
-  if (down) return `node ${down.name} is down`
+  const downNode = members.find(({running}) => !running)
+  if (downNode) return `node ${downNode.name} is down`
   if (members.length === 1) return undefined
-  const unknown = members.find(({version}) => version === undefined)
-  if (unknown) return `node ${unknown.name} reports no version in its statistics`
+  const unreportedNode = members.find(({version}) => version === undefined)
+  if (unreportedNode) return `node ${unreportedNode.name} reports no version in its statistics`
   if (new Set(members.map(({version}) => version)).size === 1) return undefined
   return `versions are mixed (${members.map(({name, version}) => `${version} on ${name}`).join(', ')})`
 }

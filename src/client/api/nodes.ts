@@ -6,13 +6,13 @@ import {noStatistics} from './statistics.js'
 import * as vhosts from './vhosts.js'
 
 /** A node that is stopped or has just started has only a name, a type and `running`. */
-export interface Node {
+export interface ClusterNode {
   name: string
   type: 'disc' | 'ram'
   running: boolean
   /** Only on 4.x. */
   being_drained?: boolean
-  /** The nodes that this one has lost contact with. */
+  /** The nodes from which this one is partitioned. */
   partitions?: string[]
   mem_alarm?: boolean
   disk_free_alarm?: boolean
@@ -21,51 +21,62 @@ export interface Node {
   /** In milliseconds. */
   uptime?: number
   log_files?: string[]
-  applications?: Application[]
+  applications?: ErlangApplication[]
 }
 
-export interface Alarm {
+export interface NodeAlarm {
   node: string
   resource: 'disk' | 'memory'
 }
 
-/** Reads the alarms from the statistics of a node. */
-export const alarmsOf = ({name, disk_free_alarm, mem_alarm}: Omit<Node, 'type' | 'running'>): Alarm[] => [
+/** Returns the resource alarms in a node's statistics. */
+export const toAlarms = ({name, disk_free_alarm, mem_alarm}: Omit<ClusterNode, 'type' | 'running'>): NodeAlarm[] => [
   ...(disk_free_alarm ? [{node: name, resource: 'disk'} as const] : []),
   ...(mem_alarm ? [{node: name, resource: 'memory'} as const] : []),
 ]
 
-interface Application {
+interface ErlangApplication {
   name: string
   version: string
   description?: string
 }
 
-/** Members that the broker knows without its statistics. */
-const steady = ['name', 'type', 'running', 'being_drained']
+/** Fields that the broker returns without statistics. */
+const liveFields = ['name', 'type', 'running', 'being_drained']
 
-export const list = (client: HttpClient, members: string[]) =>
-  client.list<Node>(
+/**
+ * Lists the cluster members: `GET /api/nodes`. Statistics are skipped if none of the fields needs them.
+ *
+ * @param fields the response fields to request
+ */
+export const list = (client: HttpClient, fields: string[]) =>
+  client.list<ClusterNode>(
     '/nodes',
-    {columns: members.join(','), ...(members.every((member) => steady.includes(member)) && noStatistics)},
+    {columns: fields.join(','), ...(fields.every((field) => liveFields.includes(field)) && noStatistics)},
     {name: 'string', partitions: 'list?', applications: 'list?'},
   )
 
-/** @throws NodeNotRunning unless the node answers itself or runs in the same cluster */
-export async function expectRunning(client: HttpClient, name: string): Promise<void> {
+/**
+ * Checks that a node is the serving node or is running in its cluster: `GET /api/overview`, then `GET /api/nodes`, or
+ * `GET /api/vhosts` if the user may not list nodes.
+ *
+ * @throws NodeNotRunning (69)
+ * @throws ToolError (77) if the user can see neither nodes nor virtual hosts
+ */
+export async function assertRunning(client: HttpClient, name: string): Promise<void> {
   const {node} = await overview.get(client)
   if (node === name || (await listRunning(client)).includes(name)) return
   throw new NodeNotRunning(name, client.url, node)
 }
 
-/** Some users may not see the nodes, but the state of each virtual host lists the running ones. */
+/** Users who may not list nodes can still read the running ones from the `cluster_state` of each virtual host. */
 async function listRunning(client: HttpClient): Promise<string[]> {
   try {
     return (await list(client, ['name', 'running'])).flatMap(({name, running}) => (running ? [name] : []))
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
-    const all = await vhosts.list(client, ['name', 'cluster_state'])
-    if (all.length > 0) return all.flatMap(({cluster_state}) => Object.keys(cluster_state ?? {}))
+    const visibleVhosts = await vhosts.list(client, ['name', 'cluster_state'])
+    if (visibleVhosts.length > 0) return visibleVhosts.flatMap(({cluster_state}) => Object.keys(cluster_state ?? {}))
     throw new ToolError(
       'the management API hides the names of its nodes from this user: leave out -n, or give the user the monitoring tag.',
       'noPermission',
@@ -73,31 +84,39 @@ async function listRunning(client: HttpClient): Promise<string[]> {
   }
 }
 
-/** @throws NodeNotRunning unless the node is a member of the cluster, running or not */
-export async function expectMember(client: HttpClient, name: string): Promise<void> {
+/**
+ * Checks that a node is a cluster member, running or not: `GET /api/nodes`.
+ *
+ * @throws NodeNotRunning (69) if it is not a member
+ */
+export async function assertMember(client: HttpClient, name: string): Promise<void> {
   const nodes = await list(client, ['name'])
   if (nodes.some((node) => node.name === name)) return
   throw new NodeNotRunning(name, client.url, (await overview.get(client)).node)
 }
 
-/** Returns files, and names such as `<stdout>`. */
+/** Lists the log destinations of a node, which are file paths or names such as `<stdout>`: `GET /api/nodes/{name}`. */
 export const listLogFiles = async (client: HttpClient, name: string): Promise<string[]> =>
-  (await get(client, name, 'log_files')).log_files ?? []
+  (await fetchField(client, name, 'log_files')).log_files ?? []
 
 /** Memory in bytes by category. Use the largest of the totals, not their sum. */
-export interface Memory {
+export interface MemoryBreakdown {
   strategy: string
   total: Record<string, number>
   [category: string]: number | string | Record<string, number>
 }
 
-/** @throws ToolError (69) if the node does not answer in time */
-export async function getMemory(client: HttpClient, name: string): Promise<Memory> {
-  const {memory} = await client.get<{memory: Memory | 'not_available'}>(path`/nodes/${name}/memory`)
+/**
+ * Fetches the memory breakdown of a node: `GET /api/nodes/{name}/memory`.
+ *
+ * @throws ToolError (69) if the node does not respond in time
+ */
+export async function getMemory(client: HttpClient, name: string): Promise<MemoryBreakdown> {
+  const {memory} = await client.get<{memory: MemoryBreakdown | 'not_available'}>(path`/nodes/${name}/memory`)
   if (memory === 'not_available')
     throw new ToolError(`node ${name} did not report its memory use in time: try again.`, 'unavailable')
   return memory
 }
 
-const get = (client: HttpClient, name: string, member: string) =>
-  client.get<Partial<Node>>(path`/nodes/${name}`, {columns: member})
+const fetchField = (client: HttpClient, name: string, field: string) =>
+  client.get<Partial<ClusterNode>>(path`/nodes/${name}`, {columns: field})

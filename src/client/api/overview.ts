@@ -6,34 +6,37 @@ export interface Overview {
   rabbitmq_version: string
 }
 
-const answers = new WeakMap<HttpClient, Promise<Overview>>()
+const cache = new WeakMap<HttpClient, Promise<Overview>>()
 
-/** Asks once, and again only after a failure. */
+/**
+ * Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached per client, unless the request
+ * fails.
+ */
 export function get(client: HttpClient): Promise<Overview> {
-  const known = answers.get(client)
-  if (known) return known
+  const cached = cache.get(client)
+  if (cached) return cached
   const query = {columns: 'node,rabbitmq_version', ...noStatistics}
-  const answer = client.get<Overview>('/overview', query, {rabbitmq_version: 'string'})
-  answers.set(client, answer)
-  answer.catch(() => answers.delete(client))
-  return answer
+  const response = client.get<Overview>('/overview', query, {rabbitmq_version: 'string'})
+  cache.set(client, response)
+  response.catch(() => cache.delete(client))
+  return response
 }
 
-/** Such as 4 for RabbitMQ 4.0.5. */
-export const majorRelease = async (client: HttpClient) => Number.parseInt((await get(client)).rabbitmq_version, 10)
+/** Returns the major RabbitMQ version, such as 4 for 4.0.5: `GET /api/overview` (cached). */
+export const getMajorVersion = async (client: HttpClient) => Number.parseInt((await get(client)).rabbitmq_version, 10)
 
-interface Runtime {
+interface ErlangRuntime {
   erlang_version: string
   /** Such as `Erlang/OTP 27 [erts-15.2] [64-bit]`. */
   erlang_full_version: string
 }
 
-/** Returns the Erlang version of the node that answers. */
-export const getRuntime = (client: HttpClient): Promise<Runtime> =>
-  client.get<Runtime>('/overview', {columns: 'erlang_version,erlang_full_version', ...noStatistics})
+/** Fetches the Erlang version of the serving node: `GET /api/overview`. */
+export const getRuntime = (client: HttpClient): Promise<ErlangRuntime> =>
+  client.get<ErlangRuntime>('/overview', {columns: 'erlang_version,erlang_full_version', ...noStatistics})
 
-/** The name of the cluster, by default that of its first node. */
-export const clusterName = async (client: HttpClient): Promise<string> =>
+/** Fetches the cluster name, which defaults to the name of its first node: `GET /api/overview`. */
+export const getClusterName = async (client: HttpClient): Promise<string> =>
   (
     await client.get<{cluster_name: string}>(
       '/overview',

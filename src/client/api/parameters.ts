@@ -5,7 +5,7 @@ import {ParameterNotFound, VhostNotFound} from './broker_errors.js'
 import * as policies from './policies.js'
 import * as vhosts from './vhosts.js'
 
-/** The component `policy` has an API of its own. */
+/** A runtime parameter of a virtual host. The component `policy` has separate endpoints. */
 export interface Parameter {
   vhost: string
   component: string
@@ -18,52 +18,71 @@ export interface GlobalParameter {
   value: Json
 }
 
-/** Lists the parameters of all virtual hosts that the user can see. */
+/** Lists the runtime parameters of all virtual hosts visible to the user: `GET /api/parameters`. */
 export const list = (client: HttpClient) =>
   client.list<Parameter>('/parameters', {}, {component: 'string', name: 'string'})
 
-/** @throws VhostNotFound; ToolError (77) if the virtual host may be hidden from the user */
+/**
+ * Lists the runtime parameters of a virtual host, filtered from `GET /api/parameters`.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
 export async function listInVhost(client: HttpClient, vhost: string): Promise<Parameter[]> {
-  const own = (await list(client)).filter((parameter) => parameter.vhost === vhost)
-  if (own.length === 0) await expectVhost(client, vhost)
-  return own
+  const parameters = (await list(client)).filter((parameter) => parameter.vhost === vhost)
+  if (parameters.length === 0) await assertVhostExists(client, vhost)
+  return parameters
 }
 
 /**
- * Creates or replaces a parameter.
- * @throws VhostNotFound; ToolError (69) with the text of the broker if it refuses it
+ * Creates or replaces a runtime parameter: `PUT /api/parameters/{component}/{vhost}/{name}`.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (69) with the broker's message if it rejects the parameter
  */
 export async function set(client: HttpClient, {vhost, component, name, value}: Parameter): Promise<void> {
   try {
     await client.put(path`/parameters/${component}/${vhost}/${name}`, {value})
   } catch (error) {
     if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
-    throw HttpError.is(error, 400) ? toRefusal(error.reason) : error
+    throw HttpError.is(error, 400) ? toValidationError(error.reason) : error
   }
 }
 
-/** @throws ParameterNotFound, also for an unknown virtual host; ToolError (77) if it may be hidden from the user */
+/**
+ * Deletes a runtime parameter: `DELETE /api/parameters/{component}/{vhost}/{name}`.
+ *
+ * @throws ParameterNotFound (69), also for an unknown virtual host
+ * @throws ToolError (69) for the component `policy`, (77) if the virtual host may exist but the user has no access to
+ *   it
+ */
 export async function clear(client: HttpClient, {vhost, component, name}: Omit<Parameter, 'value'>): Promise<void> {
-  // The API would answer 404 or 500.
-  if (component === 'policy') throw toRefusal('policies may not be cleared using this method')
+  // The API would respond with 404 or 500.
+  if (component === 'policy') throw toValidationError('policies may not be cleared using this method')
   try {
     await client.delete(path`/parameters/${component}/${vhost}/${name}`)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await expectVhost(client, vhost).catch((reason) => {
-      if (!(reason instanceof VhostNotFound)) throw reason
+    await assertVhostExists(client, vhost).catch((lookupError) => {
+      if (!(lookupError instanceof VhostNotFound)) throw lookupError
     })
     throw new ParameterNotFound(name)
   }
 }
 
+/** Lists the global runtime parameters: `GET /api/global-parameters`. */
 export const listGlobal = (client: HttpClient) =>
   client.list<GlobalParameter>('/global-parameters', {}, {name: 'string'})
 
+/** Creates or replaces a global runtime parameter: `PUT /api/global-parameters/{name}`. */
 export const setGlobal = (client: HttpClient, {name, value}: GlobalParameter) =>
   client.put(path`/global-parameters/${name}`, {value})
 
-/** @throws ParameterNotFound */
+/**
+ * Deletes a global runtime parameter: `DELETE /api/global-parameters/{name}`.
+ *
+ * @throws ParameterNotFound (69)
+ */
 export async function clearGlobal(client: HttpClient, name: string): Promise<void> {
   try {
     await client.delete(path`/global-parameters/${name}`)
@@ -72,7 +91,9 @@ export async function clearGlobal(client: HttpClient, name: string): Promise<voi
   }
 }
 
-/** No path returns the parameters of a single virtual host, but listing policies needs the same permission. */
-const expectVhost = (client: HttpClient, vhost: string) => policies.listInVhost(client, 'policies', vhost)
+/**
+ * No endpoint returns the parameters of a single virtual host, but listing its policies requires the same permission.
+ */
+const assertVhostExists = (client: HttpClient, vhost: string) => policies.listInVhost(client, 'policies', vhost)
 
-const toRefusal = (reason: string) => new ToolError(reason, 'unavailable', {layout: 'block'})
+const toValidationError = (reason: string) => new ToolError(reason, 'unavailable', {layout: 'block'})

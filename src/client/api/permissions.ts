@@ -17,7 +17,7 @@ export interface Grant extends Permissions {
   vhost: string
 }
 
-/** The patterns for the routing keys of one exchange. */
+/** The routing key patterns for one topic exchange. */
 export interface TopicPermissions {
   exchange: string
   write: string
@@ -31,18 +31,34 @@ export interface TopicGrant extends TopicPermissions {
 
 type Resource = 'permissions' | 'topic-permissions'
 
-/** @throws VhostNotFound */
+/**
+ * Lists the permissions in a virtual host: `GET /api/vhosts/{vhost}/permissions`.
+ *
+ * @throws VhostNotFound (65)
+ */
 export const listInVhost = (client: HttpClient, vhost: string) => listGrantsInVhost<Grant>(client, 'permissions', vhost)
 
-/** @throws UserNotFound */
+/**
+ * Lists the permissions of a user: `GET /api/users/{user}/permissions`.
+ *
+ * @throws UserNotFound (69)
+ */
 export const listForUser = (client: HttpClient, username: string) =>
   listGrantsForUser<Grant>(client, 'permissions', username)
 
-/** @throws VhostNotFound */
+/**
+ * Lists the topic permissions in a virtual host: `GET /api/vhosts/{vhost}/topic-permissions`.
+ *
+ * @throws VhostNotFound (65)
+ */
 export const listTopicsInVhost = (client: HttpClient, vhost: string) =>
   listGrantsInVhost<TopicGrant>(client, 'topic-permissions', vhost)
 
-/** @throws UserNotFound */
+/**
+ * Lists the topic permissions of a user: `GET /api/users/{user}/topic-permissions`.
+ *
+ * @throws UserNotFound (69)
+ */
 export const listTopicsForUser = (client: HttpClient, username: string) =>
   listGrantsForUser<TopicGrant>(client, 'topic-permissions', username)
 
@@ -76,29 +92,38 @@ async function listGrantsForUser<G extends {user: string}>(
   }
 }
 
-/** @throws UserNotFound, VhostNotFound, InvalidRegexp */
+/**
+ * Sets the permissions of a user in a virtual host: `PUT /api/permissions/{vhost}/{user}`.
+ *
+ * @throws UserNotFound (69), VhostNotFound (65), InvalidRegexp (69)
+ */
 export async function set(
   client: HttpClient,
   vhost: string,
   username: string,
   permissions: Permissions,
 ): Promise<void> {
-  const refused = ({body: {reason}}: HttpError) => toInvalidRegexp(client, reason)
-  await grant(client, 'permissions', vhost, username, permissions, refused)
+  const parseRejection = ({body: {reason}}: HttpError) => toInvalidRegexp(client, reason)
+  await grant(client, 'permissions', vhost, username, permissions, parseRejection)
 }
 
-/** @throws UserNotFound, VhostNotFound, InvalidRegexp, ExchangeNotFound (on 4.3.6; 4.0.5 accepts any name) */
+/**
+ * Sets the topic permissions of a user for one exchange: `PUT /api/topic-permissions/{vhost}/{user}`.
+ *
+ * @throws UserNotFound (69), VhostNotFound (65), InvalidRegexp (69)
+ * @throws ExchangeNotFound (69) on 4.3.6; 4.0.5 accepts any name
+ */
 export async function setTopic(
   client: HttpClient,
   vhost: string,
   username: string,
   permissions: TopicPermissions,
 ): Promise<void> {
-  const refused = async ({body: {reason}}: HttpError) =>
+  const parseRejection = async ({body: {reason}}: HttpError) =>
     Array.isArray(reason) && reason[0] === 'no_such_exchange'
       ? new ExchangeNotFound(reason[1])
       : toInvalidRegexp(client, reason, (pattern) => quote(pattern, '"'))
-  await grant(client, 'topic-permissions', vhost, username, permissions, refused)
+  await grant(client, 'topic-permissions', vhost, username, permissions, parseRejection)
 }
 
 async function grant(
@@ -107,17 +132,17 @@ async function grant(
   vhost: string,
   username: string,
   permissions: object,
-  refused: (error: HttpError) => Promise<BrokerError | undefined>,
+  parseRejection: (error: HttpError) => Promise<BrokerError | undefined>,
 ): Promise<void> {
   try {
     await client.put(path`/${resource}/${vhost}/${username}`, permissions)
   } catch (error) {
     if (!HttpError.is(error, 400, 404)) throw error
-    throw (await refused(error)) ?? (await findMissing(client, vhost, username)) ?? error
+    throw (await parseRejection(error)) ?? (await findNotFoundError(client, vhost, username)) ?? error
   }
 }
 
-/** Reads a reason such as `["invalid_regexp", pattern, [problem, position]]`. */
+/** Parses a reason such as `["invalid_regexp", pattern, [problem, position]]`. Returns `undefined` for any other. */
 async function toInvalidRegexp(
   client: HttpClient,
   reason: unknown,
@@ -125,71 +150,88 @@ async function toInvalidRegexp(
 ): Promise<InvalidRegexp | undefined> {
   const [kind, pattern, [problem, position] = []] = Array.isArray(reason) ? reason : []
   if (kind !== 'invalid_regexp') return undefined
-  const characters = (await overview.majorRelease(client)) < 4 ? oldCharacters : newCharacters
-  return new InvalidRegexp((quote ?? charactersOrBytes(characters))(pattern), characters(problem), position)
+  const formatCharlist = (await overview.getMajorVersion(client)) < 4 ? formatLegacyCharlist : formatSigilCharlist
+  return new InvalidRegexp(
+    (quote ?? createPatternFormatter(formatCharlist))(pattern),
+    formatCharlist(problem),
+    position,
+  )
 }
 
-/** Elixir prints a list of characters as `~c"text"` in the tools of 4.x, and as `'text'` before. */
-const newCharacters = (text: string) => `~c${quote(text, '"')}`
-const oldCharacters = (text: string) => quote(text, "'")
+/** Elixir prints a charlist as `~c"text"` in the CLI tools of 4.x, and as `'text'` before. */
+const formatSigilCharlist = (text: string) => `~c${quote(text, '"')}`
+const formatLegacyCharlist = (text: string) => quote(text, "'")
 
 const escapes: Readonly<Record<string, string>> = {'\t': '\\t', '\n': '\\n', '\r': '\\r', '\\': '\\\\', '#{': '\\#{'}
 
-function quote(text: string, mark: '"' | "'"): string {
-  const escaped = text.replace(/#\{|[\\\t\n\r"']/g, (part) => escapes[part] ?? (part === mark ? `\\${part}` : part))
-  return mark + escaped + mark
+function quote(text: string, quoteChar: '"' | "'"): string {
+  const escaped = text.replace(
+    /#\{|[\\\t\n\r"']/g,
+    (part) => escapes[part] ?? (part === quoteChar ? `\\${part}` : part),
+  )
+  return quoteChar + escaped + quoteChar
 }
 
-/** Elixir prints text that is not ASCII as a list of numbers, and at most 48 of them in this error. */
-const charactersOrBytes = (characters: (text: string) => string) => (text: string) => {
-  if (/^[\x20-\x7e\t\n\r]*$/.test(text)) return characters(text)
+/** Elixir prints non-ASCII text as a list of bytes, truncated to 48 in this error. */
+const createPatternFormatter = (formatCharlist: (text: string) => string) => (text: string) => {
+  if (/^[\x20-\x7e\t\n\r]*$/.test(text)) return formatCharlist(text)
   const bytes = [...Buffer.from(text)]
-  const shown = bytes.slice(0, 48).join(', ')
-  return bytes.length > 48 ? `[${shown}, ...]` : `[${shown}]`
+  const byteList = bytes.slice(0, 48).join(', ')
+  return bytes.length > 48 ? `[${byteList}, ...]` : `[${byteList}]`
 }
 
 /**
- * Sets the permissions of a user in every virtual host, one by one, because the API has no request for all.
- * @throws the first error if none were set; ToolError (3) if only some were set
+ * Sets the permissions of a user in every virtual host. The API has no bulk endpoint: `GET /api/vhosts`, then
+ * `PUT /api/permissions/{vhost}/{user}` for each.
+ *
+ * @throws ToolError (3) if only some were set; the error of `set` if none were
  */
-export async function setEverywhere(client: HttpClient, username: string, permissions: Permissions): Promise<void> {
+export async function setGlobally(client: HttpClient, username: string, permissions: Permissions): Promise<void> {
   const names = (await vhosts.list(client, ['name'])).map(({name}) => name).sort(byBytes)
   client.changes.expected = names.length
-  const done: string[] = []
-  const left: string[] = []
-  let trouble: unknown
+  const updatedVhosts: string[] = []
+  const remainingVhosts: string[] = []
+  let failure: unknown
   for (const [i, name] of names.entries()) {
     try {
       await set(client, name, username, permissions)
-      done.push(name)
+      updatedVhosts.push(name)
     } catch (error) {
       // The virtual host was deleted in the meantime.
       if (error instanceof VhostNotFound) continue
-      trouble = error
-      // A name that cannot be part of a path must not stop the other virtual hosts.
-      left.push(...(error instanceof InvalidName ? [name] : names.slice(i)))
+      failure = error
+      // A name that is not a valid path segment must not block the other virtual hosts.
+      remainingVhosts.push(...(error instanceof InvalidName ? [name] : names.slice(i)))
       if (!(error instanceof InvalidName)) break
     }
   }
   if (names.length === 0) await users.get(client, username)
-  if (trouble === undefined) return
-  if (done.length === 0 || !(trouble instanceof ToolError)) throw trouble
+  if (failure === undefined) return
+  if (updatedVhosts.length === 0 || !(failure instanceof ToolError)) throw failure
   throw new ToolError(
-    `the permissions of user '${username}' were set in ${joinQuoted(done)}, but not in ${joinQuoted(left)}: ${trouble.message}`,
+    `the permissions of user '${username}' were set in ${joinQuoted(updatedVhosts)}, but not in ${joinQuoted(remainingVhosts)}: ${failure.message}`,
     'partial',
-    {cause: trouble},
+    {cause: failure},
   )
 }
 
 const joinQuoted = (names: string[]) => names.map((name) => `'${name}'`).join(', ')
 
-/** @throws UserNotFound, VhostNotFound up to 3.x; from 4.0 on there is simply nothing to clear */
+/**
+ * Clears the permissions of a user in a virtual host: `DELETE /api/permissions/{vhost}/{user}`.
+ *
+ * @throws UserNotFound (69) or VhostNotFound (65) up to 3.x; from 4.0 on, an unknown user or virtual host is not an
+ *   error
+ */
 export const clear = (client: HttpClient, vhost: string, username: string) =>
   revoke(client, path`/permissions/${vhost}/${username}`, vhost, username)
 
 /**
- * Clears the topic permissions of a user, for one exchange or for all.
- * @throws as `clear` does; InvalidName for the exchange with the empty name, whose path would clear all exchanges
+ * Clears the topic permissions of a user, for one exchange or for all:
+ * `DELETE /api/topic-permissions/{vhost}/{user}[/{exchange}]`.
+ *
+ * @throws UserNotFound (69) or VhostNotFound (65) up to 3.x
+ * @throws InvalidName (65) for permissions on the default exchange, whose path would clear those of all exchanges
  */
 export async function clearTopics(
   client: HttpClient,
@@ -198,12 +240,13 @@ export async function clearTopics(
   exchange?: string,
 ): Promise<void> {
   if (exchange !== '') {
-    const all = path`/topic-permissions/${vhost}/${username}`
-    return revoke(client, exchange === undefined ? all : all + path`/${exchange}`, vhost, username)
+    const basePath = path`/topic-permissions/${vhost}/${username}`
+    return revoke(client, exchange === undefined ? basePath : basePath + path`/${exchange}`, vhost, username)
   }
-  const isNameless = (grant: TopicGrant) => grant.user === username && grant.vhost === vhost && grant.exchange === ''
-  if ((await client.list<TopicGrant>('/topic-permissions')).some(isNameless)) throw new InvalidName('')
-  await expectNothingToClear(client, vhost, username)
+  const isDefaultExchangeGrant = (grant: TopicGrant) =>
+    grant.user === username && grant.vhost === vhost && grant.exchange === ''
+  if ((await client.list<TopicGrant>('/topic-permissions')).some(isDefaultExchangeGrant)) throw new InvalidName('')
+  await assertExistsBeforeV4(client, vhost, username)
 }
 
 async function revoke(client: HttpClient, path: string, vhost: string, username: string): Promise<void> {
@@ -211,19 +254,19 @@ async function revoke(client: HttpClient, path: string, vhost: string, username:
     await client.delete(path)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await expectNothingToClear(client, vhost, username)
+    await assertExistsBeforeV4(client, vhost, username)
   }
 }
 
 /** Up to 3.x it is an error if the user or the virtual host does not exist. */
-async function expectNothingToClear(client: HttpClient, vhost: string, username: string): Promise<void> {
-  if ((await overview.majorRelease(client)) >= 4) return
-  const reason = await findMissing(client, vhost, username)
-  if (reason) throw reason
+async function assertExistsBeforeV4(client: HttpClient, vhost: string, username: string): Promise<void> {
+  if ((await overview.getMajorVersion(client)) >= 4) return
+  const error = await findNotFoundError(client, vhost, username)
+  if (error) throw error
 }
 
-/** Like the original, looks for the user first. */
-async function findMissing(client: HttpClient, vhost: string, username: string) {
+/** Returns the error for a missing user or virtual host, or `undefined`. Like rabbitmqctl, checks the user first. */
+async function findNotFoundError(client: HttpClient, vhost: string, username: string) {
   if (!(await users.exists(client, username))) return new UserNotFound(username)
   return (await vhosts.exists(client, vhost)) ? undefined : vhosts.explainNotFound(client, vhost)
 }

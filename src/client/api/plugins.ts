@@ -2,30 +2,30 @@ import {setTimeout} from 'node:timers/promises'
 import {byBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {isCore} from './erlang_applications.js'
+import {isCoreApplication} from './erlang_applications.js'
 import * as overview from './overview.js'
 
-const pollMs = 500
-/** A node that has just started may need this long, because it reports its statistics every 5 seconds. */
-const patienceMs = 10_000
+const pollIntervalMs = 500
+/** A node that has just started may take this long to report, because it emits statistics every 5 seconds. */
+const statisticsTimeoutMs = 10_000
 
-interface Application {
+interface ErlangApplication {
   name: string
   version: string
   description: string
 }
 
-interface Node {
+interface NodeResponse {
   running: boolean
   enabled_plugins?: string[]
-  applications?: Application[]
+  applications?: ErlangApplication[]
 }
 
 export interface Plugin {
   name: string
   /** Whether the plugin is in the node's enabled plugins file, which `rabbitmq-plugins enable` writes. */
   isExplicit: boolean
-  /** Missing if the plugin is not running. */
+  /** Absent if the plugin is not running. */
   version?: string
   description?: string
 }
@@ -34,39 +34,47 @@ export interface Plugin {
 const libraries = new Set(['rabbitmq_amqp_client', 'rabbitmq_aws', 'rabbitmq_stream_common'])
 
 /**
- * Lists the plugins that are enabled on a node and the libraries that they need, by name. The API returns the names of
- * explicitly enabled plugins and all running applications, but not which applications are plugins.
+ * Lists the plugins that are enabled on a node and their dependencies, sorted by name: `GET /api/nodes/{name}`. The API
+ * returns the explicitly enabled plugins and all running applications, but not which applications are plugins.
  *
  * @throws ToolError (69) if the node does not report its plugins
  */
 export async function listActive(client: HttpClient, node: string): Promise<Plugin[]> {
-  const {rabbitmq_version: release} = await overview.get(client)
-  const {enabled_plugins: explicit, applications} = await getStatistics(client, node)
-  const running = applications.filter(({name}) => !isCore(name, release))
-  const names = new Set([...explicit, ...running.map(({name}) => name)])
+  const {rabbitmq_version: version} = await overview.get(client)
+  const {enabled_plugins: explicitlyEnabled, applications} = await getStatistics(client, node)
+  const runningPlugins = applications.filter(({name}) => !isCoreApplication(name, version))
+  const names = new Set([...explicitlyEnabled, ...runningPlugins.map(({name}) => name)])
   return [...names].sort(byBytes).map((name) => ({
-    ...running.find((application) => application.name === name),
+    ...runningPlugins.find((application) => application.name === name),
     name,
-    isExplicit: explicit.includes(name),
+    isExplicit: explicitlyEnabled.includes(name),
   }))
 }
 
-/** @throws as `listActive` does */
+/**
+ * Lists the names of the running plugins and their dependencies: `GET /api/nodes/{name}`.
+ *
+ * @throws ToolError (69) if the node does not report its plugins
+ */
 export const listRunning = async (client: HttpClient, node: string): Promise<string[]> =>
   (await listActive(client, node)).filter(({version}) => version !== undefined).map(({name}) => name)
 
 const nodeShape = {enabled_plugins: 'list?', applications: 'list?'} as const
 
-async function getStatistics(client: HttpClient, node: string): Promise<Required<Node>> {
+async function getStatistics(client: HttpClient, node: string): Promise<Required<NodeResponse>> {
   const columns = 'running,enabled_plugins,applications'
-  for (const end = Date.now() + patienceMs; ; await setTimeout(pollMs)) {
-    const {running, enabled_plugins, applications} = await client.get<Node>(path`/nodes/${node}`, {columns}, nodeShape)
+  for (const deadline = Date.now() + statisticsTimeoutMs; ; await setTimeout(pollIntervalMs)) {
+    const {running, enabled_plugins, applications} = await client.get<NodeResponse>(
+      path`/nodes/${node}`,
+      {columns},
+      nodeShape,
+    )
     if (enabled_plugins && applications) return {running, enabled_plugins, applications}
-    if (!running || Date.now() > end)
+    if (!running || Date.now() > deadline)
       throw new ToolError(`node ${node} does not report its plugins: check that it is running.`, 'unavailable')
   }
 }
 
-/** Tells plugins from the libraries that they need. */
+/** Whether an application is a plugin rather than a library that a plugin depends on. */
 export const isPlugin = ({name, isExplicit}: Plugin) =>
   isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))

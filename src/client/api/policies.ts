@@ -5,12 +5,12 @@ import {ParameterNotFound, VhostNotFound} from './broker_errors.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
 
-/** Operator policies limit what policies can set. Both have the same requests under two paths. */
-export type Kind = 'policies' | 'operator-policies'
+/** Policies and operator policies have the same endpoints under different paths. */
+export type PolicyKind = 'policies' | 'operator-policies'
 
 export interface Policy {
   pattern: string
-  /** `queues`, `exchanges` or `all`; from 3.12 on also a type of queue. */
+  /** `queues`, `exchanges` or `all`; from 3.12 on also a queue type. */
   'apply-to': string
   definition: JsonObject
   priority: number | bigint
@@ -23,32 +23,38 @@ export interface NamedPolicy extends Policy {
 
 const policyShape = {name: 'string', pattern: 'string', definition: 'object'} as const
 
-/** Lists the policies of all virtual hosts that the user can see. */
-export const list = (client: HttpClient, kind: Kind) => client.list<NamedPolicy>(`/${kind}`, {}, policyShape)
+/** Lists the policies of all virtual hosts visible to the user: `GET /api/policies` or `GET /api/operator-policies`. */
+export const list = (client: HttpClient, kind: PolicyKind) => client.list<NamedPolicy>(`/${kind}`, {}, policyShape)
 
 /**
- * Lists the policies that mirror classic queues, in all virtual hosts. Only releases before 4.0 have such policies.
+ * Lists the policies that mirror classic queues, in all virtual hosts: `GET /api/{kind}`. They exist only before 4.0.
+ *
  * @throws ToolError (77) unless the user is an administrator
  */
-export async function listMirroring(client: HttpClient, kind: Kind): Promise<NamedPolicy[]> {
-  const all = await list(client, kind)
-  await session.expectAdministrator(client, 'policies')
-  return all.filter(({definition}) => 'ha-mode' in definition)
+export async function listMirroring(client: HttpClient, kind: PolicyKind): Promise<NamedPolicy[]> {
+  const policies = await list(client, kind)
+  await session.assertAdministrator(client, 'policies')
+  return policies.filter(({definition}) => 'ha-mode' in definition)
 }
 
-/** Removes mirroring from every policy, one by one. A policy without other settings is deleted. */
-export async function removeMirroring(client: HttpClient, kind: Kind): Promise<void> {
+/**
+ * Removes the mirroring keys from every policy: `PUT /api/{kind}/{vhost}/{name}` for each, or `DELETE` if it has no
+ * other keys.
+ *
+ * @throws ToolError (77) unless the user is an administrator
+ */
+export async function removeMirroring(client: HttpClient, kind: PolicyKind): Promise<void> {
   for (const {vhost, name, definition, ...policy} of await listMirroring(client, kind)) {
-    const kept = withoutMirroring(definition)
-    if (kept === undefined) await clear(client, kind, vhost, name)
-    else await set(client, kind, vhost, name, {...policy, definition: kept})
+    const newDefinition = withoutMirroring(definition)
+    if (newDefinition === undefined) await clear(client, kind, vhost, name)
+    else await set(client, kind, vhost, name, {...policy, definition: newDefinition})
   }
 }
 
-/** Returns the definition of a policy without its `ha-*` keys, or undefined if it has no others. */
+/** Returns the definition of a policy without its `ha-*` keys, or `undefined` if it has no others. */
 export function withoutMirroring(definition: JsonObject): JsonObject | undefined {
-  const kept = Object.entries(definition).filter(([setting]) => !mirrorSettings.has(setting))
-  return kept.length === 0 ? undefined : Object.fromEntries(kept)
+  const entries = Object.entries(definition).filter(([setting]) => !mirrorSettings.has(setting))
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
 
 const mirrorSettings = new Set([
@@ -60,44 +66,67 @@ const mirrorSettings = new Set([
   'ha-promote-on-failure',
 ])
 
-/** @throws VhostNotFound; ToolError (77) if the virtual host may be hidden from the user */
-export const listInVhost = (client: HttpClient, kind: Kind, vhost: string) =>
+/**
+ * Lists the policies of a virtual host: `GET /api/policies/{vhost}` or `GET /api/operator-policies/{vhost}`.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export const listInVhost = (client: HttpClient, kind: PolicyKind, vhost: string) =>
   vhosts.listContents(client, vhost, kind, (path) => client.list<NamedPolicy>(path, {}, policyShape))
 
 /**
- * Creates or replaces a policy.
- * @throws VhostNotFound; ToolError (69) with the text of the broker if it refuses it, or if it forbids such changes
+ * Creates or replaces a policy: `PUT /api/policies/{vhost}/{name}` or `PUT /api/operator-policies/{vhost}/{name}`.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (69) with the broker's message if it rejects the policy, or if operator policy changes are disabled
  */
-export async function set(client: HttpClient, kind: Kind, vhost: string, name: string, policy: Policy): Promise<void> {
+export async function set(
+  client: HttpClient,
+  kind: PolicyKind,
+  vhost: string,
+  name: string,
+  policy: Policy,
+): Promise<void> {
   try {
     await client.put(path`/${kind}/${vhost}/${name}`, policy)
   } catch (error) {
     if (HttpError.is(error, 400)) throw new ToolError(error.reason, 'unavailable', {layout: 'block'})
-    if (HttpError.is(error, 405)) throw changesForbidden()
-    if (HttpError.is(error, ...vhostMissing)) await listInVhost(client, kind, vhost)
+    if (HttpError.is(error, 405)) throw changesForbiddenError()
+    if (HttpError.is(error, ...unknownVhostStatuses)) await listInVhost(client, kind, vhost)
     throw error
   }
 }
 
-/** @throws ParameterNotFound, also for an unknown virtual host; ToolError (77) if it may be hidden from the user */
-export async function clear(client: HttpClient, kind: Kind, vhost: string, name: string): Promise<void> {
+/**
+ * Deletes a policy: `DELETE /api/policies/{vhost}/{name}` or `DELETE /api/operator-policies/{vhost}/{name}`.
+ *
+ * @throws ParameterNotFound (69), also for an unknown virtual host
+ * @throws ToolError (69) if operator policy changes are disabled, (77) if the virtual host may exist but the user has
+ *   no access to it
+ */
+export async function clear(client: HttpClient, kind: PolicyKind, vhost: string, name: string): Promise<void> {
   try {
     await client.delete(path`/${kind}/${vhost}/${name}`)
   } catch (error) {
-    if (HttpError.is(error, 405)) throw changesForbidden()
-    if (!HttpError.is(error, ...vhostMissing)) throw error
-    const isThere = await listInVhost(client, kind, vhost).catch((reason) => {
-      if (!(reason instanceof VhostNotFound)) throw reason
+    if (HttpError.is(error, 405)) throw changesForbiddenError()
+    if (!HttpError.is(error, ...unknownVhostStatuses)) throw error
+    const vhostPolicies = await listInVhost(client, kind, vhost).catch((lookupError) => {
+      if (!(lookupError instanceof VhostNotFound)) throw lookupError
     })
-    throw isThere && error.status !== 404 ? error : new ParameterNotFound(name)
+    throw vhostPolicies && error.status !== 404 ? error : new ParameterNotFound(name)
   }
 }
 
-/** The answers to an unknown virtual host: 4.0.5 answers 500 when an operator policy is set or cleared. */
-const vhostMissing = [404, 500]
+/** 4.0.5 responds with 500 when an operator policy is set or cleared in an unknown virtual host. */
+const unknownVhostStatuses = [404, 500]
 
-/** Possible from 3.13 on, see https://www.rabbitmq.com/docs/management#restrictions */
-const changesForbidden = () =>
+/**
+ * The restriction exists from 3.13 on.
+ *
+ * @see https://www.rabbitmq.com/docs/management#restrictions
+ */
+const changesForbiddenError = () =>
   new ToolError(
     'the configuration of the broker forbids changes to operator policies over the management API: see management.restrictions.operator_policy_changes.disabled.',
     'unavailable',

@@ -3,7 +3,7 @@ import type {JsonObject} from '../../lib/json.js'
 export interface Queue {
   name: string
   vhost: string
-  /** The node of a classic queue's leader. Other types of queues have `leader`. */
+  /** The node that hosts a classic queue's leader. Other queue types have `leader`. */
   node?: string
   type: string
   state: string
@@ -32,7 +32,7 @@ export interface Queue {
   consumer_capacity?: number
   consumer_utilisation?: number
   memory?: number
-  /** By node. Only a quorum queue that runs reports it. */
+  /** Keyed by node. Only a running quorum queue reports it. */
   open_files?: Record<string, number>
   leader?: string
   members?: string[]

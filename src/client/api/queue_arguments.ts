@@ -1,28 +1,31 @@
 import type {JsonObject} from '../../lib/json.js'
 import {isAtLeast} from './versions.js'
 
-/** Arguments that classic queues have and quorum queues refuse (3.10.8 to 4.3.6). */
+/** Arguments that classic queues support and quorum queues reject (3.10.8 to 4.3.6). */
 export const classicArguments = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']
 
-const ofStreams = ['x-max-age', 'x-stream-max-segment-size-bytes', 'x-initial-cluster-size']
-const ofQuorumQueues = [
+const streamArguments = ['x-max-age', 'x-stream-max-segment-size-bytes', 'x-initial-cluster-size']
+const quorumArguments = [
   ...['x-max-in-memory-length', 'x-max-in-memory-bytes', 'x-dead-letter-strategy', 'x-delivery-limit'],
   'x-quorum-initial-group-size',
 ]
-const ofBoth = [
+const classicAndQuorumArguments = [
   ...['x-message-ttl', 'x-expires', 'x-max-length', 'x-overflow', 'x-single-active-consumer'],
   ...['x-dead-letter-exchange', 'x-dead-letter-routing-key'],
 ]
 
-/** Arguments of other types, which every release refuses, by the type of the queue. */
-export const foreignArguments: Partial<Record<string, readonly string[]>> = {
-  classic: [...ofQuorumQueues, ...ofStreams],
-  quorum: [...classicArguments, ...ofStreams],
-  stream: [...classicArguments, ...ofQuorumQueues, ...ofBoth],
+/** For each queue type, the arguments of other types, which every RabbitMQ version rejects. */
+export const unsupportedArguments: Partial<Record<string, readonly string[]>> = {
+  classic: [...quorumArguments, ...streamArguments],
+  quorum: [...classicArguments, ...streamArguments],
+  stream: [...classicArguments, ...quorumArguments, ...classicAndQuorumArguments],
 }
 
-/** Arguments that 4.3 refuses when it creates a queue, by its type (4.3.6). Before, they had no meaning or another one. */
-const refusedSince43: Readonly<Record<string, readonly string[]>> = {
+/**
+ * For each queue type, the arguments that 4.3 rejects in a declaration (4.3.6). Earlier versions ignore them or give
+ * them another meaning.
+ */
+const rejectedSince43: Readonly<Record<string, readonly string[]>> = {
   classic: [
     'x-queue-master-locator',
     'x-consumer-timeout',
@@ -35,9 +38,11 @@ const refusedSince43: Readonly<Record<string, readonly string[]>> = {
   quorum: ['x-stream-filter-size-bytes'],
 }
 
-/** Lists the arguments of a queue with which a release would not create it again. */
-export function listRefusedArguments(type: string, own: JsonObject, release: string): string[] {
-  if (!isAtLeast(release, '4.3')) return []
-  const isOldVersion = (name: string) => name === 'x-queue-version' && Number(own[name]) === 1
-  return Object.keys(own).filter((name) => refusedSince43[type]?.includes(name) || isOldVersion(name))
+/**
+ * Lists the arguments of a queue that a RabbitMQ version would reject if the queue were redeclared. Empty before 4.3.
+ */
+export function listRejectedArguments(type: string, args: JsonObject, version: string): string[] {
+  if (!isAtLeast(version, '4.3')) return []
+  const isClassicQueueV1 = (name: string) => name === 'x-queue-version' && Number(args[name]) === 1
+  return Object.keys(args).filter((name) => rejectedSince43[type]?.includes(name) || isClassicQueueV1(name))
 }

@@ -3,8 +3,9 @@ import {counted} from '../../lib/text.js'
 import type {Queue} from './queue.js'
 
 /**
- * A number of messages or bytes. The API has none for a queue that is unavailable, and none from the statistics until they have
- * refreshed. That is not `undefined`, so that no default can turn it into 0, and a comparison does not compile without a check.
+ * A number of messages or bytes. The API has no count for an unavailable queue, nor from the statistics until they have
+ * refreshed. That is `'unknown'` rather than `undefined`, so that no default can turn it into 0 and a comparison does
+ * not compile without a check.
  */
 export type Count = number | 'unknown'
 
@@ -15,20 +16,26 @@ type Availability = Partial<Pick<Queue, (typeof availabilityFields)[number]>>
 
 const unavailableStates = ['down', 'stopped', 'crashed', 'terminated', 'minority', 'nodedown']
 
-/** Whether a queue runs. A quorum queue that has lost quorum may still report `running` and its last count (3.10.8, 4.0.5). */
+/**
+ * Whether a queue is running. A quorum queue that has lost quorum may still report `running` and its last count
+ * (3.10.8, 4.0.5).
+ */
 export const isAvailable = (queue: Availability): boolean =>
   !unavailableStates.includes(queue.state ?? '') && !hasLostQuorum(queue)
 
 const hasLostQuorum = ({type, members, online}: Availability): boolean =>
   type === 'quorum' && Array.isArray(members) && Array.isArray(online) && online.length <= members.length / 2
 
-/** Whether a quorum queue is only between two leaders: it is `down` for some seconds, while most of its members are online. */
+/**
+ * Whether a quorum queue is electing a leader: it is `down` for a few seconds although a majority of its members is
+ * online.
+ */
 export const isElecting = (queue: Availability): boolean =>
   queue.type === 'quorum' && queue.state === 'down' && Array.isArray(queue.online) && !hasLostQuorum(queue)
 
 type CountField = 'messages' | 'messages_ready' | 'message_bytes'
 
-/** Reads a count from a queue of the API. */
+/** Returns a count of a queue, or `'unknown'` if the field is absent or the queue is unavailable. */
 export function countOf(queue: Pick<Queue, CountField> & Availability, field: CountField = 'messages'): Count {
   const value = queue[field]
   return typeof value === 'number' && isAvailable(queue) ? value : 'unknown'
@@ -38,11 +45,11 @@ export function countOf(queue: Pick<Queue, CountField> & Availability, field: Co
 export const sumOf = (counts: readonly Count[]): Count =>
   counts.reduce<Count>((sum, count) => (sum === 'unknown' || count === 'unknown' ? 'unknown' : sum + count), 0)
 
-/** Such as `3 messages`, or `an unknown number of messages`. */
+/** Formats a count as, for example, `3 messages` or `an unknown number of messages`. */
 export const describeMessages = (count: Count): string =>
   count === 'unknown' ? 'an unknown number of messages' : counted(count, 'message')
 
-/** Says why a queue has no count, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
+/** Explains why a queue has no count, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
 export function describeOutage(queue: Pick<Queue, 'vhost' | 'name'> & Availability): string {
   const {vhost, name, state, node, members = [], online = []} = queue
   const subject = `queue '${name}' in vhost '${vhost}'`
@@ -52,7 +59,7 @@ export function describeOutage(queue: Pick<Queue, 'vhost' | 'name'> & Availabili
   return `${subject} has lost quorum (offline: ${members.filter((member) => !online.includes(member)).join(', ')})`
 }
 
-/** A step needs a queue that is unavailable, or a count that is unknown. The exit code is 69. */
+/** An operation needs a queue that is unavailable, or a count that is unknown (exit code 69). */
 export class QueueUnavailable extends ToolError {
   constructor(queue: Parameters<typeof describeOutage>[0]) {
     super(`${describeOutage(queue)}: try again when it is running.`, 'unavailable')

@@ -1,13 +1,16 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {objectNotFound, QueueNotFound} from './broker_errors.js'
+import {objectNotFoundError, QueueNotFound} from './broker_errors.js'
 import {find as findQueue} from './queues.js'
-import {describeWrongType, queueNotFound} from './replicas.js'
-import {withoutStatistics} from './statistics.js'
-import {isSince} from './versions.js'
+import {describeWrongType, queueNotFoundError} from './replicas.js'
+import {queueTotalsOnly} from './statistics.js'
+import {isBrokerAtLeast} from './versions.js'
 
-/** The state of one replica. The keys are the headings that the original prints, which depend on the release. */
-export type Replica = Readonly<Record<string, string | number | bigint | null>>
+/**
+ * The state of one replica. The keys are the column headings of `rabbitmq-queues quorum_status`, which depend on the
+ * version.
+ */
+export type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>
 
 interface Queue {
   type: string
@@ -16,34 +19,35 @@ interface Queue {
   online?: string[]
 }
 
-export interface Status {
-  replicas: Replica[]
-  /** Whether the release reports only which replicas are online and which one leads. */
+export interface QuorumStatus {
+  replicas: ReplicaStatus[]
+  /** Whether the RabbitMQ version reports only the leader and which replicas are online. */
   isPartial: boolean
 }
 
 /**
- * Returns the state of a queue's replicas. The endpoint came with 3.13.7. Older releases list the members of the queue,
- * its leader and which members are online.
+ * Fetches the state of a quorum queue's replicas: `GET /api/queues/quorum/{vhost}/{name}/status` (since 3.13.7). On
+ * earlier versions, derives a partial status from `GET /api/queues/{vhost}/{name}`.
  *
- * @throws ToolError if the queue is missing (65, up to 3.x 69), hidden from the user (77) or not a quorum queue (69)
+ * @throws ToolError (65; 69 up to 3.x) if the queue does not exist, (77) if the user may lack access to it, (69) if it
+ *   is not a quorum queue
  */
-export async function get(client: HttpClient, vhost: string, queue: string): Promise<Status> {
+export async function get(client: HttpClient, vhost: string, queue: string): Promise<QuorumStatus> {
   try {
-    const replicas = await client.list<Replica>(path`/queues/quorum/${vhost}/${queue}/status`)
+    const replicas = await client.list<ReplicaStatus>(path`/queues/quorum/${vhost}/${queue}/status`)
     return {replicas, isPartial: false}
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed')
-      throw await toRefusal(client, vhost, queue, error.reason)
-    // Up to 3.13.6 the web server answers 400 or 404, because it looks for a file of that name.
+      throw await toWrongTypeError(client, vhost, queue, error.reason)
+    // Up to 3.13.6 the web server responds with 400 or 404, because it treats the path as a static file.
     if (!HttpError.is(error, 400, 404, 405)) throw error
-    return {replicas: await readFromQueue(client, vhost, queue), isPartial: true}
+    return {replicas: await fetchPartialStatus(client, vhost, queue), isPartial: true}
   }
 }
 
-async function readFromQueue(client: HttpClient, vhost: string, name: string): Promise<Replica[]> {
-  const {type, leader, members = [], online = []} = await find(client, vhost, name)
-  if (type !== 'quorum') throw await toRefusal(client, vhost, name, `${type}_queue_not_supported`)
+async function fetchPartialStatus(client: HttpClient, vhost: string, name: string): Promise<ReplicaStatus[]> {
+  const {type, leader, members = [], online = []} = await fetchQueue(client, vhost, name)
+  if (type !== 'quorum') throw await toWrongTypeError(client, vhost, name, `${type}_queue_not_supported`)
   const getState = (node: string) => {
     if (node === leader) return 'leader'
     return online.includes(node) ? 'follower' : null
@@ -59,8 +63,8 @@ async function readFromQueue(client: HttpClient, vhost: string, name: string): P
   }))
 }
 
-async function find(client: HttpClient, vhost: string, name: string): Promise<Queue> {
-  const query = {columns: 'type,leader,members,online', ...withoutStatistics}
+async function fetchQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {
+  const query = {columns: 'type,leader,members,online', ...queueTotalsOnly}
   try {
     return await client.get<Queue>(path`/queues/${vhost}/${name}`, query, {
       type: 'string',
@@ -69,20 +73,20 @@ async function find(client: HttpClient, vhost: string, name: string): Promise<Qu
     })
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await findQueue(client, vhost, name).catch((reason) => {
-      if (!(reason instanceof QueueNotFound)) throw reason
+    await findQueue(client, vhost, name).catch((lookupError) => {
+      if (!(lookupError instanceof QueueNotFound)) throw lookupError
     })
-    throw await queueMissing(client, vhost, name)
+    throw await toNotFoundError(client, vhost, name)
   }
 }
 
-/** The original's error depends on the release. */
-async function queueMissing(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
-  if (!(await isSince(client, '4'))) return new ToolError('not_found', 'unavailable', {layout: 'block'})
-  return (await isSince(client, '4.3')) ? queueNotFound(vhost, name) : objectNotFound()
+/** The error of rabbitmq-queues depends on the version. */
+async function toNotFoundError(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
+  if (!(await isBrokerAtLeast(client, '4'))) return new ToolError('not_found', 'unavailable', {layout: 'block'})
+  return (await isBrokerAtLeast(client, '4.3')) ? queueNotFoundError(vhost, name) : objectNotFoundError()
 }
 
-const toRefusal = async (client: HttpClient, vhost: string, name: string, reason: string) =>
+const toWrongTypeError = async (client: HttpClient, vhost: string, name: string, reason: string) =>
   new ToolError(
     await describeWrongType(client, vhost, name, reason, 'Cannot get quorum status of a classic queue'),
     'unavailable',

@@ -2,13 +2,13 @@ import {canonical, type JsonObject} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
 
 /**
- * Changes part of an object that the API can only replace as a whole. The API has no conditional write, so a concurrent
- * change between the read and the PUT is lost. The PUT therefore follows the read at once. If its response is lost, it
- * is retried only if a new read gives the same body.
+ * Updates part of an object that the API can only replace as a whole: `PUT /api{path}`. The API has no conditional
+ * requests, so a concurrent change between the read and the PUT is lost. The PUT therefore follows the read
+ * immediately. If its response is lost, it is retried only if a new read yields the same body.
  *
- * @param buildBody reads the object and returns the body of the PUT; the read has to be its last request
- * @returns 204, or 201 if the object was deleted after the read and the PUT has created it again
- * @throws UnknownOutcome if the response was lost and somebody else has changed the object since
+ * @param buildBody reads the object and returns the body of the PUT; the read must be its last request
+ * @returns 204, or 201 if the object was deleted after the read and the PUT has recreated it
+ * @throws UnknownOutcome if the response was lost and the object has changed since
  */
 export async function readModifyWrite(
   client: HttpClient,

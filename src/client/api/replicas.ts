@@ -3,8 +3,8 @@ import {HttpError, ToolError, UsageError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
 import * as session from './session.js'
-import {withoutStatistics} from './statistics.js'
-import {featureMissingFromApi, isSince, missingFeature} from './versions.js'
+import {queueTotalsOnly} from './statistics.js'
+import {isBrokerAtLeast, missingFeatureError, missingFromApiError} from './versions.js'
 
 interface QuorumQueue {
   vhost: string
@@ -14,32 +14,39 @@ interface QuorumQueue {
 }
 
 /** The result of changing the replicas of one queue. `size` is the number of replicas, `result` is `ok` or an error. */
-export interface Change {
+export interface ReplicaChange {
   vhost: string
   name: string
   size: number | '?'
   result: string
 }
 
-export interface Growth {
+export interface GrowOptions {
   /** All matching queues, or only those with an even number of replicas. */
   strategy: 'all' | 'even'
   isMatch: (vhost: string, queue: string) => boolean
   membership?: string | undefined
 }
 
-type Action = 'add' | 'delete'
+type ReplicaAction = 'add' | 'delete'
 
-/** After an election the broker needs this long before it accepts the next change. */
-const electionMs = 500
+/** After a leader election, the broker needs this long before it accepts the next membership change. */
+const electionDelayMs = 500
 
 /**
- * From 4.3 on, the original speaks of all queue types that use Raft. The API still changes only quorum queues, the only
- * such type in the open source release.
+ * Whether rabbitmq-queues words its output for all Raft-based queue types, as it does from 4.3 on: `GET /api/overview`.
+ * The API still changes only quorum queues, the only such type in open source RabbitMQ.
  */
-export const supportsAllTypes = (client: HttpClient): Promise<boolean> => isSince(client, '4.3')
+export const supportsAllRaftTypes = (client: HttpClient): Promise<boolean> => isBrokerAtLeast(client, '4.3')
 
-/** Adds a replica, if it does not exist yet. @throws ToolError with the original's text */
+/**
+ * Adds a replica to a quorum queue, unless it exists: `POST /api/queues/quorum/{vhost}/{name}/replicas/add` (since
+ * 3.11.19 and 3.12.1).
+ *
+ * @throws ToolError with the message of rabbitmq-queues: (65) if the queue does not exist, (69) if the change is
+ *   rejected, (75) if it times out
+ * @throws MissingFromApi (69) on earlier versions
+ */
 export async function add(
   client: HttpClient,
   vhost: string,
@@ -47,96 +54,121 @@ export async function add(
   node: string,
   membership?: string,
 ): Promise<void> {
-  await expectMembershipChoice(client, membership)
+  await assertMembershipSupported(client, membership)
   await sendChange(client, vhost, queue, 'add', () =>
     client.post(path`/queues/quorum/${vhost}/${queue}/replicas/add`, {node, ...(membership && {membership})}),
   )
 }
 
-/** Removes a replica, if it exists. @throws ToolError with the original's text */
+/**
+ * Removes a replica from a quorum queue, if it exists: `DELETE /api/queues/quorum/{vhost}/{name}/replicas/delete`
+ * (since 3.11.19 and 3.12.1).
+ *
+ * @throws the same errors as `add`
+ */
 export async function remove(client: HttpClient, vhost: string, queue: string, node: string): Promise<void> {
   try {
     await sendChange(client, vhost, queue, 'delete', () =>
       client.delete(path`/queues/quorum/${vhost}/${queue}/replicas/delete`, {body: {node}}),
     )
   } catch (error) {
-    // 4.2.5 and later refuse a node that is not in the cluster. The original does not.
+    // 4.2.5 and later reject a node that is not in the cluster. rabbitmq-queues does not.
     if (!HttpError.is(error, 400)) throw error
-    const {type, members} = await find(client, vhost, queue)
+    const {type, members} = await fetchQueue(client, vhost, queue)
     const reason = type === 'classic' ? 'classic_queue_not_supported' : 'not_quorum_queue'
-    if (type !== 'quorum') throw await toRefused(client, vhost, queue, 'delete', reason)
+    if (type !== 'quorum') throw await toChangeError(client, vhost, queue, 'delete', reason)
     if (members.includes(node)) throw error
   }
 }
 
 /**
- * Adds a replica to each matching queue, one by one: the endpoint for all queues does not report the result of each.
+ * Adds a replica on a node to each matching quorum queue: `GET /api/queues`, then
+ * `POST /api/queues/quorum/{vhost}/{name}/replicas/add` for each. The bulk endpoint does not report per-queue results.
+ *
+ * @throws ToolError (77) unless the user is an administrator
  */
 export async function grow(
   client: HttpClient,
   node: string,
-  {strategy, isMatch, membership}: Growth,
-): Promise<Change[]> {
-  await expectMembershipChoice(client, membership)
-  const wanting = (await list(client)).filter(
+  {strategy, isMatch, membership}: GrowOptions,
+): Promise<ReplicaChange[]> {
+  await assertMembershipSupported(client, membership)
+  const matchingQueues = (await listQuorumQueues(client)).filter(
     ({vhost, name, members}) =>
       !members.includes(node) && (strategy === 'all' || members.length % 2 === 0) && isMatch(vhost, name),
   )
-  return changeAll(client, wanting, 1, ({vhost, name}) => add(client, vhost, name, node, membership))
+  return changeAll(client, matchingQueues, 1, ({vhost, name}) => add(client, vhost, name, node, membership))
 }
 
-/** Removes all replicas on a node, queue by queue. */
-export async function shrink(client: HttpClient, node: string): Promise<Change[]> {
-  const present = (await list(client)).filter(({members}) => members.includes(node))
-  return changeAll(client, present, -1, ({vhost, name}) => retryAfterElection(() => remove(client, vhost, name, node)))
+/**
+ * Removes all quorum queue replicas from a node: `GET /api/queues`, then
+ * `DELETE /api/queues/quorum/{vhost}/{name}/replicas/delete` for each queue.
+ *
+ * @throws ToolError (77) unless the user is an administrator
+ */
+export async function shrink(client: HttpClient, node: string): Promise<ReplicaChange[]> {
+  const queuesOnNode = (await listQuorumQueues(client)).filter(({members}) => members.includes(node))
+  return changeAll(client, queuesOnNode, -1, ({vhost, name}) =>
+    retryAfterElection(() => remove(client, vhost, name, node)),
+  )
 }
 
-/** The original does not distinguish between unknown and stopped nodes. @throws UsageError */
-export async function expectMember(client: HttpClient, node: string): Promise<void> {
+/**
+ * Checks that a node is a running cluster member: `GET /api/nodes`. Like rabbitmq-queues, does not distinguish between
+ * unknown and stopped nodes.
+ *
+ * @throws UsageError (64)
+ */
+export async function assertRunningMember(client: HttpClient, node: string): Promise<void> {
   if (!(await isRunning(client, node))) throw UsageError.notMember(node)
 }
 
+/** Whether a node is a running cluster member: `GET /api/nodes`. */
 export const isRunning = async (client: HttpClient, node: string) =>
   (await nodes.list(client, ['name', 'running'])).some(({name, running}) => name === node && running)
 
 const queueShape = {vhost: 'string', name: 'string', type: 'string', members: 'list?'} as const
 
-/** Lists the quorum queues of all virtual hosts. @throws ToolError (77) unless the user is an administrator */
-async function list(client: HttpClient): Promise<QuorumQueue[]> {
-  const query = {columns: 'vhost,name,type,members', ...withoutStatistics}
-  const all = await client.list<QuorumQueue>('/queues', query, queueShape)
-  await session.expectAdministrator(client, 'queues')
+/**
+ * Lists the quorum queues of all virtual hosts.
+ *
+ * @throws ToolError (77) unless the user is an administrator
+ */
+async function listQuorumQueues(client: HttpClient): Promise<QuorumQueue[]> {
+  const query = {columns: 'vhost,name,type,members', ...queueTotalsOnly}
+  const queues = await client.list<QuorumQueue>('/queues', query, queueShape)
+  await session.assertAdministrator(client, 'queues')
   // 4.0.5 may list a new replica twice, until the next periodic check of the queue.
-  return all.filter(({type}) => type === 'quorum').map((queue) => ({...queue, members: [...new Set(queue.members)]}))
+  return queues.filter(({type}) => type === 'quorum').map((queue) => ({...queue, members: [...new Set(queue.members)]}))
 }
 
-function find(client: HttpClient, vhost: string, queue: string): Promise<QuorumQueue> {
-  const query = {columns: 'vhost,name,type,members', ...withoutStatistics}
+function fetchQueue(client: HttpClient, vhost: string, queue: string): Promise<QuorumQueue> {
+  const query = {columns: 'vhost,name,type,members', ...queueTotalsOnly}
   return client.get<QuorumQueue>(path`/queues/${vhost}/${queue}`, query, {type: 'string', members: 'list?'})
 }
 
 async function changeAll(
   client: HttpClient,
   queues: QuorumQueue[],
-  difference: number,
+  sizeDelta: number,
   change: (queue: QuorumQueue) => Promise<void>,
-): Promise<Change[]> {
+): Promise<ReplicaChange[]> {
   client.changes.expected = queues.length
-  const done: Change[] = []
+  const results: ReplicaChange[] = []
   for (const queue of queues) {
     const {vhost, name, members} = queue
     try {
-      if ((await supportsAllTypes(client)) && !(await isStable(client, queue)))
-        throw new Refused('{error,non_stable_members}')
+      if ((await supportsAllRaftTypes(client)) && !(await isStable(client, queue)))
+        throw new ReplicaChangeError('{error,non_stable_members}')
       await change(queue)
-      done.push({vhost, name, size: members.length + difference, result: 'ok'})
+      results.push({vhost, name, size: members.length + sizeDelta, result: 'ok'})
     } catch (error) {
-      if (!(error instanceof Refused)) throw error
+      if (!(error instanceof ReplicaChangeError)) throw error
       const size = error.reason === 'timeout' ? '?' : members.length
-      done.push({vhost, name, size, result: `error: ${sentences[error.reason] ?? error.reason}`})
+      results.push({vhost, name, size, result: `error: ${reasonMessages[error.reason] ?? error.reason}`})
     }
   }
-  return done
+  return results
 }
 
 /** From 4.3 on, replicas can be changed only when all of them are online and have caught up. */
@@ -145,31 +177,32 @@ async function isStable(client: HttpClient, {vhost, name}: QuorumQueue): Promise
     const replicas = await client.list<{Membership: string}>(path`/queues/quorum/${vhost}/${name}/status`)
     return replicas.every(({Membership}) => ['voter', 'non_voter'].includes(Membership))
   } catch (error) {
-    // A user without access to the virtual host can change its queues but not see them. The broker then does the check.
+    // A user without access to the virtual host can change its queues but not read them. The check is then left to the
+    // broker.
     if (HttpError.is(error, 401, 403)) return true
     if (HttpError.is(error, 404, 503)) return false
     throw error
   }
 }
 
-/** Like the original, tries again if an election was too recent. */
+/** Like rabbitmq-queues, retries once if a leader election was too recent. */
 async function retryAfterElection(change: () => Promise<void>): Promise<void> {
   try {
     await change()
   } catch (error) {
-    if (!(error instanceof Refused && error.reason === 'cluster_change_not_permitted')) throw error
-    await setTimeout(electionMs)
+    if (!(error instanceof ReplicaChangeError && error.reason === 'cluster_change_not_permitted')) throw error
+    await setTimeout(electionDelayMs)
     await change()
   }
 }
 
-const sentences: Record<string, string> = {
+const reasonMessages: Record<string, string> = {
   last_node: 'the last node cannot be removed',
   timeout: 'the operation timed out and may not have been completed',
 }
 
-/** The queue refused the change, not the API. */
-class Refused extends ToolError {
+/** The change was rejected by the queue rather than by the API. */
+class ReplicaChangeError extends ToolError {
   override name = 'Refused'
 
   constructor(
@@ -184,62 +217,72 @@ async function sendChange(
   client: HttpClient,
   vhost: string,
   queue: string,
-  action: Action,
+  action: ReplicaAction,
   request: () => Promise<number>,
 ): Promise<void> {
   try {
     await request()
   } catch (error) {
     if (HttpError.is(error, 405)) throw await explainMissingEndpoint(client, error)
-    const isMissing = HttpError.is(error, 404) || (HttpError.is(error, 503) && error.reason === 'not_found')
-    if (isMissing) throw queueNotFound(vhost, queue)
+    const isNotFound = HttpError.is(error, 404) || (HttpError.is(error, 503) && error.reason === 'not_found')
+    if (isNotFound) throw queueNotFoundError(vhost, queue)
     if (HttpError.is(error, 503) && error.reason !== '')
-      throw await toRefused(client, vhost, queue, action, error.reason)
+      throw await toChangeError(client, vhost, queue, action, error.reason)
     throw error
   }
 }
 
-async function toRefused(
+async function toChangeError(
   client: HttpClient,
   vhost: string,
   queue: string,
-  action: Action,
+  action: ReplicaAction,
   reason: string,
-): Promise<Refused> {
-  if (!['classic_queue_not_supported', 'not_quorum_queue'].includes(reason)) return new Refused(reason)
-  // Before 4.0.8, `delete_member` has the text of `add_member`.
-  const verb = action === 'delete' && (await isSince(client, '4.0.8')) ? 'delete members from' : 'add members to'
-  return new Refused(reason, await describeWrongType(client, vhost, queue, reason, `Cannot ${verb} a classic queue`))
+): Promise<ReplicaChangeError> {
+  if (!['classic_queue_not_supported', 'not_quorum_queue'].includes(reason)) return new ReplicaChangeError(reason)
+  // Before 4.0.8, `delete_member` prints the message of `add_member`.
+  const verb =
+    action === 'delete' && (await isBrokerAtLeast(client, '4.0.8')) ? 'delete members from' : 'add members to'
+  return new ReplicaChangeError(
+    reason,
+    await describeWrongType(client, vhost, queue, reason, `Cannot ${verb} a classic queue`),
+  )
 }
 
-/** The original's text for a queue of another type. From 4.3 on it names the Erlang module of the type. */
+/**
+ * Returns the message of rabbitmq-queues for a queue that is not a quorum queue. From 4.3 on it names the Erlang module
+ * of the queue type, which takes `GET /api/queues/{vhost}/{name}`.
+ */
 export async function describeWrongType(
   client: HttpClient,
   vhost: string,
   queue: string,
   reason: string,
-  classic: string,
+  classicQueueMessage: string,
 ) {
-  if (!(await supportsAllTypes(client))) return reason === 'classic_queue_not_supported' ? classic : reason
-  const {type} = await find(client, vhost, queue)
+  if (!(await supportsAllRaftTypes(client)))
+    return reason === 'classic_queue_not_supported' ? classicQueueMessage : reason
+  const {type} = await fetchQueue(client, vhost, queue)
   return `{:unsupported, :${type.startsWith('rabbit_') ? type : `rabbit_${type}_queue`}}`
 }
 
-/** The original's text on 4.x, without its second line, which does not apply over HTTP. */
-export const queueNotFound = (vhost: string, queue: string) =>
+/**
+ * Creates the error (65) that rabbitmq-queues prints on 4.x, without its second line, which does not apply over HTTP.
+ */
+export const queueNotFoundError = (vhost: string, queue: string) =>
   new ToolError(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError', {layout: 'bare'})
 
-/** Releases without these endpoints give no reason. A broker that forbids the changes does. */
+/** A 405 has no reason if the version lacks these endpoints, and has one if the configuration disables them. */
 const explainMissingEndpoint = async (client: HttpClient, {reason}: HttpError): Promise<ToolError> =>
   reason === ''
-    ? featureMissingFromApi(client, 'changes to replicas over HTTP', '3.11.19 and 3.12.1')
+    ? missingFromApiError(client, 'changes to replicas over HTTP', '3.11.19 and 3.12.1')
     : new ToolError(
         'the configuration of the broker forbids changes to replicas over the management API: see management.restrictions.quorum_queue_replica_operations.disabled.',
         'unavailable',
       )
 
-/** Releases before 3.13 always add a voter. */
-async function expectMembershipChoice(client: HttpClient, membership: string | undefined): Promise<void> {
-  if (membership !== undefined && !(await isSince(client, '3.13')))
-    throw await missingFeature(client, 'a choice of membership', '3.13')
+/** Versions before 3.13 always add a voter. */
+async function assertMembershipSupported(client: HttpClient, membership: string | undefined): Promise<void> {
+  if (membership !== undefined && !(await isBrokerAtLeast(client, '3.13')))
+    throw await missingFeatureError(client, 'a choice of membership', '3.13')
 }

@@ -2,80 +2,84 @@ import {groupBy} from '../../lib/text.js'
 import type {HttpClient} from '../http/client.js'
 import * as bindings from './bindings.js'
 import * as exchanges from './exchanges.js'
-import {listWithHiddenBindings} from './unavailable_queues.js'
+import {listWithUnknownBindings} from './unavailable_queues.js'
 
 type Binding = Pick<bindings.Binding, 'source' | 'destination' | 'destination_type' | 'routing_key'>
 
-/** Types of exchanges that send each message to all that are bound, and those that choose one of them. */
-const toAll = ['fanout', 'x-recent-history']
-const toOne = ['x-consistent-hash', 'x-modulus-hash', 'x-random', 'x-local-random']
+/** Exchange types that route each message to every binding, and those that choose exactly one. */
+const broadcastTypes = ['fanout', 'x-recent-history']
+const singleTargetTypes = ['x-consistent-hash', 'x-modulus-hash', 'x-random', 'x-local-random']
 
-/** The exchanges and bindings of a virtual host, to find out where messages may go. */
+/** The exchanges and bindings of a virtual host, for working out where messages may be routed. */
 export class Routing {
   readonly #types: ReadonlyMap<string, string>
   readonly #bindings: ReadonlyMap<string, Binding[]>
 
-  /** @param hidden the queues whose bindings are unknown, so that any exchange may lead to them */
+  /** @param queuesWithUnknownBindings assumed to be reachable from every exchange */
   constructor(
-    types: readonly Pick<exchanges.Exchange, 'name' | 'type'>[],
-    all: readonly Binding[],
-    readonly hidden: readonly string[] = [],
+    sources: readonly Pick<exchanges.Exchange, 'name' | 'type'>[],
+    allBindings: readonly Binding[],
+    readonly queuesWithUnknownBindings: readonly string[] = [],
   ) {
-    this.#types = new Map(types.map(({name, type}) => [name, type]))
-    this.#bindings = groupBy(all, ({source}) => source)
+    this.#types = new Map(sources.map(({name, type}) => [name, type]))
+    this.#bindings = groupBy(allBindings, ({source}) => source)
   }
 
-  static async read(client: HttpClient, vhost: string): Promise<Routing> {
-    const [types, all, hidden] = await Promise.all([
+  static async fetch(client: HttpClient, vhost: string): Promise<Routing> {
+    const [sources, allBindings, downQueues] = await Promise.all([
       exchanges.list(client, vhost, ['name', 'type']),
       bindings.listDeclared(client, vhost, ['source', 'destination', 'destination_type', 'routing_key']),
-      listWithHiddenBindings(client, vhost),
+      listWithUnknownBindings(client, vhost),
     ])
     return new Routing(
-      types,
-      all,
-      hidden.map(({name}) => name),
+      sources,
+      allBindings,
+      downQueues.map(({name}) => name),
     )
   }
 
-  /** Whether every message that comes to an exchange also comes to a queue. */
-  passesAll(exchange: string, passed: readonly string[] = []): boolean {
-    const all = this.#bindings.get(exchange) ?? []
-    const reaches = ({destination, destination_type: type}: Binding) =>
-      type === 'queue' || (!passed.includes(destination) && this.passesAll(destination, [...passed, exchange]))
+  /** Whether every message published to an exchange is routed to at least one queue. */
+  routesEveryMessage(exchange: string, visited: readonly string[] = []): boolean {
+    const outgoing = this.#bindings.get(exchange) ?? []
+    const reachesQueue = ({destination, destination_type: type}: Binding) =>
+      type === 'queue' ||
+      (!visited.includes(destination) && this.routesEveryMessage(destination, [...visited, exchange]))
     const type = this.#types.get(exchange) ?? ''
-    return toAll.includes(type) ? all.some(reaches) : toOne.includes(type) && all.length > 0 && all.every(reaches)
+    return broadcastTypes.includes(type)
+      ? outgoing.some(reachesQueue)
+      : singleTargetTypes.includes(type) && outgoing.length > 0 && outgoing.every(reachesQueue)
   }
 
   /**
-   * The queues that an exchange may send messages to.
-   * @param key of the messages; any if it is missing
+   * Returns the names of the queues that an exchange may route messages to.
+   *
+   * @param routingKey defaults to any routing key
    */
-  queuesBehind(exchange: string, key?: string): Set<string> {
-    if (exchange === '') return new Set(key === undefined ? [] : [key])
-    const found = new Set(this.hidden)
-    const passed = new Set([exchange])
-    // A set is read to its end, also while it grows.
-    for (const each of passed)
-      for (const {destination, destination_type: type, routing_key: pattern} of this.#bindings.get(each) ?? []) {
-        if (!mayMatch(this.#types.get(each), pattern, key)) continue
-        if (type === 'queue') found.add(destination)
-        else passed.add(destination)
+  findReachableQueues(exchange: string, routingKey?: string): Set<string> {
+    if (exchange === '') return new Set(routingKey === undefined ? [] : [routingKey])
+    const queues = new Set(this.queuesWithUnknownBindings)
+    const visited = new Set([exchange])
+    // Iterating over a Set also visits the elements added during the iteration.
+    for (const source of visited)
+      for (const {destination, destination_type: type, routing_key: pattern} of this.#bindings.get(source) ?? []) {
+        if (!mayMatch(this.#types.get(source), pattern, routingKey)) continue
+        if (type === 'queue') queues.add(destination)
+        else visited.add(destination)
       }
-    return found
+    return queues
   }
 }
 
-function mayMatch(type: string | undefined, pattern: string, key: string | undefined): boolean {
-  if (key === undefined) return true
-  if (type === 'direct') return pattern === key
-  return type !== 'topic' || matchesTopic(pattern.split('.'), key.split('.'))
+function mayMatch(type: string | undefined, pattern: string, routingKey: string | undefined): boolean {
+  if (routingKey === undefined) return true
+  if (type === 'direct') return pattern === routingKey
+  return type !== 'topic' || matchesTopic(pattern.split('.'), routingKey.split('.'))
 }
 
-/** `*` stands for one word, `#` for any number of them. */
-function matchesTopic([first, ...others]: readonly string[], words: readonly string[]): boolean {
+/** `*` matches exactly one word, and `#` zero or more. */
+function matchesTopic([first, ...remaining]: readonly string[], words: readonly string[]): boolean {
   if (first === undefined) return words.length === 0
   if (first === '#')
-    return matchesTopic(others, words) || (words.length > 0 && matchesTopic([first, ...others], words.slice(1)))
-  return words.length > 0 && (first === '*' || first === words[0]) && matchesTopic(others, words.slice(1))
+    return matchesTopic(remaining, words) || (words.length > 0 && matchesTopic([first, ...remaining], words.slice(1)))
+  return words.length > 0 && (first === '*' || first === words[0]) && matchesTopic(remaining, words.slice(1))
 }

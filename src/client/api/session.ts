@@ -2,46 +2,51 @@ import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
 import {shellWord} from '../../lib/shell_quote.js'
 import type {HttpClient} from '../http/client.js'
 
-export interface Whoami {
+export interface CurrentUser {
   name: string
-  /** A list since 3.9, comma-separated text before. */
+  /** An array since 3.9, a comma-separated string before. */
   tags: string[] | string
 }
 
-const known = new WeakMap<HttpClient, Promise<Whoami>>()
+const cache = new WeakMap<HttpClient, Promise<CurrentUser>>()
 
-/** Sends only one request per client. */
-export function whoami(client: HttpClient): Promise<Whoami> {
-  const answer = known.get(client) ?? client.get<Whoami>('/whoami', {}, {name: 'string'})
-  known.set(client, answer)
-  return answer
+/** Fetches the name and tags of the authenticated user: `GET /api/whoami`. Cached per client. */
+export function whoami(client: HttpClient): Promise<CurrentUser> {
+  const response = cache.get(client) ?? client.get<CurrentUser>('/whoami', {}, {name: 'string'})
+  cache.set(client, response)
+  return response
 }
 
 /**
- * Whether the user can see all virtual hosts, nodes, connections and channels. The contents of virtual hosts may still
- * be hidden.
+ * Whether the user has the monitoring or administrator tag, and so can list all virtual hosts, nodes, connections and
+ * channels. The contents of virtual hosts may still be inaccessible.
  */
-export const seesAll = ({tags}: Whoami) =>
+export const canMonitor = ({tags}: CurrentUser) =>
   parseTags(tags).some((tag) => tag === 'administrator' || tag === 'monitoring')
 
-/** Only administrators can see the contents of virtual hosts that they have no access to. */
-export const isAdministrator = ({tags}: Whoami) => parseTags(tags).includes('administrator')
+/**
+ * Whether the user has the administrator tag. Only administrators can list the contents of virtual hosts in which they
+ * have no permissions.
+ */
+export const isAdministrator = ({tags}: CurrentUser) => parseTags(tags).includes('administrator')
 
 /**
- * For commands that need the contents of all virtual hosts: other users would get an incomplete list without a warning.
+ * Checks that the user can list the contents of all virtual hosts: `GET /api/whoami`. Other users would silently get an
+ * incomplete list.
  *
- * @param what a noun, such as `queues`
+ * @param resource a plural noun for the message, such as `queues`
  * @throws ToolError (77) unless the user is an administrator
  */
-export async function expectAdministrator(client: HttpClient, what: string): Promise<void> {
+export async function assertAdministrator(client: HttpClient, resource: string): Promise<void> {
   const user = await whoami(client)
   if (isAdministrator(user)) return
   throw new ToolError(
-    `user '${user.name}' can see only the ${what} of virtual hosts that it has access to: give the user the administrator tag.`,
+    `user '${user.name}' can see only the ${resource} of virtual hosts that it has access to: give the user the administrator tag.`,
     'noPermission',
   )
 }
 
+/** Normalizes tags, which the API returns as an array or as a comma-separated string. */
 export const parseTags = (tags: string[] | string): string[] =>
   typeof tags === 'string'
     ? tags
@@ -51,27 +56,28 @@ export const parseTags = (tags: string[] | string): string[] =>
     : tags
 
 /**
- * Adds the command that helps to a refusal. For some requests the API acts as an AMQP client, so that even an
- * administrator needs permissions, unlike with the original.
+ * Adds the `set_permissions` command that fixes an access error, with the user from `GET /api/whoami`. Other errors are
+ * returned unchanged. For some requests the API acts as an AMQP client, so even an administrator needs permissions,
+ * unlike with rabbitmqctl.
  */
 export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
   const {name} = await whoami(client)
-  const words = ['set_permissions', '-p', shellWord(vhost), shellWord(name), "'.*' '.*' '.*'"].join(' ')
+  const command = ['set_permissions', '-p', shellWord(vhost), shellWord(name), "'.*' '.*' '.*'"].join(' ')
   return new ToolError(
-    `${error.message} Even an administrator needs permissions in the virtual host for this: run ${words}`,
+    `${error.message} Even an administrator needs permissions in the virtual host for this: run ${command}`,
     'noPermission',
     {cause: error},
   )
 }
 
 /**
- * For some requests the API acts as an AMQP client and removes line feeds from the name, which may then be that of
- * another queue.
+ * Rejects a name that contains a newline. For some requests the API acts as an AMQP client and strips newlines from the
+ * name, which may then refer to another object.
  *
- * @throws InvalidName
+ * @throws InvalidName (65)
  */
-export function expectOneLine(name: string): void {
+export function assertNoNewline(name: string): void {
   if (/[\r\n]/.test(name))
     throw new InvalidName(name, 'the broker would remove the line feeds and act on another object')
 }

@@ -29,15 +29,19 @@ export interface Shovel {
   dest_queue?: string
   dest_exchange?: string
   dest_exchange_key?: string
-  /** The number of messages left to forward. This and the next three members exist from 4.1 on. */
+  /** The number of messages left to forward. This and the next three fields exist from 4.1 on. */
   remaining?: number | 'unlimited'
   remaining_unacked?: number | 'unlimited'
-  /** The number of messages that wait to be forwarded. */
+  /** The number of messages waiting to be forwarded. */
   pending?: number
   forwarded?: number
 }
 
-/** Lists the shovels of all nodes. @throws ToolError (69) if the management plugin of shovels is disabled */
+/**
+ * Lists the shovels of all nodes: `GET /api/shovels`.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_shovel_management is disabled
+ */
 export async function list(client: HttpClient): Promise<Shovel[]> {
   try {
     return await client.list<Shovel>('/shovels', {}, {name: 'string', vhost: 'string?', node: 'string'})
@@ -47,32 +51,38 @@ export async function list(client: HttpClient): Promise<Shovel[]> {
   }
 }
 
-/** Even administrators see only the shovels of virtual hosts that they have permissions in. */
-export async function hiddenVhosts(client: HttpClient): Promise<string[]> {
+/**
+ * Lists the virtual hosts in which the user has no permissions: `GET /api/users/{user}/permissions` and
+ * `GET /api/vhosts`. Their shovels are not listed, even for administrators.
+ */
+export async function listInaccessibleVhosts(client: HttpClient): Promise<string[]> {
   const {name} = await session.whoami(client)
-  const granted = await client.list<{vhost: string}>(path`/users/${name}/permissions`, {}, {vhost: 'string'})
-  const all = await vhosts.list(client, ['name'])
-  return all.map((vhost) => vhost.name).filter((vhost) => !granted.some((grant) => grant.vhost === vhost))
+  const grants = await client.list<{vhost: string}>(path`/users/${name}/permissions`, {}, {vhost: 'string'})
+  const allVhosts = await vhosts.list(client, ['name'])
+  return allVhosts.map((vhost) => vhost.name).filter((vhost) => !grants.some((grant) => grant.vhost === vhost))
 }
 
-/** What a shovel does, by the names of its runtime parameter. */
-export type Definition = JsonObject
+/** The value of a dynamic shovel's runtime parameter. */
+export type ShovelDefinition = JsonObject
 
-/** The URI of a virtual host of the same cluster, over which a shovel needs no password. */
-export const uriOf = (vhost: string) => `amqp:///${encodeURIComponent(vhost)}`
+/** Returns the URI of a virtual host in the same cluster, with which a shovel needs no credentials. */
+export const toLocalUri = (vhost: string) => `amqp:///${encodeURIComponent(vhost)}`
 
 /**
- * Creates a dynamic shovel. An administrator needs no permissions in the virtual host if the shovel is imported.
- * @throws ToolError (69) if the plugin is disabled; UnknownOutcome if nobody can tell whether the shovel has run
+ * Creates a dynamic shovel: `PUT /api/parameters/shovel/{vhost}/{name}`, or `POST /api/definitions` for an
+ * administrator, who then needs no permissions in the virtual host.
+ *
+ * @throws ToolError (69) if the shovel plugin is disabled or the broker rejects the shovel
+ * @throws UnknownOutcome if the response was lost and the shovel may have run already
  */
-export async function start(client: HttpClient, vhost: string, name: string, value: Definition): Promise<void> {
-  const parameter = path`/parameters/shovel/${vhost}/${name}`
-  // The shovel may have done its work already, and would do it again.
-  const ifLost = async () => ((await exists(client, parameter)) ? 'done' : 'unknown')
+export async function start(client: HttpClient, vhost: string, name: string, value: ShovelDefinition): Promise<void> {
+  const parameterPath = path`/parameters/shovel/${vhost}/${name}`
+  // The shovel may have finished and deleted itself, and a retry would run it again.
+  const ifLost = async () => ((await parameterExists(client, parameterPath)) ? 'done' : 'unknown')
   try {
     if (session.isAdministrator(await session.whoami(client)))
       await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {ifLost})
-    else await client.put(parameter, {value}, {ifLost})
+    else await client.put(parameterPath, {value}, {ifLost})
   } catch (error) {
     if (!HttpError.is(error, 400)) throw error
     throw /component shovel not found/.test(error.reason)
@@ -84,31 +94,44 @@ export async function start(client: HttpClient, vhost: string, name: string, val
   }
 }
 
-/** Whether a dynamic shovel is there. One with a limit removes itself at its end. */
+/**
+ * Whether a dynamic shovel exists: `GET /api/parameters/shovel/{vhost}/{name}`. A shovel with a message limit deletes
+ * itself when it finishes.
+ */
 export const isDefined = (client: HttpClient, vhost: string, name: string) =>
-  exists(client, path`/parameters/shovel/${vhost}/${name}`)
+  parameterExists(client, path`/parameters/shovel/${vhost}/${name}`)
 
-/** Deletes the runtime parameter of a dynamic shovel, which stops it. @throws ShovelNotFound */
+/**
+ * Stops and deletes a dynamic shovel: `DELETE /api/parameters/shovel/{vhost}/{name}`.
+ *
+ * @throws ShovelNotFound (69)
+ */
 export async function remove(client: HttpClient, vhost: string, name: string): Promise<void> {
-  const parameter = path`/parameters/shovel/${vhost}/${name}`
-  // On 4.x `/shovels/vhost/V/N` answers 204 to an unknown name, and restarts a shovel whose name contains `/restart`.
-  if (!(await exists(client, parameter))) throw new ShovelNotFound(name)
+  const parameterPath = path`/parameters/shovel/${vhost}/${name}`
+  // On 4.x `/shovels/vhost/{vhost}/{name}` responds with 204 to an unknown name, and restarts a shovel whose name
+  // contains `/restart`.
+  if (!(await parameterExists(client, parameterPath))) throw new ShovelNotFound(name)
   try {
-    await client.delete(parameter)
+    await client.delete(parameterPath)
   } catch (error) {
-    // 3.10.8 answers 500 if the shovel removes itself at the same time.
-    if (HttpError.is(error, 404, 500) && !(await exists(client, parameter))) throw new ShovelNotFound(name)
+    // 3.10.8 responds with 500 if the shovel deletes itself at the same time.
+    if (HttpError.is(error, 404, 500) && !(await parameterExists(client, parameterPath))) throw new ShovelNotFound(name)
     throw error
   }
 }
 
-/** @throws ShovelNotFound; ToolError (69) if the API does not show the state of the shovel */
+/**
+ * Restarts a dynamic shovel: `DELETE /api/shovels/vhost/{vhost}/{name}/restart`.
+ *
+ * @throws ShovelNotFound (69)
+ * @throws ToolError (69) if the shovel exists but the API does not report its state
+ */
 export async function restart(client: HttpClient, vhost: string, name: string): Promise<void> {
   try {
     await client.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {ifLost: 'unknown'})
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    if (!(await exists(client, path`/parameters/shovel/${vhost}/${name}`))) throw new ShovelNotFound(name)
+    if (!(await parameterExists(client, path`/parameters/shovel/${vhost}/${name}`))) throw new ShovelNotFound(name)
     const user = await session.whoami(client)
     throw new ToolError(
       `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`,
@@ -117,9 +140,9 @@ export async function restart(client: HttpClient, vhost: string, name: string): 
   }
 }
 
-async function exists(client: HttpClient, parameter: string): Promise<boolean> {
+async function parameterExists(client: HttpClient, parameterPath: string): Promise<boolean> {
   try {
-    await client.get(parameter)
+    await client.get(parameterPath)
     return true
   } catch (error) {
     if (HttpError.is(error, 404)) return false

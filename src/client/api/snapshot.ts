@@ -2,7 +2,7 @@ import {HttpError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {type Binding, listDeclaredFrom} from './bindings.js'
 import {PluginDisabled} from './broker_errors.js'
-import {clientMembers} from './clients.js'
+import {applicationFields} from './clients.js'
 import type {Connection} from './connections.js'
 import type {Consumer} from './consumers.js'
 import type {Exchange} from './exchanges.js'
@@ -15,42 +15,42 @@ import {listWithTotals} from './queues.js'
 import {
   addChannelHistories,
   addQueueHistories,
-  lastSeconds,
-  type Rates,
-  type SeenChannel,
-  type SeenQueue,
+  type ChannelSnapshot,
+  type QueueSnapshot,
+  type RateStats,
+  recentRatesQuery,
 } from './recent.js'
 import * as session from './session.js'
 import type * as shovels from './shovels.js'
 
 /**
- * A cluster at one moment, as far as the user may see it. Rates are of the last 20 seconds, and missing without traffic. A few
- * channels and queues also have samples of the last minutes.
+ * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
+ * absent without traffic. A few channels and queues also have samples of the last minutes.
  */
 export interface Snapshot {
-  release: string
+  version: string
   alarms: health.Alarm[]
   nodes: MonitoredNode[]
-  queues: SeenQueue[]
-  consumers: SeenConsumer[]
-  channels: SeenChannel[]
+  queues: QueueSnapshot[]
+  consumers: ConsumerSnapshot[]
+  channels: ChannelSnapshot[]
   connections: Connection[]
-  exchanges: SeenExchange[]
-  /** Where messages go from exchanges other than the default one. Only if a queue has dead letters. */
-  bindings: SeenBinding[]
+  exchanges: ExchangeSnapshot[]
+  /** Explicit bindings. Empty unless a queue or policy sets a dead letter exchange. */
+  bindings: BindingSnapshot[]
   policies: NamedPolicy[]
   operatorPolicies: NamedPolicy[]
   shovels: shovels.Shovel[]
-  links: federation.Link[]
-  /** What the user may not see, such as `nodes`. */
+  links: federation.FederationLink[]
+  /** The resources that the user may not list, such as `nodes`. */
   hidden: string[]
 }
 
-export type SeenConsumer = Omit<Consumer, 'queue'> & {queue: {name: string; vhost: string}}
+export type ConsumerSnapshot = Omit<Consumer, 'queue'> & {queue: {name: string; vhost: string}}
 
-export type SeenBinding = Binding & {vhost: string}
+export type BindingSnapshot = Binding & {vhost: string}
 
-export type SeenExchange = Exchange & {vhost: string; message_stats?: Rates<'publish_in' | 'publish_out'>}
+export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
 
 const columns = {
   queues: 'vhost,name,type,state,durable,exclusive,auto_delete,arguments,messages,messages_ready',
@@ -60,108 +60,125 @@ const columns = {
   bindings: 'vhost,source,destination,destination_type,routing_key',
   channels:
     'vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.publish_details.avg_rate,message_stats.drop_unroutable_details.avg_rate,message_stats.ack_details.rate',
-  connections: ['vhost', 'type', 'protocol', 'state', 'channels', 'frame_max', ...clientMembers].join(),
+  connections: ['vhost', 'type', 'protocol', 'state', 'channels', 'frame_max', ...applicationFields].join(),
   nodes: 'name,type,running,enabled_plugins,mem_used,mem_limit,disk_free,disk_free_limit,partitions,fd_used,fd_total',
 }
 
-/** Returns nothing, and adds its name to `hidden`, if the user may not see it. */
-export async function findIfVisible<T>(what: string, answer: Promise<T>, hidden: string[]): Promise<T | undefined> {
+/**
+ * Awaits a request. If the user may not see the resource, appends its name to `hidden` and returns `undefined`. Also
+ * returns `undefined` if the plugin that provides it is disabled.
+ */
+export async function findIfVisible<T>(
+  resource: string,
+  request: Promise<T>,
+  hidden: string[],
+): Promise<T | undefined> {
   try {
-    return await answer
+    return await request
   } catch (error) {
     if (error instanceof PluginDisabled) return undefined
-    // 4.3 answers 404 for a virtual host that the user has no access to.
+    // 4.3 responds with 404 for a virtual host that the user has no access to.
     if (!HttpError.is(error, 401, 403, 404)) throw error
-    hidden.push(what)
+    hidden.push(resource)
     return undefined
   }
 }
 
-/** The same for a list, which is then empty. */
-export const listIfVisible = async <T>(what: string, list: Promise<T[]>, hidden: string[]): Promise<T[]> =>
-  (await findIfVisible(what, list, hidden)) ?? []
+/** Like `findIfVisible`, but returns an empty array instead of `undefined`. */
+export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, hidden: string[]): Promise<T[]> =>
+  (await findIfVisible(resource, request, hidden)) ?? []
 
 /**
- * Reads a cluster in a dozen requests, and at most twenty small ones, whatever its size.
- * @param vhost undefined for all that the user may see
+ * Takes a snapshot of a cluster in about a dozen requests, plus at most twenty small ones for histories:
+ * `GET /api/overview`, `/api/nodes`, `/api/connections`, `/api/channels` and `/api/health/checks/alarms`, and
+ * `GET /api/{resource}[/{vhost}]` for queues, consumers, exchanges, policies and operator policies. Bindings are
+ * requested only if dead lettering is in use.
+ *
+ * @param vhost defaults to all virtual hosts visible to the user
  */
 export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<Snapshot> {
   const caller = await session.whoami(client)
   const hidden: string[] = []
-  const ifSeen = <T>(what: string, list: Promise<T[]>) => listIfVisible(what, list, hidden)
-  const isHere = (each: {vhost?: string}) => vhost === undefined || (each.vhost ?? vhost) === vhost
-  const inAll = async <T extends object>(what: keyof typeof columns): Promise<T[]> =>
+  const ifVisible = <T>(resource: string, request: Promise<T[]>) => listIfVisible(resource, request, hidden)
+  const isInVhost = (item: {vhost?: string}) => vhost === undefined || (item.vhost ?? vhost) === vhost
+  const listClusterWide = async <T extends object>(resource: keyof typeof columns): Promise<T[]> =>
     (
-      await ifSeen(what, client.list<T>(`/${what}`, {columns: columns[what], ...(what === 'channels' && lastSeconds)}))
-    ).filter(isHere)
-  const inVhost = <T>(what: string, query: Record<string, string> = {}): Promise<T[]> =>
-    ifSeen(
-      what.replace('-', ' '),
-      client.list<T>(vhost === undefined ? `/${what}` : `/${what}${path`/${vhost}`}`, query),
+      await ifVisible(
+        resource,
+        client.list<T>(`/${resource}`, {columns: columns[resource], ...(resource === 'channels' && recentRatesQuery)}),
+      )
+    ).filter(isInVhost)
+  const listInVhost = <T>(resource: string, query: Record<string, string> = {}): Promise<T[]> =>
+    ifVisible(
+      resource.replace('-', ' '),
+      client.list<T>(vhost === undefined ? `/${resource}` : `/${resource}${path`/${vhost}`}`, query),
     )
   const [
-    {rabbitmq_version: release},
+    {rabbitmq_version: version},
     ...[consumers, queues, channels, connections, nodes, exchanges, policies, operatorPolicies, alarms]
   ] = await Promise.all([
     overview.get(client),
-    inVhost<SeenConsumer>('consumers', {columns: columns.consumers}),
-    ifSeen('queues', listQueues(client, vhost === undefined ? '/queues' : path`/queues/${vhost}`, caller)),
-    inAll<SeenChannel>('channels'),
-    inAll<Connection>('connections'),
-    inAll<MonitoredNode>('nodes'),
-    inVhost<SeenExchange>('exchanges', {columns: columns.exchanges, ...lastSeconds}),
-    inVhost<NamedPolicy>('policies'),
-    inVhost<NamedPolicy>('operator-policies'),
-    ifSeen('alarms', health.listAlarms(client)),
+    listInVhost<ConsumerSnapshot>('consumers', {columns: columns.consumers}),
+    ifVisible('queues', listQueues(client, vhost === undefined ? '/queues' : path`/queues/${vhost}`, caller)),
+    listClusterWide<ChannelSnapshot>('channels'),
+    listClusterWide<Connection>('connections'),
+    listClusterWide<MonitoredNode>('nodes'),
+    listInVhost<ExchangeSnapshot>('exchanges', {columns: columns.exchanges, ...recentRatesQuery}),
+    listInVhost<NamedPolicy>('policies'),
+    listInVhost<NamedPolicy>('operator-policies'),
+    ifVisible('alarms', health.listAlarms(client)),
   ])
-  if (!session.seesAll(caller)) hidden.push('connections of other users')
-  const ways = () => inVhost<SeenBinding>('bindings', {columns: columns.bindings})
-  const bindings = hasDeadLetters(queues, [...policies, ...operatorPolicies])
-    ? await listDeclaredFrom(client, exchanges, columns.bindings.split(','), ways)
+  if (!session.canMonitor(caller)) hidden.push('connections of other users')
+  const listAllBindings = () => listInVhost<BindingSnapshot>('bindings', {columns: columns.bindings})
+  const bindings = usesDeadLettering(queues, [...policies, ...operatorPolicies])
+    ? await listDeclaredFrom(client, exchanges, columns.bindings.split(','), listAllBindings)
     : []
-  const consumed = session.isAdministrator(caller) ? withConsumers(queues, consumers) : queues
+  const queuesWithConsumers = session.isAdministrator(caller) ? withConsumerCounts(queues, consumers) : queues
   return {
-    ...{release, alarms, nodes, consumers, connections, exchanges, bindings, policies, operatorPolicies},
+    ...{version, alarms, nodes, consumers, connections, exchanges, bindings, policies, operatorPolicies},
     hidden: hidden.sort(),
-    queues: await addQueueHistories(client, consumed),
+    queues: await addQueueHistories(client, queuesWithConsumers),
     channels: await addChannelHistories(client, channels),
-    // See addLinks.
+    // Filled in by `addLinks`.
     shovels: [],
     links: [],
   }
 }
 
 /**
- * Only administrators surely see all consumers and policies. Others get them from the statistics, which takes ten times as
- * long.
+ * Only administrators are certain to see all consumers and policies. For other users they are read from the queue
+ * statistics, which takes ten times as long.
  */
-const listQueues = (client: HttpClient, at: string, caller: session.Whoami): Promise<SeenQueue[]> =>
+const listQueues = (client: HttpClient, requestPath: string, caller: session.CurrentUser): Promise<QueueSnapshot[]> =>
   session.isAdministrator(caller)
-    ? listWithTotals(client, at, columns.queues.split(','))
-    : client.list<SeenQueue>(at, {columns: `${columns.queues},consumers,effective_policy_definition`, sort: ''})
+    ? listWithTotals(client, requestPath, columns.queues.split(','))
+    : client.list<QueueSnapshot>(requestPath, {
+        columns: `${columns.queues},consumers,effective_policy_definition`,
+        sort: '',
+      })
 
-/** Bindings cost the broker as much as queues do, and only dead letters make them interesting. */
-const hasDeadLetters = (queues: readonly SeenQueue[], policies: readonly NamedPolicy[]) =>
+/** Listing bindings costs the broker as much as listing queues, and they are needed only to follow dead letters. */
+const usesDeadLettering = (queues: readonly QueueSnapshot[], policies: readonly NamedPolicy[]) =>
   policies.some(({definition}) => 'dead-letter-exchange' in definition) ||
-  queues.some(({arguments: own}) => 'x-dead-letter-exchange' in own)
+  queues.some(({arguments: args}) => 'x-dead-letter-exchange' in args)
 
 /**
- * Whether a monitoring user has no permissions in some virtual hosts. It sees how many exchanges there are, and every virtual
- * host has some.
+ * Whether a monitoring user lacks permissions in some virtual hosts: `GET /api/overview`. Such a user sees the total
+ * number of exchanges, and every virtual host has some.
  */
-export async function hasHiddenVhosts(client: HttpClient, {exchanges}: Snapshot): Promise<boolean> {
+export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Snapshot): Promise<boolean> {
   const caller = await session.whoami(client)
-  if (session.isAdministrator(caller) || !session.seesAll(caller)) return false
+  if (session.isAdministrator(caller) || !session.canMonitor(caller)) return false
   const query = {columns: 'object_totals.exchanges'}
   const {object_totals: totals} = await client.get<{object_totals?: {exchanges?: number}}>('/overview', query)
   return exchanges.length < Number(totals?.exchanges ?? 0)
 }
 
-function withConsumers(queues: readonly SeenQueue[], consumers: readonly SeenConsumer[]): SeenQueue[] {
+function withConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): QueueSnapshot[] {
   const counts = new Map<string, number>()
   for (const {queue} of consumers) counts.set(keyOf(queue), (counts.get(keyOf(queue)) ?? 0) + 1)
   return queues.map((queue) => ({...queue, consumers: counts.get(keyOf(queue)) ?? 0}))
 }
 
-/** Tells apart objects of the same name in different virtual hosts. */
+/** Returns a map key that distinguishes objects of the same name in different virtual hosts. */
 export const keyOf = ({vhost, name}: {vhost: string; name: string}) => JSON.stringify([vhost, name])

@@ -5,7 +5,7 @@ import * as health from './health.js'
 import * as nodes from './nodes.js'
 
 interface Overview {
-  /** Both members are hidden from users without the administrator or monitoring tag. */
+  /** Both fields are absent for users without the administrator or monitoring tag. */
   node?: string
   listeners?: {node: string; protocol: string}[]
 }
@@ -13,22 +13,22 @@ interface Overview {
 const describeBooting = (node = 'The node') => `${node} is still booting`
 
 /**
- * Returns why a node has not started yet, or undefined once it has. The management API answers shortly before the node
- * accepts clients. From 4.1.1 on there is a check for this; before, the client listeners show it, because they open
- * last.
+ * Returns why a node has not started yet, or `undefined` once it has. The management API responds shortly before the
+ * node accepts clients, so this uses `GET /api/health/checks/ready-to-serve-clients` (since 4.1.1), or else the client
+ * listeners in `GET /api/overview`, which open last. Other nodes are looked up in `GET /api/nodes`.
  *
- * @param node by default the node that answers
- * @throws ToolError if waiting does not help: wrong credentials, a node of another cluster, or the timeout
+ * @param node defaults to the serving node
+ * @throws ToolError if waiting cannot help: wrong credentials, a node of another cluster, or the timeout
  */
-export async function findObstacle(client: HttpClient, node: string | undefined): Promise<string | undefined> {
+export async function findBlocker(client: HttpClient, node: string | undefined): Promise<string | undefined> {
   try {
     const overview = await client.get<Overview>(
       '/overview',
       {columns: 'node,listeners.node,listeners.protocol'},
       {listeners: 'list?'},
     )
-    const isOther = node !== undefined && overview.node !== node
-    const isUp = isOther ? await isRunning(client, node, overview.node) : await isReady(client, overview)
+    const isOtherNode = node !== undefined && overview.node !== node
+    const isUp = isOtherNode ? await isRunning(client, node, overview.node) : await isReady(client, overview)
     return isUp ? undefined : describeBooting(node)
   } catch (error) {
     if (!(error instanceof ToolError) || !isTemporary(error)) throw error
@@ -37,10 +37,10 @@ export async function findObstacle(client: HttpClient, node: string | undefined)
 }
 
 /** @throws NodeNotRunning if the node is not in the cluster */
-async function isRunning(client: HttpClient, node: string, answering: string | undefined): Promise<boolean> {
-  const other = (await nodes.list(client, ['name', 'running'])).find(({name}) => name === node)
-  if (!other) throw new NodeNotRunning(node, client.url, answering)
-  return other.running
+async function isRunning(client: HttpClient, node: string, servingNode: string | undefined): Promise<boolean> {
+  const member = (await nodes.list(client, ['name', 'running'])).find(({name}) => name === node)
+  if (!member) throw new NodeNotRunning(node, client.url, servingNode)
+  return member.running
 }
 
 async function isReady(client: HttpClient, {node, listeners}: Overview): Promise<boolean> {
@@ -48,11 +48,14 @@ async function isReady(client: HttpClient, {node, listeners}: Overview): Promise
     return (await health.runCheck(client, '/ready-to-serve-clients')).passed
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    return !listeners || listeners.some((each) => each.node === node && !/^(clustering|https?)$/.test(each.protocol))
+    return (
+      !listeners ||
+      listeners.some((listener) => listener.node === node && !/^(clustering|https?)$/.test(listener.protocol))
+    )
   }
 }
 
-/** Errors that can go away while the broker starts. */
+/** Whether an error may be transient while the broker starts. */
 function isTemporary(error: ToolError): boolean {
   if (error instanceof NodeNotRunning) return false
   if (error instanceof TimedOut) return error.limit !== 'deadline'

@@ -1,21 +1,27 @@
 import {HttpError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 
-/** Deletes the statistics that a node keeps for the management plugin. */
+/** Resets the management statistics database of a node: `DELETE /api/reset/{node}`. */
 export const reset = (client: HttpClient, node: string) => client.delete(path`/reset/${node}`)
 
+/** Resets the management statistics database of all nodes: `DELETE /api/reset`. */
 export const resetAll = (client: HttpClient) => client.delete('/reset')
 
 /**
- * The query that has the broker leave its statistics alone. That is faster, and works also after they have ended on a node,
- * when the broker answers 500 to every request for them.
+ * Query parameters that bypass the statistics database. This is faster, and still works after the database has stopped
+ * on a node, when every request for statistics fails with 500.
  */
 export const noStatistics = {disable_stats: 'true'} as const
 
-/** The same for queues, with the numbers of their messages. It takes a tenth of the time. */
-export const withoutStatistics = {...noStatistics, enable_queue_totals: 'true'} as const
+/**
+ * Like `noStatistics`, for queues with their message counts. It takes a tenth of the time of a request with statistics.
+ */
+export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as const
 
-/** Whether all nodes collect statistics. The process that does it can end for good while its node works (seen on 3.10.8). */
+/**
+ * Whether all nodes collect statistics: `GET /api/overview`. The collector process can terminate permanently while its
+ * node keeps running (seen on 3.10.8).
+ */
 export async function areCollected(client: HttpClient): Promise<boolean> {
   try {
     await client.get('/overview', {columns: 'queue_totals'})

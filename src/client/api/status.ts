@@ -5,8 +5,8 @@ import * as environment from './environment.js'
 import type * as nodes from './nodes.js'
 import * as vhosts from './vhosts.js'
 
-/** Some members describe the cluster, others the node that answers. */
-export interface Overview {
+/** Some fields describe the cluster, others the serving node. */
+export interface StatusOverview {
   node: string
   rabbitmq_version: string
   product_name: string
@@ -23,8 +23,8 @@ export interface Overview {
 }
 
 /** A node that has just started has no statistics for a few seconds. */
-export interface Node extends nodes.Node {
-  memory?: nodes.Memory
+export interface NodeDetails extends nodes.ClusterNode {
+  memory?: nodes.MemoryBreakdown
   os_pid?: string
   /** In milliseconds. */
   uptime?: number
@@ -35,7 +35,7 @@ export interface Node extends nodes.Node {
   config_files?: string[]
   log_files?: string[]
   db_dir?: string
-  /** A text if the value is unknown. */
+  /** A string if the value is unknown. */
   disk_free?: number | string
   disk_free_limit?: number | string
   mem_limit?: number | string
@@ -46,17 +46,20 @@ export interface Node extends nodes.Node {
   sockets_total?: number
 }
 
-export interface Status {
-  overview: Overview
-  node: Node
+export interface NodeStatus {
+  overview: StatusOverview
+  node: NodeDetails
   /** The number of client connections to the node. */
   connections: number
   vhosts: number
-  /** As Erlang prints it. Only if the node itself answers, and if the user and the release permit it. */
+  /**
+   * The application environment as printed Erlang terms. Only for the serving node, and only if the user and the
+   * RabbitMQ version permit it.
+   */
   environment: string | undefined
 }
 
-const overviewMembers = [
+const overviewFields = [
   'node',
   'rabbitmq_version',
   'product_name',
@@ -66,9 +69,9 @@ const overviewMembers = [
   'release_series_support_status',
   'node_tags',
   'object_totals.queues',
-  ...['node', 'protocol', 'ip_address', 'port'].map((member) => `listeners.${member}`),
+  ...['node', 'protocol', 'ip_address', 'port'].map((field) => `listeners.${field}`),
 ]
-const nodeMembers = [
+const nodeFields = [
   'name',
   'type',
   'running',
@@ -98,14 +101,18 @@ const nodeMembers = [
   'applications.description',
 ]
 
-export async function get(client: HttpClient, name: string): Promise<Status> {
-  const overview = await client.get<Overview>('/overview', {columns: overviewMembers.join()})
-  const node = await client.get<Node>(path`/nodes/${name}`, {memory: 'true', columns: nodeMembers.join()})
+/**
+ * Fetches the status of a node: `GET /api/overview`, `GET /api/nodes/{name}?memory=true`, `GET /api/connections`,
+ * `GET /api/vhosts` and, for the serving node, `GET /api/config/effective`.
+ */
+export async function get(client: HttpClient, name: string): Promise<NodeStatus> {
+  const overview = await client.get<StatusOverview>('/overview', {columns: overviewFields.join()})
+  const node = await client.get<NodeDetails>(path`/nodes/${name}`, {memory: 'true', columns: nodeFields.join()})
   return {
     overview,
     node,
     connections: await connections.countOnNode(client, name, overview.rabbitmq_version),
     vhosts: (await vhosts.list(client, ['name'])).length,
-    environment: overview.node === name ? await environment.getTextIfAny(client) : undefined,
+    environment: overview.node === name ? await environment.findText(client) : undefined,
   }
 }

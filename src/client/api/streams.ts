@@ -3,18 +3,18 @@ import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {Shape} from '../http/validate.js'
 import {PluginDisabled, StreamUnavailable} from './broker_errors.js'
-import {type Connection, markShared} from './connections.js'
+import {type Connection, markDuplicateNames} from './connections.js'
 import * as queues from './queues.js'
 import {parseMaxAgeMs} from './stream_arguments.js'
-import * as releases from './versions.js'
+import * as versions from './versions.js'
 
-/** The members that consumers and publishers share. */
-export interface OfStream {
+/** The fields that stream consumers and publishers share. */
+export interface StreamClient {
   queue: {name: string; vhost: string}
   connection_details: {name: string; node: string}
 }
 
-export interface Consumer extends OfStream {
+export interface StreamConsumer extends StreamClient {
   subscription_id: number
   consumed: number
   offset: number
@@ -26,7 +26,7 @@ export interface Consumer extends OfStream {
   properties: JsonObject
 }
 
-export interface Publisher extends OfStream {
+export interface StreamPublisher extends StreamClient {
   publisher_id: number
   reference: string
   published: number
@@ -34,49 +34,70 @@ export interface Publisher extends OfStream {
   errored: number
 }
 
-/** The offsets of consumers and the last publishing ids of publishers, by name. */
-export interface Tracking {
+/** The stored offsets of consumers and the last publishing IDs of publishers, keyed by reference. */
+export interface StreamTracking {
   offsets?: Record<string, number>
   writers?: Record<string, number>
 }
 
-/** @throws ToolError (69) if the management plugin of streams is disabled */
-export const listConnections = async (client: HttpClient, members: string[]) =>
-  markShared(await list<Connection & Partial<OfStream>>(client, '/stream/connections', members), ({name}) => name)
+/**
+ * Lists the stream protocol connections: `GET /api/stream/connections`.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
+ */
+export const listConnections = async (client: HttpClient, fields: string[]) =>
+  markDuplicateNames(
+    await list<Connection & Partial<StreamClient>>(client, '/stream/connections', fields),
+    ({name}) => name,
+  )
 
-/** Returns none for an unknown virtual host. */
-export const listConsumers = (client: HttpClient, vhost: string, members: string[]) =>
-  listInVhost<Consumer>(client, '/stream/consumers', vhost, members)
+/**
+ * Lists the stream consumers of a virtual host: `GET /api/stream/consumers`. Returns an empty array for an unknown
+ * virtual host.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
+ */
+export const listConsumers = (client: HttpClient, vhost: string, fields: string[]) =>
+  listInVhost<StreamConsumer>(client, '/stream/consumers', vhost, fields)
 
-/** Returns none for an unknown virtual host. */
-export const listPublishers = (client: HttpClient, vhost: string, members: string[]) =>
-  listInVhost<Publisher>(client, '/stream/publishers', vhost, members)
+/**
+ * Lists the stream publishers of a virtual host: `GET /api/stream/publishers`. Returns an empty array for an unknown
+ * virtual host.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
+ */
+export const listPublishers = (client: HttpClient, vhost: string, fields: string[]) =>
+  listInVhost<StreamPublisher>(client, '/stream/publishers', vhost, fields)
 
-/** Counts the subscriptions of each connection. */
+/**
+ * Counts stream subscriptions, keyed by connection name: `GET /api/stream/consumers`.
+ *
+ * @throws PluginDisabled (69) if rabbitmq_stream_management is disabled
+ */
 export async function countSubscriptions(client: HttpClient): Promise<Map<string, number>> {
-  const all = await list<Consumer>(client, '/stream/consumers', ['connection_details.name'])
+  const consumers = await list<StreamConsumer>(client, '/stream/consumers', ['connection_details.name'])
   const counts = new Map<string, number>()
   for (const {
     connection_details: {name},
-  } of all)
+  } of consumers)
     counts.set(name, (counts.get(name) ?? 0) + 1)
   return counts
 }
 
-async function listInVhost<T extends OfStream>(
+async function listInVhost<T extends StreamClient>(
   client: HttpClient,
   path: string,
   vhost: string,
-  members: string[],
+  fields: string[],
 ): Promise<T[]> {
-  const all = await list<T>(client, path, [...members, 'queue.vhost'])
-  return all.filter(({queue}) => queue.vhost === vhost)
+  const items = await list<T>(client, path, [...fields, 'queue.vhost'])
+  return items.filter(({queue}) => queue.vhost === vhost)
 }
 
-async function list<T extends Partial<OfStream>>(client: HttpClient, path: string, members: string[]): Promise<T[]> {
+async function list<T extends Partial<StreamClient>>(client: HttpClient, path: string, fields: string[]): Promise<T[]> {
   try {
-    const columns = [...new Set(members)].join()
-    const shape: Shape<Partial<OfStream>> = {queue: 'object', connection_details: 'object'}
+    const columns = [...new Set(fields)].join()
+    const shape: Shape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
     return await client.list<T>(path, {columns}, shape as Shape<T>)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
@@ -84,18 +105,23 @@ async function list<T extends Partial<OfStream>>(client: HttpClient, path: strin
   }
 }
 
-/** @throws StreamUnavailable; ToolError (69) if the release does not report this */
+/**
+ * Fetches the tracking information of a stream: `GET /api/stream/{vhost}/{name}/tracking` (since 3.13).
+ *
+ * @throws StreamUnavailable (69)
+ * @throws ToolError (69) before 3.13
+ */
 export async function getTracking(client: HttpClient, vhost: string, name: string, type: 'all' | 'offset' | 'writer') {
   try {
-    return await client.get<Tracking>(
+    return await client.get<StreamTracking>(
       path`/stream/${vhost}/${name}/tracking`,
       {type},
       {offsets: 'object?', writers: 'object?'},
     )
   } catch (error) {
     if (!HttpError.is(error, 400, 404, 503)) throw error
-    if (!(await releases.isSince(client, '3.13')))
-      throw await releases.missingFeature(client, 'a list of the offsets that streams track', '3.13')
+    if (!(await versions.isBrokerAtLeast(client, '3.13')))
+      throw await versions.missingFeatureError(client, 'a list of the offsets that streams track', '3.13')
     if (error.status === 400) throw error
     throw new StreamUnavailable(name, await isStream(client, vhost, name))
   }
@@ -111,25 +137,28 @@ async function isStream(client: HttpClient, vhost: string, name: string): Promis
 }
 
 /**
- * Returns how long a stream keeps its segments. A policy takes precedence over the argument of the queue.
- * @throws QueueNotFound; ToolError (69) for a queue that is not a stream
+ * Fetches the maximum age of a stream's segments: `GET /api/queues/{vhost}/{name}`. A policy takes precedence over the
+ * queue argument. `ageMs` is `undefined` if neither sets a valid age.
+ *
+ * @throws QueueNotFound (64)
+ * @throws ToolError (69) if the queue is not a stream
  */
-export async function getRetention(client: HttpClient, vhost: string, name: string): Promise<Retention> {
-  const members = ['type', 'arguments', 'policy', 'effective_policy_definition']
+export async function getRetention(client: HttpClient, vhost: string, name: string): Promise<StreamRetention> {
+  const fields = ['type', 'arguments', 'policy', 'effective_policy_definition']
   const {
     type,
     arguments: args,
     policy,
     effective_policy_definition: settings,
-  } = await queues.get(client, vhost, name, members)
+  } = await queues.get(client, vhost, name, fields)
   if (type !== 'stream')
     throw new ToolError(`queue '${name}' is not a stream: only streams have a retention.`, 'unavailable')
   const age = settings?.['max-age'] ?? args['x-max-age']
   return {policy: policy || undefined, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
 }
 
-interface Retention {
+interface StreamRetention {
   ageMs: bigint | undefined
-  /** The policy in force, whether it sets the retention or not. */
+  /** The effective policy, whether or not it sets the retention. */
   policy: string | undefined
 }

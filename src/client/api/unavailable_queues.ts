@@ -3,55 +3,64 @@ import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
 import {availabilityFields, isAvailable, QueueUnavailable} from './queue_counts.js'
-import {listBothWays} from './queues.js'
-import {isSince} from './versions.js'
+import {listWithAndWithoutTotals} from './queues.js'
+import {isBrokerAtLeast} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 /**
- * Lists the queues of a virtual host that are down or have lost quorum, with what `describeOutage` needs. It reads
- * `GET /api/queues/{vhost}` with and without totals, since each reports some of them as running. A queue may be listed twice.
+ * Lists the queues of a virtual host that are down or have lost quorum, with the fields that `describeOutage` needs.
+ * Requests `GET /api/queues/{vhost}` with and without totals, since each reports some of them as running. A queue may
+ * be listed twice.
+ *
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listUnavailable(client: HttpClient, vhost: string): Promise<Queue[]> {
-  const all = await vhosts.listContentsIfAny(client, vhost, 'queues', async (path, ...more) =>
-    (await listBothWays(client, path, ['name', ...availabilityFields, ...more])).flat(),
+  const queues = await vhosts.listContentsOrEmpty(client, vhost, 'queues', async (path, ...extraFields) =>
+    (await listWithAndWithoutTotals(client, path, ['name', ...availabilityFields, ...extraFields])).flat(),
   )
-  const drained = all.some(({type}) => type === 'quorum') ? await listDrained(client) : []
+  const drainedNodes = queues.some(({type}) => type === 'quorum') ? await listDrainedNodes(client) : []
   // 3.13.7 lists the members on a drained node as online, although they are stopped.
   const withoutDrained = ({online, ...queue}: Queue): Queue => ({
     ...queue,
-    ...(Array.isArray(online) && {online: online.filter((node) => !drained.includes(node))}),
+    ...(Array.isArray(online) && {online: online.filter((node) => !drainedNodes.includes(node))}),
     vhost,
   })
-  return all.map(withoutDrained).filter((queue) => !isAvailable(queue))
+  return queues.map(withoutDrained).filter((queue) => !isAvailable(queue))
 }
 
 /**
- * Whether the broker treats a classic queue whose node is down as missing, as it does before 3.13 (seen on 3.10.8). The queue is
- * listed as `down`, but cannot be read or deleted. Until the node is back, its bindings route nothing and are in no list or export.
+ * Whether the broker treats a classic queue whose node is down as missing, as it does before 3.13 (seen on 3.10.8):
+ * `GET /api/overview`. The queue is listed as `down`, but cannot be read or deleted. Until the node is back, its
+ * bindings route nothing and are absent from listings and exports.
  */
-export const hidesDownQueues = async (client: HttpClient): Promise<boolean> => !(await isSince(client, '3.13'))
+export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boolean> =>
+  !(await isBrokerAtLeast(client, '3.13'))
 
-/** Lists the queues whose bindings are unknown. See `hidesDownQueues`. */
-export async function listWithHiddenBindings(client: HttpClient, vhost: string): Promise<Queue[]> {
-  if (!(await hidesDownQueues(client))) return []
+/**
+ * Lists the unavailable classic queues whose bindings the API omits: `GET /api/queues/{vhost}`. Empty from 3.13 on; see
+ * `treatsDownQueuesAsMissing`.
+ */
+export async function listWithUnknownBindings(client: HttpClient, vhost: string): Promise<Queue[]> {
+  if (!(await treatsDownQueuesAsMissing(client))) return []
   return (await listUnavailable(client, vhost)).filter(({type}) => type === 'classic')
 }
 
 /** Lists the nodes in maintenance mode. Only users with the monitoring tag see them, and 3.10.8 does not report it. */
-async function listDrained(client: HttpClient): Promise<string[]> {
-  const all = await nodes.list(client, ['name', 'being_drained']).catch((error) => {
+async function listDrainedNodes(client: HttpClient): Promise<string[]> {
+  const members = await nodes.list(client, ['name', 'being_drained']).catch((error) => {
     if (HttpError.is(error, 401, 403)) return []
     throw error
   })
-  return all.filter((node) => node.being_drained).map(({name}) => name)
+  return members.filter((node) => node.being_drained).map(({name}) => name)
 }
 
 /**
- * Checks that queues can take or give messages now. Those that do not exist are not its concern.
- * @throws QueueUnavailable for the first that is down or has lost quorum
+ * Checks that queues can accept and deliver messages: `GET /api/queues/{vhost}`. Queues that do not exist are ignored.
+ *
+ * @throws QueueUnavailable (69) for the first that is down or has lost quorum
  */
 export async function assertAvailable(client: HttpClient, vhost: string, names: readonly string[]): Promise<void> {
   if (names.length === 0) return
-  const unavailable = (await listUnavailable(client, vhost)).find(({name}) => names.includes(name))
-  if (unavailable) throw new QueueUnavailable(unavailable)
+  const queue = (await listUnavailable(client, vhost)).find(({name}) => names.includes(name))
+  if (queue) throw new QueueUnavailable(queue)
 }

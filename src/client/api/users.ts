@@ -4,12 +4,12 @@ import {type HttpClient, path} from '../http/client.js'
 import {UserExists, UserNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
 import {parseTags} from './session.js'
-import {expectUnchanged} from './tags.js'
+import {assertStorableTags} from './tags.js'
 
-/** It has no password hash, because the API may omit that: use `listWithHashes`. */
+/** A user without the password hash, which the API may omit. See `listWithHashes`. */
 export interface User {
   name: string
-  /** A list since 3.9, comma-separated text before. */
+  /** An array since 3.9, a comma-separated string before. */
   tags: string[] | string
 }
 
@@ -22,26 +22,33 @@ type UserResponse = User & {password_hash?: unknown; hashing_algorithm?: unknown
 /** A password in plain text, or its salted hash in Base64. An empty hash means no password. */
 export type Password = {password: string} | {password_hash: string; hashing_algorithm?: string}
 
-export const list = (client: HttpClient, members: string[]) =>
-  client.list<User>('/users', {columns: members.join(',')}, {name: 'string'})
+/**
+ * Lists the users: `GET /api/users`.
+ *
+ * @param fields the response fields to request
+ */
+export const list = (client: HttpClient, fields: string[]) =>
+  client.list<User>('/users', {columns: fields.join(',')}, {name: 'string'})
 
 /**
  * Lists all users with their password hashes: `GET /api/users`, and `GET /api/definitions` if that omits a hash.
  * @throws MissingFromApi (69) if the export omits it too
  */
 export async function listWithHashes(client: HttpClient): Promise<UserWithHash[]> {
-  const all = await list(client, ['name', 'password_hash', 'hashing_algorithm', 'has_password', 'tags'])
-  const known = all.map((user) => withKnownHash(user, minHashBytes))
-  return known.every((user) => user !== undefined) ? known : (await listExported(client)).map(assertKnownHash)
+  const users = await list(client, ['name', 'password_hash', 'hashing_algorithm', 'has_password', 'tags'])
+  const usersWithHashes = users.map((user) => withKnownHash(user, minHashBytes))
+  return usersWithHashes.every((user) => user !== undefined)
+    ? usersWithHashes
+    : (await listExported(client)).map(requireKnownHash)
 }
 
 /** Like `listWithHashes`, for one user. @throws UserNotFound */
 async function getWithHash(client: HttpClient, name: string): Promise<UserWithHash> {
-  const known = withKnownHash(await get(client, name), minHashBytes)
-  if (known) return known
+  const userWithHash = withKnownHash(await get(client, name), minHashBytes)
+  if (userWithHash) return userWithHash
   const exported = (await listExported(client)).find((user) => user.name === name)
   if (!exported) throw new UserNotFound(name)
-  return assertKnownHash(exported)
+  return requireKnownHash(exported)
 }
 
 const listExported = async (client: HttpClient) =>
@@ -53,20 +60,24 @@ const minHashBytes = 20
 /** Returns `undefined` if the hash or its algorithm is absent, or if the hash is a placeholder such as `****`. */
 function withKnownHash(user: UserResponse, minBytes = 1): UserWithHash | undefined {
   const {name, tags, password_hash: hash, hashing_algorithm: algorithm, has_password: hasPassword} = user
-  const rest = {name, tags, ...(typeof algorithm === 'string' && {hashing_algorithm: algorithm})}
-  if (hasPassword === false || (hash === '' && !hasPassword)) return {...rest, password_hash: ''}
+  const base = {name, tags, ...(typeof algorithm === 'string' && {hashing_algorithm: algorithm})}
+  if (hasPassword === false || (hash === '' && !hasPassword)) return {...base, password_hash: ''}
   const bytes = Buffer.from(typeof hash === 'string' ? hash : '', 'base64')
   const isKnown = bytes.length >= minBytes && bytes.toString('base64') === hash && typeof algorithm === 'string'
-  return isKnown ? {...rest, password_hash: hash} : undefined
+  return isKnown ? {...base, password_hash: hash} : undefined
 }
 
-function assertKnownHash(user: UserResponse): UserWithHash {
-  const known = withKnownHash(user)
-  if (known) return known
+function requireKnownHash(user: UserResponse): UserWithHash {
+  const userWithHash = withKnownHash(user)
+  if (userWithHash) return userWithHash
   throw new MissingFromApi(`the management API does not return the password hash of user '${user.name}'`)
 }
 
-/** @throws UserNotFound */
+/**
+ * Fetches a user: `GET /api/users/{name}`.
+ *
+ * @throws UserNotFound (69)
+ */
 export async function get(client: HttpClient, name: string): Promise<User> {
   try {
     return await client.get<User>(path`/users/${name}`)
@@ -75,7 +86,7 @@ export async function get(client: HttpClient, name: string): Promise<User> {
   }
 }
 
-/** Works for all names, even those that cannot be part of a path. */
+/** Whether a user exists: `GET /api/users/{name}`, or `GET /api/users` if the name is not a valid path segment. */
 export async function exists(client: HttpClient, name: string): Promise<boolean> {
   try {
     await get(client, name)
@@ -87,17 +98,23 @@ export async function exists(client: HttpClient, name: string): Promise<boolean>
   }
 }
 
-/** The API's PUT would overwrite an existing user, so we look first. @throws UserExists */
+/**
+ * Creates a user without tags: `PUT /api/users/{name}`. The PUT would overwrite an existing user, so
+ * `GET /api/users/{name}` is sent first.
+ *
+ * @throws UserExists (70)
+ * @throws ToolError (70) if the user was created concurrently
+ */
 export async function create(client: HttpClient, name: string, password: Password): Promise<void> {
-  const user = path`/users/${name}`
+  const userPath = path`/users/${name}`
   if (await exists(client, name)) throw new UserExists(name)
   const status = await client.put(
-    user,
+    userPath,
     {...password, tags: ''},
     {
       ifLost: async () => {
         if (!(await exists(client, name))) return 'undone'
-        return (await has(client, name, password)) ? 'done' : 'unknown'
+        return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
       },
     },
   )
@@ -109,39 +126,52 @@ export async function create(client: HttpClient, name: string, password: Passwor
   }
 }
 
-/** Creates a user or replaces its password and tags; without a password it can no longer log in. */
-export async function put(client: HttpClient, name: string, login: Password, tags: string): Promise<void> {
-  await expectUnchanged(client, 'user', parseTags(tags))
-  await client.put(path`/users/${name}`, {...login, tags})
+/**
+ * Creates a user, or replaces its password and tags: `PUT /api/users/{name}`. An empty password hash disables password
+ * authentication.
+ *
+ * @param tags comma-separated
+ * @throws ToolError (65) if the API would alter a tag
+ */
+export async function put(client: HttpClient, name: string, password: Password, tags: string): Promise<void> {
+  await assertStorableTags(client, 'user', parseTags(tags))
+  await client.put(path`/users/${name}`, {...password, tags})
 }
 
-const has = async (client: HttpClient, name: string, password: Password) =>
+const hasSamePassword = async (client: HttpClient, name: string, password: Password) =>
   'password' in password
-    ? authenticates(client, name, password.password)
+    ? verifyPassword(client, name, password.password)
     : (await getWithHash(client, name)).password_hash === password.password_hash
 
 /**
- * Changes the password and keeps the tags, which `PUT /api/users/{name}` would replace.
- * @throws UserNotFound; ToolError (65) if the API would alter a tag
+ * Changes the password of a user: `GET`, then `PUT /api/users/{name}`. The tags are sent back, since the PUT would
+ * replace them.
+ *
+ * @throws UserNotFound (69)
+ * @throws ToolError (65) if the API would alter a tag, (70) if the user was deleted concurrently
  */
 export const setPassword = (client: HttpClient, name: string, password: Password): Promise<void> =>
   update(client, name, async () => {
     const {tags} = await get(client, name)
     if (tags === undefined) throw new MissingFromApi(`the management API does not return the tags of user '${name}'`)
-    await expectUnchanged(client, 'user', tags)
+    await assertStorableTags(client, 'user', tags)
     return {...password, tags}
   })
 
 /**
- * Changes the tags and keeps the password, which `PUT /api/users/{name}` would clear without its hash.
- * @throws UserNotFound; ToolError (65) if the API would alter a tag; MissingFromApi (69) if it does not return the hash
+ * Replaces the tags of a user: `GET`, then `PUT /api/users/{name}`. The password hash is sent back, since the PUT would
+ * otherwise clear the password.
+ *
+ * @throws UserNotFound (69)
+ * @throws ToolError (65) if the API would alter a tag, (70) if the user was deleted concurrently
+ * @throws MissingFromApi (69) if the API does not return the hash
  */
 export async function setTags(client: HttpClient, name: string, tags: string[]): Promise<void> {
-  await expectUnchanged(client, 'user', tags)
+  await assertStorableTags(client, 'user', tags)
   await update(client, name, async () => {
-    const {name: _, tags: former, ...hash} = await getWithHash(client, name)
+    const {name: _, tags: currentTags, ...hash} = await getWithHash(client, name)
     // 3.8 responds with 500 to a list.
-    return {...hash, tags: typeof former === 'string' ? tags.join(',') : tags}
+    return {...hash, tags: typeof currentTags === 'string' ? tags.join(',') : tags}
   })
 }
 
@@ -153,7 +183,11 @@ async function update(client: HttpClient, name: string, buildBody: () => Promise
   )
 }
 
-/** @throws UserNotFound */
+/**
+ * Deletes a user: `DELETE /api/users/{name}`.
+ *
+ * @throws UserNotFound (69)
+ */
 export async function remove(client: HttpClient, name: string): Promise<void> {
   try {
     await client.delete(path`/users/${name}`)
@@ -163,10 +197,10 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
 }
 
 /**
- * Checks a password by logging in with it. The broker checks the password first, so a refusal for another reason means
- * that the password is right.
+ * Whether a password is correct, by authenticating with it: `GET /api/whoami`. The broker checks the password first, so
+ * a rejection for a missing management tag or a loopback restriction means that it is correct.
  */
-export async function authenticates(client: HttpClient, username: string, password: string): Promise<boolean> {
+export async function verifyPassword(client: HttpClient, username: string, password: string): Promise<boolean> {
   try {
     await client.as({username, password}).get('/whoami')
     return true

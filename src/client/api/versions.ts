@@ -4,32 +4,32 @@ import type {HttpClient} from '../http/client.js'
 import * as overview from './overview.js'
 
 /**
- * Returns the error for a broker whose release lacks a feature (69).
+ * Creates the error (69) for a feature that the broker's version lacks. The version comes from `GET /api/overview`.
  *
- * @param feature with its article, such as `a list of deprecated features`
- * @param since the first release that has it, such as `3.13`
+ * @param feature a noun phrase with its article, such as `a list of deprecated features`
+ * @param since the first version that has it, such as `3.13`
  */
-export const missingFeature = async (client: HttpClient, feature: string, since: string): Promise<ToolError> =>
+export const missingFeatureError = async (client: HttpClient, feature: string, since: string): Promise<ToolError> =>
   new ToolError(`${await describeAbsence(client, feature, since)}.`, 'unavailable')
 
-/** For features that the release has, but not in its management API. */
-export const featureMissingFromApi = async (
+/** Like `missingFeatureError`, for a feature that the version has but does not expose in its management API. */
+export const missingFromApiError = async (
   client: HttpClient,
   feature: string,
   since: string,
 ): Promise<MissingFromApi> => new MissingFromApi(await describeAbsence(client, feature, since))
 
 async function describeAbsence(client: HttpClient, feature: string, since: string): Promise<string> {
-  const {rabbitmq_version: release} = await overview.get(client)
-  return `RabbitMQ ${release} does not have ${feature}, which came with ${since}`
+  const {rabbitmq_version: version} = await overview.get(client)
+  return `RabbitMQ ${version} does not have ${feature}, which came with ${since}`
 }
 
-/** @param release such as `3.11.17` */
-export const isSince = async (client: HttpClient, wanted: string) =>
-  isAtLeast((await overview.get(client)).rabbitmq_version, wanted)
+/** Whether the serving node runs at least a version, such as `3.11.17`: `GET /api/overview` (cached). */
+export const isBrokerAtLeast = async (client: HttpClient, minVersion: string) =>
+  isAtLeast((await overview.get(client)).rabbitmq_version, minVersion)
 
-/** Compares two releases: `isAtLeast('4.0.5', '3.12')`. */
-export const isAtLeast = (release: string, wanted: string): boolean => toSortKey(release) >= toSortKey(wanted)
+/** Whether a version is at least another: `isAtLeast('4.0.5', '3.12')` is true. */
+export const isAtLeast = (version: string, minVersion: string): boolean => toSortKey(version) >= toSortKey(minVersion)
 
-/** Reads only the numbers: `4.3.0-rc.1` counts as 4.3.0. */
-const toSortKey = (release: string) => byNumbers(/^[\d.]*/.exec(release)?.[0] ?? '')
+/** Ignores pre-release suffixes: `4.3.0-rc.1` counts as 4.3.0. */
+const toSortKey = (version: string) => byNumbers(/^[\d.]*/.exec(version)?.[0] ?? '')

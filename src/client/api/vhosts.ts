@@ -4,42 +4,47 @@ import {VhostNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
 import * as session from './session.js'
 import {noStatistics} from './statistics.js'
-import {expectUnchanged} from './tags.js'
-import * as releases from './versions.js'
+import {assertStorableTags} from './tags.js'
+import * as versions from './versions.js'
 
 export interface Vhost {
   name: string
   description?: string
-  /** A list, or an empty text if the virtual host was created without tags. */
+  /** An array, or an empty string if the virtual host was created without tags. */
   tags?: string[] | string
-  /** 3.10 returns the text `undefined` if there is none. */
+  /** 3.10 returns the string `undefined` if there is none. */
   default_queue_type?: string
   protected_from_deletion?: boolean
   tracing: boolean
   cluster_state?: Record<string, string>
-  metadata?: Metadata
+  metadata?: VhostMetadata
 }
 
-/** Contains only what was ever set. Other members depend on the release. */
-interface Metadata {
+/** Contains only the fields that have been set. Further fields depend on the RabbitMQ version. */
+interface VhostMetadata {
   description?: string
   tags?: string[]
-  /** 4.0 returns the text `undefined` if there is none. */
+  /** 4.0 returns the string `undefined` if there is none. */
   default_queue_type?: string
 }
 
-export const list = (client: HttpClient, members: string[]) =>
-  client.list<Vhost>('/vhosts', {columns: members.join(','), ...noStatistics}, {name: 'string'})
+/**
+ * Lists the virtual hosts visible to the user, without statistics: `GET /api/vhosts`.
+ *
+ * @param fields the response fields to request
+ */
+export const list = (client: HttpClient, fields: string[]) =>
+  client.list<Vhost>('/vhosts', {columns: fields.join(','), ...noStatistics}, {name: 'string'})
 
-/** Lists the virtual hosts that are not running on a node. */
+/** Lists the names of the virtual hosts that are not running on a node: `GET /api/vhosts`. */
 export async function listDownOn(client: HttpClient, node: string): Promise<string[]> {
-  const all = await list(client, ['name', 'cluster_state'])
-  return all.filter(({cluster_state}) => cluster_state?.[node] !== 'running').map(({name}) => name)
+  const vhosts = await list(client, ['name', 'cluster_state'])
+  return vhosts.filter(({cluster_state}) => cluster_state?.[node] !== 'running').map(({name}) => name)
 }
 
 /**
- * Whether a virtual host exists, as far as the user can see. Users with only the management tag may list virtual hosts,
- * but a request for a single one answers 401 (3.10.8 to 4.3.6).
+ * Whether a virtual host exists and is visible to the user: `GET /api/vhosts/{name}`. Falls back to `GET /api/vhosts`,
+ * because users with only the management tag may list virtual hosts but get 401 for a single one (3.10.8 to 4.3.6).
  */
 export async function exists(client: HttpClient, name: string): Promise<boolean> {
   try {
@@ -47,72 +52,75 @@ export async function exists(client: HttpClient, name: string): Promise<boolean>
     return true
   } catch (error) {
     if (HttpError.is(error, 404)) return false
-    // A virtual host whose name cannot be part of a path may still exist.
-    if (!(error instanceof InvalidName) && !isForAdministrators(error)) throw error
+    // A virtual host whose name is not a valid path segment may still exist.
+    if (!(error instanceof InvalidName) && !isAdministratorRequired(error)) throw error
     return isListed(client, name)
   }
 }
 
-const isForAdministrators = (error: unknown) => HttpError.is(error, 401) && error.reason.startsWith('Not administrator')
+const isAdministratorRequired = (error: unknown) =>
+  HttpError.is(error, 401) && error.reason.startsWith('Not administrator')
 
 const isListed = async (client: HttpClient, name: string) =>
   (await list(client, ['name'])).some((vhost) => vhost.name === name)
 
 /**
- * Creates a virtual host, unless it exists. It uses `POST /api/definitions`, which the broker finishes even if the client
- * is killed. A PUT would stop halfway: the virtual host would not run, and never get its built-in exchanges (3.10.8 to
- * 4.3.6).
+ * Creates a virtual host, unless it exists: `POST /api/definitions`, which the broker completes even if the client is
+ * killed. An interrupted `PUT /api/vhosts/{name}` would leave a virtual host that is not running and never gets its
+ * built-in exchanges (3.10.8 to 4.3.6).
  *
- * @throws ToolError (65) if the API would alter a tag or the broker refuses; CreatorPermissionsLeft (3)
+ * @throws ToolError (65) if the API would alter a tag or the broker rejects the virtual host
+ * @throws PermissionCleanupError (3)
  */
-export async function create(client: HttpClient, name: string, metadata: Metadata): Promise<void> {
-  const vhost = path`/vhosts/${name}`
+export async function create(client: HttpClient, name: string, metadata: VhostMetadata): Promise<void> {
+  const vhostPath = path`/vhosts/${name}`
   if (await exists(client, name)) return
   const {description = '', tags = [], default_queue_type: type} = metadata
-  await expectUnchanged(client, 'vhost', tags)
+  await assertStorableTags(client, 'vhost', tags)
   // 4.2.5 stores tags inside `metadata` unparsed, and all versions read the queue type only from there.
   const definition = {name, description, tags, metadata: {default_queue_type: type}}
   // Most commands load this module, and few need the parser for Erlang terms.
   const {withoutCreatorPermissions} = await import('./creator_permissions.js')
   await withoutCreatorPermissions(client, [name], async (ifLost) => {
-    const refusal = await client.post('/definitions', {vhosts: [definition]}, {ifLost}).then(
+    const importError = await client.post('/definitions', {vhosts: [definition]}, {ifLost}).then(
       () => undefined,
       (error: unknown) => {
         if (error instanceof HttpError) return error
         throw error
       },
     )
-    // A failed check is no reason to report the creation as failed.
-    const isCreated = client.isRehearsal || (await exists(client, name).catch(() => !refusal))
-    if (isCreated && refusal) throw refusal
+    // A failed verification does not mean that the creation failed.
+    const isCreated = client.isRehearsal || (await exists(client, name).catch(() => !importError))
+    if (isCreated && importError) throw importError
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
     if (!isCreated)
-      await client.put(vhost, {description, tags, default_queue_type: type, defaultqueuetype: type}, {ifLost})
+      await client.put(vhostPath, {description, tags, default_queue_type: type, defaultqueuetype: type}, {ifLost})
   })
 }
 
-export interface VhostChange extends Metadata {
-  /** Applies only to the node that answers, until it stops. */
+export interface VhostChange extends VhostMetadata {
+  /** Applies only to the serving node, until it stops. */
   tracing?: boolean
 }
 
 /**
- * Changes part of a virtual host. The API's PUT would erase a missing description and missing tags and, on 4.3.6, reset
- * the default queue type to classic, so all of them are sent back.
+ * Updates some properties of a virtual host: `GET`, then `PUT /api/vhosts/{name}`. The PUT would erase an omitted
+ * description and tags and, on 4.3.6, reset the default queue type to classic, so all of them are sent back.
  *
- * @throws VhostNotFound; ToolError (65) if the API would alter a tag, (69) if the release cannot change the default
- * queue type or the API does not return the metadata
+ * @throws VhostNotFound (65)
+ * @throws ToolError (65) if the API would alter a tag, (69) if the RabbitMQ version cannot change the default queue
+ *   type or the API does not return the metadata, (70) if the virtual host was deleted concurrently
  */
 export async function update(client: HttpClient, name: string, change: VhostChange): Promise<void> {
-  const vhost = path`/vhosts/${name}`
-  await expectUnchanged(client, 'vhost', change.tags ?? [])
-  if (change.default_queue_type !== undefined && !(await releases.isSince(client, '3.11.17'))) {
-    throw await releases.missingFeature(client, 'a default queue type that can be changed', '3.11.17')
+  const vhostPath = path`/vhosts/${name}`
+  await assertStorableTags(client, 'vhost', change.tags ?? [])
+  if (change.default_queue_type !== undefined && !(await versions.isBrokerAtLeast(client, '3.11.17'))) {
+    throw await versions.missingFeatureError(client, 'a default queue type that can be changed', '3.11.17')
   }
-  const status = await readModifyWrite(client, vhost, async () => {
-    const whole = {...(await getMetadata(client, name)), ...change}
-    await expectUnchanged(client, 'vhost', whole.tags)
-    return whole
+  const status = await readModifyWrite(client, vhostPath, async () => {
+    const body = {...(await getMetadata(client, name)), ...change}
+    await assertStorableTags(client, 'vhost', body.tags)
+    return body
   })
   if (status === 201) {
     throw new ToolError(
@@ -124,22 +132,26 @@ export async function update(client: HttpClient, name: string, change: VhostChan
 
 /** Reads what a PUT has to send back. Before 3.8, virtual hosts have no metadata. */
 async function getMetadata(client: HttpClient, name: string) {
-  const {metadata, ...beside} = await get(client, name, ['metadata', 'description', 'tags'])
+  const {metadata, ...topLevelFields} = await get(client, name, ['metadata', 'description', 'tags'])
   if (
     !metadata &&
-    (beside.description === undefined || beside.tags === undefined) &&
-    (await releases.isSince(client, '3.8'))
+    (topLevelFields.description === undefined || topLevelFields.tags === undefined) &&
+    (await versions.isBrokerAtLeast(client, '3.8'))
   )
     throw new MissingFromApi(`the management API does not return the metadata of virtual host '${name}'`)
-  const {description = '', tags = [], default_queue_type: type}: Omit<Vhost, 'name' | 'tracing'> = metadata ?? beside
+  const {
+    description = '',
+    tags = [],
+    default_queue_type: type,
+  }: Omit<Vhost, 'name' | 'tracing'> = metadata ?? topLevelFields
   return {description, tags: session.parseTags(tags), ...(type && type !== 'undefined' && {default_queue_type: type})}
 }
 
 /**
- * Changes metadata and deletion protection. The protection has an endpoint of its own and goes first, because some
- * releases do not have it.
+ * Updates deletion protection (`POST` or `DELETE /api/vhosts/{name}/deletion/protection`) and then metadata
+ * (`PUT /api/vhosts/{name}`). The protection goes first, because some versions do not support it.
  *
- * @throws as `update` and `protect` do; ToolError (3) if only the protection was changed
+ * @throws ToolError (3) if only the protection was changed; the errors of `update` and `setDeletionProtection`
  */
 export async function updateMetadata(
   client: HttpClient,
@@ -147,7 +159,7 @@ export async function updateMetadata(
   change: VhostChange,
   isProtected?: boolean,
 ): Promise<void> {
-  if (isProtected !== undefined) await protect(client, name, isProtected)
+  if (isProtected !== undefined) await setDeletionProtection(client, name, isProtected)
   if (Object.keys(change).length === 0) return
   try {
     await update(client, name, change)
@@ -161,24 +173,30 @@ export async function updateMetadata(
   }
 }
 
-/** @throws VhostNotFound; ToolError (69) if the release does not support it */
-export async function protect(client: HttpClient, name: string, isProtected: boolean): Promise<void> {
-  const protection = path`/vhosts/${name}/deletion/protection`
+/**
+ * Enables or disables deletion protection: `POST` or `DELETE /api/vhosts/{name}/deletion/protection` (since 4.0.6).
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (69) on earlier versions
+ */
+export async function setDeletionProtection(client: HttpClient, name: string, isProtected: boolean): Promise<void> {
+  const protectionPath = path`/vhosts/${name}/deletion/protection`
   try {
-    await (isProtected ? client.post(protection, {}, {ifLost: 'undone'}) : client.delete(protection))
+    await (isProtected ? client.post(protectionPath, {}, {ifLost: 'undone'}) : client.delete(protectionPath))
   } catch (error) {
     if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
     if (HttpError.is(error, 405))
-      throw await releases.missingFeature(client, 'deletion protection of virtual hosts', '4.0.6')
+      throw await versions.missingFeatureError(client, 'deletion protection of virtual hosts', '4.0.6')
     throw error
   }
 }
 
 /**
- * Starts a virtual host that failed on a node.
+ * Starts a virtual host that has failed on a node: `POST /api/vhosts/{name}/start/{node}`.
  *
  * @returns false if it was already running
- * @throws VhostNotFound; HttpError (400) whose reason says why it does not start
+ * @throws VhostNotFound (65)
+ * @throws HttpError (400) with the reason why it does not start
  */
 export async function start(client: HttpClient, name: string, node: string): Promise<boolean> {
   const {cluster_state: states} = await get(client, name, ['cluster_state'])
@@ -187,15 +205,20 @@ export async function start(client: HttpClient, name: string, node: string): Pro
   return true
 }
 
-async function get(client: HttpClient, name: string, members: string[]): Promise<Vhost> {
+async function get(client: HttpClient, name: string, fields: string[]): Promise<Vhost> {
   try {
-    return await client.get<Vhost>(path`/vhosts/${name}`, {columns: members.join(','), ...noStatistics})
+    return await client.get<Vhost>(path`/vhosts/${name}`, {columns: fields.join(','), ...noStatistics})
   } catch (error) {
     throw HttpError.is(error, 404) ? await explainNotFound(client, name) : error
   }
 }
 
-/** @throws VhostNotFound; ToolError if it is protected from deletion (from 4.0.6 on) */
+/**
+ * Deletes a virtual host: `DELETE /api/vhosts/{name}`.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (65) if it is protected from deletion (from 4.0.6 on)
+ */
 export async function remove(client: HttpClient, name: string): Promise<void> {
   try {
     await client.delete(path`/vhosts/${name}`)
@@ -207,32 +230,36 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
 }
 
 /**
- * Returns the items of a virtual host. If its name cannot be part of a path, selects them from the items of all virtual
- * hosts.
+ * Lists the objects of one resource in a virtual host: `GET /api/{resource}/{vhost}`. If the name is not a valid path
+ * segment, filters them from `GET /api/{resource}`.
  *
- * @param fetch requests the items at a path, with additional members
- * @throws VhostNotFound; ToolError (77) if the virtual host may exist but is hidden from the user
+ * @param fetchItems requests the items at a path, with any additional fields
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function listContents<T>(
   client: HttpClient,
   name: string,
   resource: string,
-  fetch: (path: string, ...members: string[]) => Promise<T[]>,
+  fetchItems: (path: string, ...fields: string[]) => Promise<T[]>,
   vhostOf = (item: T) => (item as {vhost?: string}).vhost,
 ): Promise<T[]> {
   try {
-    return await fetch(path`/${resource}/${name}`)
+    return await fetchItems(path`/${resource}/${name}`)
   } catch (error) {
     if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
     if (!(error instanceof InvalidName)) throw error
-    const own = (await fetch(`/${resource}`, 'vhost')).filter((item) => vhostOf(item) === name)
-    if (own.length === 0 && !(await exists(client, name))) throw await explainNotFound(client, name)
-    return own
+    const items = (await fetchItems(`/${resource}`, 'vhost')).filter((item) => vhostOf(item) === name)
+    if (items.length === 0 && !(await exists(client, name))) throw await explainNotFound(client, name)
+    return items
   }
 }
 
-/** Like `listContents`, but returns no items for an unknown virtual host, as the original does. */
-export async function listContentsIfAny<T>(...args: Parameters<typeof listContents<T>>): Promise<T[]> {
+/**
+ * Like `listContents` (`GET /api/{resource}/{vhost}`), but returns an empty array for an unknown virtual host, as
+ * rabbitmqctl does.
+ */
+export async function listContentsOrEmpty<T>(...args: Parameters<typeof listContents<T>>): Promise<T[]> {
   try {
     return await listContents(...args)
   } catch (error) {
@@ -241,27 +268,32 @@ export async function listContentsIfAny<T>(...args: Parameters<typeof listConten
   }
 }
 
-/** Adds a similar name, if there is one, to an error that says that a virtual host does not exist. */
-export async function withSimilarName(client: HttpClient, name: string, error: ToolError): Promise<ToolError> {
+/**
+ * Appends a "Did you mean" suggestion to the error for an unknown virtual host, if `GET /api/vhosts` has a similar
+ * name.
+ */
+export async function withNameSuggestion(client: HttpClient, name: string, error: ToolError): Promise<ToolError> {
   const {suggestion} = await import('../../lib/suggestion.js')
-  const all = await list(client, ['name']).catch(() => [])
-  const near = suggestion(
+  const vhosts = await list(client, ['name']).catch(() => [])
+  const similarName = suggestion(
     name,
-    all.map((vhost) => vhost.name),
+    vhosts.map((vhost) => vhost.name),
   )
-  if (near === undefined) return error
+  if (similarName === undefined) return error
   const {message, exit, layout} = error
-  return new ToolError(`${message}\nDid you mean '${near}'?`, exit, {cause: error, layout})
+  return new ToolError(`${message}\nDid you mean '${similarName}'?`, exit, {cause: error, layout})
 }
 
 /**
- * Finds out what a 404 means. The API also answers 404 if the user has no access (4.3.6), so only some users can be
- * told for certain that a virtual host does not exist.
+ * Determines the cause of a 404 for a virtual host: `GET /api/whoami`, and `GET /api/vhosts` for a monitoring user. The
+ * API also responds with 404 if the user has no access (4.3.6), so the two cases can be told apart only for some users.
+ *
+ * @returns VhostNotFound (65), or ToolError (77) if the user has or may have no access
  */
 export async function explainNotFound(client: HttpClient, name: string): Promise<ToolError> {
   const user = await session.whoami(client)
   if (session.isAdministrator(user)) return new VhostNotFound(name)
-  if (session.seesAll(user)) {
+  if (session.canMonitor(user)) {
     if (!(await isListed(client, name))) return new VhostNotFound(name)
     return new ToolError(`user '${user.name}' has no access to virtual host '${name}'.`, 'noPermission')
   }

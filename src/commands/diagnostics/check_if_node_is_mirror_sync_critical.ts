@@ -2,7 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {endangeredQueuesObject, singleNodeVerdict} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
-import {isSince} from '../../client/api/versions.js'
+import {isBrokerAtLeast} from '../../client/api/versions.js'
 
 export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof CheckIfNodeIsMirrorSyncCritical> {
   static override summary = 'Fail if the node has the only synchronised copy of a mirrored queue'
@@ -19,7 +19,7 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await isSince(this.client, '4.0')
+    this.isNoOp = await isBrokerAtLeast(this.client, '4.0')
   }
 
   protected override banner() {

@@ -4,8 +4,8 @@ import {timeout} from '../../cli/parser/flags.js'
 import {reachedVerdict, unreachedVerdict} from '../../cli/views/checks.js'
 import {sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
-import {isSince} from '../../client/api/versions.js'
-import {findUnreachable} from '../../operations/diagnostics/connectivity/ports.js'
+import {isBrokerAtLeast} from '../../client/api/versions.js'
+import {findUnreachableListeners} from '../../operations/diagnostics/connectivity/ports.js'
 import {machineReadable} from '../../output/formatters/index.js'
 
 export default class CheckPortConnectivity extends CheckCommand<typeof CheckPortConnectivity> {
@@ -31,7 +31,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
 
   protected override async prepare() {
     await super.prepare()
-    this.isTerse = !this.flags.address && !(await isSince(this.client, '3.12'))
+    this.isTerse = !this.flags.address && !(await isBrokerAtLeast(this.client, '3.12'))
   }
 
   protected override banner() {
@@ -44,7 +44,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
     const {node = '', address, timeout = 30} = this.flags
     const host = address ?? node.slice(node.indexOf('@') + 1)
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
-    const failures = await findUnreachable(host, listeners, timeout * 1000, (line) => this.tell(line))
+    const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.tell(line))
     if (failures.length > 0) return unreachedVerdict(node, failures)
     const how = address ? `using ${address} for target IP address` : 'using node hostname resolution'
     return reachedVerdict(node, listeners, this.isTerse ? undefined : how)

@@ -14,7 +14,7 @@ export default class IsRunning extends ShowCommand<typeof IsRunning> {
   static override flags = timeout
 
   protected override expectNode(node: string) {
-    return nodes.expectMember(this.client, node)
+    return nodes.assertMember(this.client, node)
   }
 
   protected override banner() {

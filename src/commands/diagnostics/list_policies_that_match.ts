@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {BrokerCommand} from '../../cli/base/broker.js'
 import {mirrorColumns} from '../../cli/flags/policies.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {objectNotFound, QueueNotFound} from '../../client/api/broker_errors.js'
+import {objectNotFoundError, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as matching from '../../client/api/matching_policies.js'
 import {TermMap, termMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
@@ -44,7 +44,7 @@ export default class ListPoliciesThatMatch extends BrokerCommand<typeof ListPoli
       else await this.printValue([])
     } catch (error) {
       if (!(error instanceof QueueNotFound)) throw error
-      if (!this.wantsObject) throw objectNotFound()
+      if (!this.wantsObject) throw objectNotFoundError()
       const message = 'object (queue, exchange) not found'
       await this.printValue(termMap({message, policies: [], result: 'error'}))
     }

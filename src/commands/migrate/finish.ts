@@ -2,10 +2,10 @@ import {clusters, MigrationCommand} from '../../cli/base/migration.js'
 import {countOf, describeOutage} from '../../client/api/queue_counts.js'
 import {ToolError} from '../../lib/errors.js'
 import {counted} from '../../lib/text.js'
-import {clientText} from '../../operations/diagnostics/text.js'
-import {expectPartner, forgetPartner} from '../../operations/migrate/clusters.js'
+import {formatApplication} from '../../operations/diagnostics/text.js'
+import {assertMarkerMatches, clearMigrationMarker} from '../../operations/migrate/clusters.js'
 import {listLinks, removeLinks} from '../../operations/migrate/links.js'
-import {findFull, listPeople} from '../../operations/migrate/progress.js'
+import {findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
 
 export default class Finish extends MigrationCommand<typeof Finish> {
   static override summary = 'End a migration, and remove what connects both clusters'
@@ -24,7 +24,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   }
 
   protected override async work() {
-    await expectPartner(this.old, this.client)
+    await assertMarkerMatches(this.old, this.client)
     const {old, client, askedVhost} = this
     const links = (await listLinks(client)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
     const both = {old: old.client, new: client}
@@ -34,7 +34,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
         `the home of '${staying.name}' in vhost '${staying.vhost}' is still ${old.name}: run migrate switch`,
       )
     await this.expectNobody()
-    const left = await findFull(old.client, askedVhost)
+    const left = await findNonEmptyQueue(old.client, askedVhost)
     if (left) {
       const messages = countOf(left)
       throw refusal(
@@ -46,8 +46,8 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     // Counting takes seconds, in which somebody may have connected.
     await this.expectNobody()
     await removeLinks(both, askedVhost)
-    if ((await listLinks(client)).length === 0) await forgetPartner(old, client)
-    const late = await findFull(old.client, askedVhost)
+    if ((await listLinks(client)).length === 0) await clearMigrationMarker(old, client)
+    const late = await findNonEmptyQueue(old.client, askedVhost)
     if (late)
       throw new ToolError(
         `somebody has published to '${late.name}' in vhost '${late.vhost}' on ${old.name} in the meantime: run migrate start, switch and finish once more.`,
@@ -62,8 +62,8 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   }
 
   private async expectNobody() {
-    const [client] = await listPeople(this.old.client, this.askedVhost)
-    if (client) throw refusal(`${clientText(client)} is still connected to ${this.old.name}`)
+    const [client] = await listConnectedApplications(this.old.client, this.askedVhost)
+    if (client) throw refusal(`${formatApplication(client)} is still connected to ${this.old.name}`)
   }
 }
 

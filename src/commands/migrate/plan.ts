@@ -1,7 +1,7 @@
 import {clusters, MigrationCommand, queueType} from '../../cli/base/migration.js'
 import {groupsOf, listed} from '../../lib/text.js'
-import {clientText, subjectText} from '../../operations/diagnostics/text.js'
-import {listUse} from '../../operations/migrate/progress.js'
+import {formatApplication, formatSubjects} from '../../operations/diagnostics/text.js'
+import {listQueueUsage} from '../../operations/migrate/progress.js'
 
 export default class Plan extends MigrationCommand<typeof Plan> {
   static override summary = 'Show what a new cluster would get from an old one'
@@ -17,12 +17,12 @@ export default class Plan extends MigrationCommand<typeof Plan> {
 
   protected override async work() {
     await this.preview()
-    for (const {application, queues} of await listUse(this.old.client, this.askedVhost)) {
+    for (const {application, queues} of await listQueueUsage(this.old.client, this.askedVhost)) {
       const places = groupsOf(queues, ({vhost}) => vhost).map((own) =>
-        subjectText(own.map((queue) => ({kind: 'queue', ...queue}))),
+        formatSubjects(own.map((queue) => ({kind: 'queue', ...queue}))),
       )
       const use = places.length > 0 ? `consumes from ${listed(places)}` : 'is connected, and consumes from no queue'
-      this.io.warn(`On ${this.old.name}, ${clientText(application)} ${use}.`)
+      this.io.warn(`On ${this.old.name}, ${formatApplication(application)} ${use}.`)
     }
   }
 }

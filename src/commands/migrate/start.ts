@@ -4,10 +4,15 @@ import {planFlags} from '../../cli/base/plan.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {ToolError} from '../../lib/errors.js'
-import {expectPartner, expectTwo, notePartner} from '../../operations/migrate/clusters.js'
-import {findStuck, listLinks, makeLinks} from '../../operations/migrate/links.js'
-import {listTwins, staysApart, type Twins, whyFlooded} from '../../operations/migrate/queue_pairs.js'
-import {makeShovelUser} from '../../operations/migrate/shovel_user.js'
+import {assertDistinctClusters, assertMarkerMatches, writeMigrationMarker} from '../../operations/migrate/clusters.js'
+import {createLinks, listLinks, waitForLinks} from '../../operations/migrate/links.js'
+import {
+  findFloodReason,
+  isExpiringDelayQueue,
+  listQueuePairs,
+  type QueuePair,
+} from '../../operations/migrate/queue_pairs.js'
+import {ensureShovelUser} from '../../operations/migrate/shovel_user.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Prepare a new cluster, and connect its queues with those of an old one'
@@ -39,8 +44,8 @@ export default class Start extends MigrationCommand<typeof Start> {
 
   /** What the new cluster refuses does not keep the rest from being connected. */
   protected override async work() {
-    await expectTwo(this.old, this.client)
-    await expectPartner(this.old, this.client)
+    await assertDistinctClusters(this.old, this.client)
+    await assertMarkerMatches(this.old, this.client)
     const failure: unknown = await super.work().then(
       () => undefined,
       (error) => error,
@@ -54,24 +59,28 @@ export default class Start extends MigrationCommand<typeof Start> {
     const {old, client} = this
     const links = await listLinks(client)
     const linked = new Set(links.map(keyOf))
-    const queues: Twins[] = []
+    const queues: QueuePair[] = []
     const refusals: string[] = []
     for (const queue of await this.listQueues()) {
       const name = `'${queue.name}' in vhost '${queue.vhost}'`
       const refusal = this.whyRefused(queue)
       if (linked.has(keyOf(queue))) queues.push(queue)
-      else if (staysApart(queue))
+      else if (isExpiringDelayQueue(queue))
         this.io.warn(`Note: ${name} is not connected, since it only delays messages, and expires.`)
       else if (refusal) refusals.push(`${name} ${refusal}`)
       else queues.push(queue)
     }
     if (queues.length > 0) {
-      const user = await notePartner(old, client, this.flags['make-user'])
+      const user = await writeMigrationMarker(old, client, this.flags['make-user'])
       const homes = new Set(queues.map(({vhost}) => vhost))
-      const login = user === undefined ? undefined : await makeShovelUser(old.client, user, homes, links)
-      await makeLinks({old: old.client, new: client}, queues, await old.findUris(this.flags['from-amqp'], login))
+      const login = user === undefined ? undefined : await ensureShovelUser(old.client, user, homes, links)
+      await createLinks(
+        {old: old.client, new: client},
+        queues,
+        await old.createUriBuilder(this.flags['from-amqp'], login),
+      )
     }
-    const [stuck] = await findStuck(client, await listLinks(client))
+    const [stuck] = await waitForLinks(client, await listLinks(client))
     if (stuck)
       throw new ToolError(
         `the new cluster cannot carry messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
@@ -83,23 +92,23 @@ export default class Start extends MigrationCommand<typeof Start> {
     if (refusals.length > 0) throw new ToolError(refusals.join('\n'), 'partial')
   }
 
-  private async listQueues(): Promise<Twins[]> {
+  private async listQueues(): Promise<QueuePair[]> {
     const {old, client, askedVhost} = this
     const known =
       askedVhost === undefined ? (await vhosts.list(old.client, ['name'])).map(({name}) => name) : [askedVhost]
     const there = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
     const shared = known.filter((name) => there.has(name))
-    return (await Promise.all(shared.map((name) => listTwins({old: old.client, new: client}, name)))).flat()
+    return (await Promise.all(shared.map((name) => listQueuePairs({old: old.client, new: client}, name)))).flat()
   }
 
-  private whyRefused(queue: Twins): string | undefined {
+  private whyRefused(queue: QueuePair): string | undefined {
     if (queue.new.outage)
       return `was not connected: on the new cluster, ${queue.new.outage}. When it is running, run migrate start again.`
     if (queue.old.isDown)
       return `was not connected: on ${this.old.name}, ${queue.old.outage}. When it is running, run migrate start again.`
     if (queue.new.isUsed)
       return `is in use on the new cluster, so it was not connected: its messages would go to ${this.old.name}. When it is empty and has no consumers, run migrate start again.`
-    const reason = this.flags['allow-data-loss'] ? undefined : whyFlooded(queue.old)
+    const reason = this.flags['allow-data-loss'] ? undefined : findFloodReason(queue.old)
     return reason && `was not connected: it ${reason}. Change that, or add --allow-data-loss.`
   }
 }

@@ -2,10 +2,10 @@ import {clusters, MigrationCommand} from '../../cli/base/migration.js'
 import {count} from '../../lib/numbers.js'
 import {counted} from '../../lib/text.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
-import {clientText} from '../../operations/diagnostics/text.js'
-import {expectPartner} from '../../operations/migrate/clusters.js'
+import {formatApplication} from '../../operations/diagnostics/text.js'
+import {assertMarkerMatches} from '../../operations/migrate/clusters.js'
 import {listLinks} from '../../operations/migrate/links.js'
-import {countBoth, listPeople} from '../../operations/migrate/progress.js'
+import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
 
 /** People see this many queues. Programs get all. */
 const shown = 15
@@ -20,10 +20,10 @@ export default class Status extends MigrationCommand<typeof Status> {
   static override defaultFormatter = 'table' as const
 
   protected override async work() {
-    await expectPartner(this.old, this.client)
+    await assertMarkerMatches(this.old, this.client)
     const {old, client, askedVhost} = this
     const links = (await listLinks(client)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
-    const all = await countBoth({old: old.client, new: client}, links)
+    const all = await fetchLinkProgress({old: old.client, new: client}, links)
     const isForPeople = this.formatterName === 'aligned'
     // A queue needs a look while it is missing, or has messages where its consumers are not.
     const left = all.filter((each) => each[each.home] === null || each[each.home === 'new' ? 'old' : 'new'] !== 0)
@@ -36,8 +36,8 @@ export default class Status extends MigrationCommand<typeof Status> {
     const lacking = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (lacking.length > 0)
       this.io.warn(`The new cluster lacks ${counted(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
-    const people = await listPeople(old.client, askedVhost)
-    for (const client of people.slice(0, shown)) this.io.warn(`Still on ${old.name}: ${clientText(client)}`)
+    const people = await listConnectedApplications(old.client, askedVhost)
+    for (const client of people.slice(0, shown)) this.io.warn(`Still on ${old.name}: ${formatApplication(client)}`)
     if (people.length > shown) this.io.warn(`… and ${people.length - shown} more applications`)
   }
 }

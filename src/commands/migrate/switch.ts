@@ -5,10 +5,16 @@ import {planFlags} from '../../cli/base/plan.js'
 import {readMatch} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
-import {expectPartner} from '../../operations/migrate/clusters.js'
-import {keepReturned} from '../../operations/migrate/delivery_limit.js'
-import {findStarted, findStuck, type Link, listLinks, turn} from '../../operations/migrate/links.js'
-import {listTwins, whyWorse} from '../../operations/migrate/queue_pairs.js'
+import {assertMarkerMatches} from '../../operations/migrate/clusters.js'
+import {disableDefaultDeliveryLimit} from '../../operations/migrate/delivery_limit.js'
+import {
+  fetchStartedPredicate,
+  listLinks,
+  type MigrationLink,
+  switchLinks,
+  waitForLinks,
+} from '../../operations/migrate/links.js'
+import {findSwitchBlocker, listQueuePairs} from '../../operations/migrate/queue_pairs.js'
 
 export default class Switch extends MigrationCommand<typeof Switch> {
   static override summary = 'Let queues have their consumers on the new cluster'
@@ -50,20 +56,21 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   protected override async work() {
-    await expectPartner(this.old, this.client)
+    await assertMarkerMatches(this.old, this.client)
     const {client, flags} = this
     const home = flags.back ? 'old' : 'new'
     const chosen = this.choose((await listLinks(client)).filter(({vhost}) => vhost === flags.vhost))
     if (chosen.length === 0) return this.printEnd('No queues match.')
-    const isGentle = ({value}: Link) => value['src-consumer-args'] !== undefined
-    const isStarted = await findStarted(client)
+    const isGentle = ({value}: MigrationLink) => value['src-consumer-args'] !== undefined
+    const isStarted = await fetchStartedPredicate(client)
     const open = chosen.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
     const turned = open.filter((link) => link.home !== home)
     const {client: old} = this.old
-    if (open.length > 0) await awaitAll([old, client].map((cluster) => keepReturned(cluster, [flags.vhost])))
+    if (open.length > 0)
+      await awaitAll([old, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
     if (turned.length > 0 && !flags['allow-data-loss']) await this.expectNoLoss(turned)
-    if (open.length > 0) await turn(client, open, home, flags.gently)
-    const [stuck] = await findStuck(client, chosen)
+    if (open.length > 0) await switchLinks(client, open, home, flags.gently)
+    const [stuck] = await waitForLinks(client, chosen)
     if (stuck)
       throw new ToolError(
         `the messages of '${stuck.link.name}' do not move: ${stuck.reason}. Nothing is lost.`,
@@ -74,14 +81,14 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
-  private async expectNoLoss(links: readonly Link[]) {
+  private async expectNoLoss(links: readonly MigrationLink[]) {
     const {vhost, back, gently} = this.flags
-    const all = await listTwins({old: this.old.client, new: this.client}, vhost)
+    const all = await listQueuePairs({old: this.old.client, new: this.client}, vhost)
     const to = back ? 'old' : 'new'
     for (const {name, home} of links) {
       const twins = all.find((each) => each.name === name)
       // The shovel of a queue that is missing fails, and its messages stay.
-      const reason = twins && whyWorse(twins[home], twins[to], gently)
+      const reason = twins && findSwitchBlocker(twins[home], twins[to], gently)
       if (reason)
         throw new ToolError(
           `nothing was switched: on the ${to} cluster, '${name}' ${reason}. Change that first, or add --allow-data-loss.`,
@@ -91,7 +98,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /** @throws ToolError (65) for a queue that is not connected, or a virtual host without any */
-  private choose(links: readonly Link[]): Link[] {
+  private choose(links: readonly MigrationLink[]): MigrationLink[] {
     const isMatch = readMatch(this.flags.match)
     const missing = this.names.find((name) => !links.some((link) => link.name === name))
     if (missing !== undefined)

@@ -27,8 +27,8 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
 
   protected override async prepare() {
     await super.prepare()
-    await replicas.expectMember(this.client, this.args.node)
-    this.isGeneral = await replicas.supportsAllTypes(this.client)
+    await replicas.assertRunningMember(this.client, this.args.node)
+    this.isGeneral = await replicas.supportsAllRaftTypes(this.client)
   }
 
   protected override banner() {

@@ -6,7 +6,7 @@ import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import * as replicas from '../../client/api/replicas.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class Grow extends ListCommand<typeof Grow, replicas.Change> {
+export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChange> {
   static override summary = 'Add a replica on a node to every matching quorum queue'
   static override usage =
     'grow <node> <all | even> [--vhost-pattern <pattern>] [--queue-pattern <pattern>] [--membership <promotable|voter>]'
@@ -41,8 +41,8 @@ export default class Grow extends ListCommand<typeof Grow, replicas.Change> {
 
   protected override async prepare() {
     await super.prepare()
-    await replicas.expectMember(this.client, this.args.node)
-    this.isGeneral = await replicas.supportsAllTypes(this.client)
+    await replicas.assertRunningMember(this.client, this.args.node)
+    this.isGeneral = await replicas.supportsAllRaftTypes(this.client)
   }
 
   protected override banner() {
@@ -55,7 +55,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.Change> {
     // Like the original, compiles the patterns only when there is a queue to match.
     const isMatch = (vhost: string, queue: string) =>
       compileBytePattern(ofVhost)(vhost) && compileBytePattern(ofQueue)(queue)
-    const strategy = this.args.strategy as replicas.Growth['strategy']
+    const strategy = this.args.strategy as replicas.GrowOptions['strategy']
     const changes = await replicas.grow(this.client, this.args.node, {strategy, isMatch, membership})
     return this.flags['errors-only'] ? failedOnly(changes) : changes
   }

@@ -3,7 +3,7 @@ import {SummaryCommand} from '../../cli/base/summary.js'
 import {vhost} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
 import * as status from '../../client/api/quorum_status.js'
-import {supportsAllTypes} from '../../client/api/replicas.js'
+import {supportsAllRaftTypes} from '../../client/api/replicas.js'
 import {atom, type Term} from '../../lib/erlang/term.js'
 
 export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
@@ -24,7 +24,7 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
 
   protected override async prepare() {
     await super.prepare()
-    this.isGeneral = await supportsAllTypes(this.client)
+    this.isGeneral = await supportsAllRaftTypes(this.client)
   }
 
   protected override banner() {

@@ -7,7 +7,7 @@ import {inspect} from '../../lib/erlang/inspect.js'
 import {atom} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 
-export default class Shrink extends ListCommand<typeof Shrink, replicas.Change> {
+export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaChange> {
   static override summary = 'Remove the replicas of all quorum queues from a node'
   static override usage = 'shrink <node> [--errors-only]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@three --errors-only']
@@ -28,7 +28,7 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.Change> 
 
   protected override async prepare() {
     await super.prepare()
-    this.isGeneral = await replicas.supportsAllTypes(this.client)
+    this.isGeneral = await replicas.supportsAllRaftTypes(this.client)
   }
 
   protected override banner() {

@@ -3,7 +3,11 @@ import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../../cli/base/action.js'
 import {superStreamErrorTexts} from '../../cli/base/error_texts.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {checkOptions, checkPartitions, getBindingKeys} from '../../client/api/stream_arguments.js'
+import {
+  assertValidPartitionOptions,
+  assertValidStreamOptions,
+  getBindingKeys,
+} from '../../client/api/stream_arguments.js'
 import * as superStreams from '../../client/api/super_streams.js'
 import * as releases from '../../client/api/versions.js'
 
@@ -40,13 +44,13 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
   private isExperimental = false
 
   protected override validate() {
-    checkPartitions(this.flags)
-    checkOptions(this.flags)
+    assertValidPartitionOptions(this.flags)
+    assertValidStreamOptions(this.flags)
   }
 
   protected override async prepare() {
     await super.prepare()
-    this.isExperimental = !(await releases.isSince(this.client, '3.11'))
+    this.isExperimental = !(await releases.isBrokerAtLeast(this.client, '3.11'))
   }
 
   protected override banner() {
@@ -55,10 +59,10 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
 
   protected override async perform() {
     const {name} = this.args
-    const partitions = superStreams.namePartitions(
+    const partitions = superStreams.buildPartitions(
       name,
       getBindingKeys(this.flags),
-      !(await releases.isSince(this.client, '3.13')),
+      !(await releases.isBrokerAtLeast(this.client, '3.13')),
     )
     await superStreams.create(this.client, this.flags.vhost, name, partitions, this.flags)
     return `Super stream ${name} has been created`

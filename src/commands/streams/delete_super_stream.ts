@@ -21,7 +21,7 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
 
   protected override async prepare() {
     await super.prepare()
-    this.isExperimental = !(await releases.isSince(this.client, '3.11'))
+    this.isExperimental = !(await releases.isBrokerAtLeast(this.client, '3.11'))
   }
 
   protected override banner() {

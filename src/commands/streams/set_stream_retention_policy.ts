@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {retentionAdvice} from '../../cli/views/retention.js'
-import {objectNotFound, QueueNotFound} from '../../client/api/broker_errors.js'
+import {objectNotFoundError, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as overview from '../../client/api/overview.js'
 import {parseMaxAgeMs} from '../../client/api/stream_arguments.js'
 import * as streams from '../../client/api/streams.js'
@@ -47,8 +47,8 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     try {
       return await streams.getRetention(this.client, this.flags.vhost, this.args.name)
     } catch (error) {
-      if (!(error instanceof QueueNotFound) || (await overview.majorRelease(this.client)) < 4) throw error
-      throw objectNotFound()
+      if (!(error instanceof QueueNotFound) || (await overview.getMajorVersion(this.client)) < 4) throw error
+      throw objectNotFoundError()
     }
   }
 }

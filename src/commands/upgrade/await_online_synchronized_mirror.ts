@@ -22,7 +22,7 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
   }
 
   protected override async work() {
-    await mirrors.expectMirrors(this.client)
+    await mirrors.assertMirroringSupported(this.client)
     if ((await nodes.list(this.client, ['name'])).length === 1) return this.printDoesNotApply()
     await this.expectAnswering('the outcome of this health check')
     await super.work()

@@ -1,7 +1,7 @@
-import type {Application} from '../../client/api/clients.js'
+import type {ClientApplication} from '../../client/api/clients.js'
 
-/** What a finding is about. A node has no virtual host. */
-export interface Subject {
+/** An object that a finding is about. Nodes have no virtual host. */
+export interface FindingSubject {
   kind:
     | 'node'
     | 'vhost'
@@ -17,39 +17,39 @@ export interface Subject {
   name: string
 }
 
-/** For a problem of clients that cannot be told from an exchange or a queue. */
-export const inVhost = (name: string): Subject => ({kind: 'vhost', name})
+/** Returns the subject for a client problem that cannot be attributed to an exchange or a queue. */
+export const vhostSubject = (name: string): FindingSubject => ({kind: 'vhost', name})
 
-/** Something that is wrong, or that will be. */
+/** A current or future problem. */
 export interface Finding {
-  /** How bad it is, in one word. */
+  /** The severity, as one word. */
   level: string
-  /** The name of the rule that found it. */
+  /** The name of the rule that reported it. */
   rule: string
-  /** A clause that goes on after the names of the objects, or a sentence if there are none. */
+  /** A clause that follows the names of the objects, or a full sentence if there are no objects. */
   message: string
-  objects: Subject[]
-  /** The applications that cause it or suffer from it. */
-  clients: Application[]
-  /** The words of a command of rmqctl that helps. */
+  objects: FindingSubject[]
+  /** The applications that cause the problem or are affected by it. */
+  clients: ClientApplication[]
+  /** The arguments of a suggested rmqctl command. */
   command?: string[]
 }
 
-/** The words of a command for one queue, whose name may look like an option. */
-export const onQueue = (command: string, {vhost, name}: {vhost: string; name: string}, ...options: string[]) =>
-  name.startsWith('-') ? [command, '-p', vhost, ...options, '--', name] : [command, '-p', vhost, name, ...options]
+/** Builds the arguments of a command for one queue. A name that looks like a flag is placed after `--`. */
+export const queueCommandArgs = (command: string, {vhost, name}: {vhost: string; name: string}, ...flags: string[]) =>
+  name.startsWith('-') ? [command, '-p', vhost, ...flags, '--', name] : [command, '-p', vhost, name, ...flags]
 
-/** A kind of problem. `find` looks for it in facts that were read before, and asks nobody. */
-export interface Rule<Facts> {
+/** Detects one kind of problem. `find` works on data that was fetched beforehand, and sends no requests. */
+export interface DiagnosticRule<Input> {
   name: string
   level: string
-  find(facts: Facts): (Omit<Finding, 'level' | 'rule' | 'clients'> & {clients?: Application[]})[]
+  find(input: Input): (Omit<Finding, 'level' | 'rule' | 'clients'> & {clients?: ClientApplication[]})[]
 }
 
-/** Applies rules in their order, which is that of the result. */
-export const findAll = <Facts>(rules: readonly Rule<Facts>[], facts: Facts): Finding[] =>
-  rules.flatMap(({name, level, find}) => find(facts).map((found) => ({level, rule: name, clients: [], ...found})))
+/** Runs rules and returns their findings in rule order. */
+export const runRules = <Input>(rules: readonly DiagnosticRule<Input>[], input: Input): Finding[] =>
+  rules.flatMap(({name, level, find}) => find(input).map((finding) => ({level, rule: name, clients: [], ...finding})))
 
-/** Puts options in front of the commands that help, so that they reach the broker that was examined. */
-export const withOptions = (findings: readonly Finding[], options: readonly string[]): Finding[] =>
-  findings.map((finding) => (finding.command ? {...finding, command: [...options, ...finding.command]} : finding))
+/** Prepends connection flags to the suggested commands, so that they target the broker that was checked. */
+export const prependCommandFlags = (findings: readonly Finding[], flags: readonly string[]): Finding[] =>
+  findings.map((finding) => (finding.command ? {...finding, command: [...flags, ...finding.command]} : finding))

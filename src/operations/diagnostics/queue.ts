@@ -1,86 +1,92 @@
-import type {Application} from '../../client/api/clients.js'
+import type {ClientApplication} from '../../client/api/clients.js'
 import type {Consumer} from '../../client/api/consumers.js'
-import {effectivePolicy, findObstacle} from '../../client/api/effective_policy.js'
+import {findPolicyBlocker, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
 import type {QueueDetails} from '../../client/api/queue_details.js'
-import type {SeenQueue} from '../../client/api/recent.js'
+import type {QueueSnapshot} from '../../client/api/recent.js'
 import type {Retention} from '../../client/api/retention.js'
 import type {Snapshot} from '../../client/api/snapshot.js'
 import type {JsonObject} from '../../lib/json.js'
-import {Cluster} from './cluster.js'
-import {type Finding, findAll} from './finding.js'
+import {ClusterView} from './cluster.js'
+import {type Finding, runRules} from './finding.js'
 import {queueRules} from './health/index.js'
-import {obstacleText} from './health/policies.js'
-import {growthOf} from './health/queues.js'
+import {formatPolicyBlocker} from './health/policies.js'
+import {computeGrowthRate} from './health/queues.js'
 
-/** All that is known about one queue. */
-export interface Description {
+/** The data that `describe_queue` prints. */
+export interface QueueDescription {
   queue: QueueDetails
-  keeps: Retention
-  /** Messages a second in the last minute. Negative if the queue gets shorter, missing if the broker does not know. */
+  retention: Retention
+  /**
+   * The change in queue length over the last minute, in messages per second. Negative if the queue is shrinking;
+   * `undefined` without samples.
+   */
   growth?: number
   policy?: string
   operatorPolicy?: string
-  /** What both set together. */
-  settings: JsonObject
-  /** Policies that match the queue too. */
-  idlePolicies: {name: string; reason: string}[]
+  /** The combined definition of the policy and the operator policy. */
+  policyDefinition: JsonObject
+  /** Policies that match the queue but do not apply to it. */
+  ineffectivePolicies: {name: string; reason: string}[]
   deadLetters?: {exchange: string; routing_key: string | null; queues: string[]}
-  consumers: Consuming[]
+  consumers: ConsumerDescription[]
   findings: Finding[]
 }
 
-export interface Consuming {
+export interface ConsumerDescription {
   consumer: Consumer
-  /** Missing if the user may not see its connection. */
-  client?: Application
-  /** Messages that its channel holds, also from other queues. */
+  /** `undefined` if the user cannot see the consumer's connection. */
+  client?: ClientApplication
+  /** The unacknowledged messages on the consumer's channel, including those from other queues. */
   held?: number
 }
 
-/** Describes a queue, with what the rules find about it. */
-export function describeQueue(snapshot: Snapshot, details: QueueDetails): Description {
+/** Describes a queue, including the findings of `queueRules`. Sends no requests. */
+export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueDescription {
   const {vhost, name, type} = details
-  const queue: SeenQueue = {...details, consumers: details.consumers ?? 0}
-  const cluster = new Cluster(snapshot, [queue])
+  const queue: QueueSnapshot = {...details, consumers: details.consumers ?? 0}
+  const cluster = new ClusterView(snapshot, [queue])
   const rules = cluster.policyRules(vhost)
-  const {policy, operatorPolicy, definition} = effectivePolicy({queue: name, type}, rules)
-  const keeps = cluster.keeps(queue)
-  const growth = growthOf(details)
+  const {policy, operatorPolicy, definition} = resolveEffectivePolicy({queue: name, type}, rules)
+  const retention = cluster.retention(queue)
+  const growth = computeGrowthRate(details)
   return {
     queue: details,
-    keeps,
+    retention,
     ...(growth !== undefined && {growth}),
     ...(policy && {policy: policy.name}),
     ...(operatorPolicy && {operatorPolicy: operatorPolicy.name}),
-    settings: definition,
-    idlePolicies: rules.policies.flatMap((each) => {
-      const obstacle = findObstacle(each, details, rules)
-      return obstacle ? {name: each.name, reason: obstacleText(obstacle, type)} : []
+    policyDefinition: definition,
+    ineffectivePolicies: rules.policies.flatMap((candidate) => {
+      const blocker = findPolicyBlocker(candidate, details, rules)
+      return blocker ? {name: candidate.name, reason: formatPolicyBlocker(blocker, type)} : []
     }),
-    ...findDeadLetters(cluster, queue, keeps),
+    ...findDeadLetters(cluster, queue, retention),
     consumers: (details.consumer_details ?? []).map((consumer) => {
       const {name: channel, connection_name: connection} = consumer.channel_details
-      const [client] = cluster.applications([connection])
-      const held = snapshot.channels.find((each) => each.name === channel)?.messages_unacknowledged
-      return {consumer, ...(client && {client}), ...(held !== undefined && {held})}
+      const [client] = cluster.findApplications([connection])
+      const unackedCount = snapshot.channels.find((candidate) => candidate.name === channel)?.messages_unacknowledged
+      return {consumer, ...(client && {client}), ...(unackedCount !== undefined && {held: unackedCount})}
     }),
-    findings: findAll(queueRules, cluster)
-      .filter(({rule, objects}) => rule !== 'stuck-consumer' || objects.some((each) => each.name === name))
-      // Who reads this need not call the same command again.
+    findings: runRules(queueRules, cluster)
+      .filter(({rule, objects}) => rule !== 'stuck-consumer' || objects.some((candidate) => candidate.name === name))
+      // Do not suggest the command that the user has just run.
       .map(({command, ...finding}) => ({...finding, ...(command && command[0] !== 'describe_queue' && {command})})),
   }
 }
 
 function findDeadLetters(
-  cluster: Cluster,
-  {vhost, name}: SeenQueue,
-  keeps: Retention,
-): Pick<Description, 'deadLetters'> {
-  const exchange = keeps.get('dead-letter-exchange')
+  cluster: ClusterView,
+  {vhost, name}: QueueSnapshot,
+  retention: Retention,
+): Pick<QueueDescription, 'deadLetters'> {
+  const exchange = retention.get('dead-letter-exchange')
   if (exchange === undefined) return {}
-  const key = keeps.get('dead-letter-routing-key')?.toString()
-  // Messages keep their own routing keys, unless the queue sets one. Those from the default exchange have its name.
-  const queues = cluster.routing(vhost).queuesBehind(String(exchange), key ?? (exchange === '' ? name : undefined))
-  const there = [...queues].filter((each) => cluster.findQueue({vhost, name: each}))
-  return {deadLetters: {exchange: String(exchange), routing_key: key ?? null, queues: there}}
+  const key = retention.get('dead-letter-routing-key')?.toString()
+  // Dead letters keep their routing key unless the queue sets one. For messages published to the default exchange, that
+  // key is the queue name.
+  const queues = cluster
+    .routing(vhost)
+    .findReachableQueues(String(exchange), key ?? (exchange === '' ? name : undefined))
+  const existingQueues = [...queues].filter((queueName) => cluster.findQueue({vhost, name: queueName}))
+  return {deadLetters: {exchange: String(exchange), routing_key: key ?? null, queues: existingQueues}}
 }

@@ -1,17 +1,20 @@
 import {countOf} from '../../client/api/queue_counts.js'
-import type {Limit} from '../../client/api/retention.js'
+import type {RetentionLimit} from '../../client/api/retention.js'
 import type {JsonObject} from '../../lib/json.js'
 import {amount, count, duration, rate, size} from '../../lib/numbers.js'
 import {type Entry, entries} from '../../output/entries.js'
-import type {Consuming, Description} from './queue.js'
-import {clientText, findingObject, findingsText, type Style} from './text.js'
+import type {ConsumerDescription, QueueDescription} from './queue.js'
+import {type FindingStyle, findingToJson, formatApplication, formatFindings} from './text.js'
 
-/** A description for people, in paragraphs. */
-export function descriptionText(found: Description, style: Style & {bold: (heading: string) => string}): string {
-  const {queue, consumers, findings} = found
-  const where = queue.vhost === '/' ? '' : ` in vhost ${JSON.stringify(queue.vhost)}`
-  const paragraphs: [heading: string, text: string][] = [
-    [`Queue ${JSON.stringify(queue.name)}${where}`, entries(factsOf(found), style.width)],
+/** Formats a queue description as human-readable sections. */
+export function formatQueueDescription(
+  description: QueueDescription,
+  style: FindingStyle & {bold: (heading: string) => string},
+): string {
+  const {queue, consumers, findings} = description
+  const vhostSuffix = queue.vhost === '/' ? '' : ` in vhost ${JSON.stringify(queue.vhost)}`
+  const sections: [heading: string, text: string][] = [
+    [`Queue ${JSON.stringify(queue.name)}${vhostSuffix}`, entries(toSummaryEntries(description), style.width)],
     [
       'Bindings',
       entries(
@@ -19,18 +22,18 @@ export function descriptionText(found: Description, style: Style & {bold: (headi
         style.width,
       ),
     ],
-    ['Consumers', entries(consumers.map(consumerEntry), style.width)],
+    ['Consumers', entries(consumers.map(toConsumerEntry), style.width)],
     [
       'Problems',
-      findingsText(findings, {...style, width: style.width - 2})
+      formatFindings(findings, {...style, width: style.width - 2})
         .trimEnd()
         .replace(/^(?=.)/gm, '  '),
     ],
   ]
-  return paragraphs.map(([heading, text]) => `${style.bold(heading)}\n${text || '  none'}\n`).join('\n')
+  return sections.map(([heading, text]) => `${style.bold(heading)}\n${text || '  none'}\n`).join('\n')
 }
 
-function messagesText(queue: Description['queue']): string {
+function formatMessageCounts(queue: QueueDescription['queue']): string {
   const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]
   if (messages === 'unknown' || ready === 'unknown') return 'unknown'
   return messages === 0
@@ -38,47 +41,49 @@ function messagesText(queue: Description['queue']): string {
     : `${count(messages)}: ${count(ready)} ready, ${count(messages - ready)} held by consumers`
 }
 
-function factsOf(found: Description): Entry[] {
-  const {queue, policy, operatorPolicy, idlePolicies, deadLetters, growth} = found
+function toSummaryEntries(description: QueueDescription): Entry[] {
+  const {queue, policy, operatorPolicy, ineffectivePolicies, deadLetters, growth} = description
   const features = [
     queue.durable ? 'durable' : 'transient',
     ...(queue.exclusive ? ['exclusive'] : []),
     ...(queue.auto_delete ? ['deleted after its last consumer'] : []),
   ]
   const {message_stats: stats} = queue
-  const perSecond = (details: {rate?: number} | undefined) => rate(details?.rate ?? 0)
-  const facts: (Entry | undefined)[] = [
+  const formatRate = (details: {rate?: number} | undefined) => rate(details?.rate ?? 0)
+  const summary: (Entry | undefined)[] = [
     ['type', [queue.type, ...features].join(', ')],
-    ['state', stateText(found)],
-    ['messages', messagesText(queue)],
-    growth === undefined ? undefined : ['growth', growthText(growth)],
+    ['state', formatState(description)],
+    ['messages', formatMessageCounts(queue)],
+    growth === undefined ? undefined : ['growth', formatGrowth(growth)],
     [
       'per second',
-      `${perSecond(stats?.publish_details)} arrive, ${perSecond(stats?.deliver_get_details)} are delivered, ${perSecond(stats?.ack_details)} are acknowledged`,
+      `${formatRate(stats?.publish_details)} arrive, ${formatRate(stats?.deliver_get_details)} are delivered, ${formatRate(stats?.ack_details)} are acknowledged`,
     ],
-    ['keeps', keepsText(found)],
+    ['keeps', formatRetention(description)],
     ['policy', [policy, operatorPolicy && `operator policy ${operatorPolicy}`].filter(Boolean).join(', ') || 'none'],
-    ...idlePolicies.map(({name, reason}): Entry => ['not in effect', `${name}: ${reason}`]),
-    ['arguments', settingsText(queue.arguments) || 'none'],
-    deadLetters && ['dead letters', deadLettersText(deadLetters)],
+    ...ineffectivePolicies.map(({name, reason}): Entry => ['not in effect', `${name}: ${reason}`]),
+    ['arguments', formatArguments(queue.arguments) || 'none'],
+    deadLetters && ['dead letters', formatDeadLettering(deadLetters)],
   ]
-  return facts.filter((fact) => fact !== undefined)
+  return summary.filter((entry) => entry !== undefined)
 }
 
-function stateText({queue}: Description): string {
+function formatState({queue}: QueueDescription): string {
   const {state, node, leader = node, members = queue.slave_nodes ?? [], online = queue.synchronised_slave_nodes} = queue
-  const others = members.filter((member) => member !== leader)
-  const isMissing = queue.members ? 'offline' : 'not synchronised'
-  const followers = others.map((member) => (online?.includes(member) === false ? `${member} (${isMissing})` : member))
+  const replicas = members.filter((member) => member !== leader)
+  const offlineLabel = queue.members ? 'offline' : 'not synchronised'
+  const followers = replicas.map((member) =>
+    online?.includes(member) === false ? `${member} (${offlineLabel})` : member,
+  )
   return `${state} on ${leader}${followers.length > 0 ? `, with ${followers.join(', ')}` : ''}`
 }
 
-function growthText(growth: number): string {
+function formatGrowth(growth: number): string {
   if (Math.abs(growth) < 0.05) return 'none in the last minute'
   return `${growth > 0 ? '' : 'shrinks by '}${rate(Math.abs(growth))} a second in the last minute`
 }
 
-const limitTexts: Partial<Record<Limit, (value: number) => string>> = {
+const limitFormatters: Partial<Record<RetentionLimit, (value: number) => string>> = {
   'max-length': (value) => `at most ${amount(value, 'message')}`,
   'max-length-bytes': (value) => `at most ${size(value)}`,
   'message-ttl': (value) => `each message for ${duration(value)}`,
@@ -87,74 +92,96 @@ const limitTexts: Partial<Record<Limit, (value: number) => string>> = {
   expires: (value) => `itself for ${duration(value)} without use`,
 }
 
-function keepsText({keeps, deadLetters}: Description): string {
-  const limits = Object.entries(limitTexts).flatMap(([name, describe]) => {
-    const value = keeps.limit(name as Limit)
-    return Number.isFinite(value) ? [describe(value)] : []
+function formatRetention({retention, deadLetters}: QueueDescription): string {
+  const limits = Object.entries(limitFormatters).flatMap(([name, format]) => {
+    const value = retention.limit(name as RetentionLimit)
+    return Number.isFinite(value) ? [format(value)] : []
   })
   if (limits.length === 0) return 'all messages'
-  const isLimited = ['max-length', 'max-length-bytes'].some((name) => Number.isFinite(keeps.limit(name as Limit)))
-  if (!isLimited) return limits.join(', ')
-  const fate = keeps.dropsOldest
+  const hasLengthLimit = ['max-length', 'max-length-bytes'].some((name) =>
+    Number.isFinite(retention.limit(name as RetentionLimit)),
+  )
+  if (!hasLengthLimit) return limits.join(', ')
+  const overflowText = retention.dropsOldest
     ? `the oldest ${deadLetters ? 'become dead letters' : 'are dropped'}`
     : 'new ones are refused'
-  return `${limits.join(', ')}; when it is full, ${fate}`
+  return `${limits.join(', ')}; when it is full, ${overflowText}`
 }
 
-const settingsText = (settings: JsonObject) =>
-  Object.entries(settings)
+const formatArguments = (queueArguments: JsonObject) =>
+  Object.entries(queueArguments)
     .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .join(' ')
 
-function deadLettersText({exchange, routing_key: key, queues}: NonNullable<Description['deadLetters']>): string {
-  const way = [
+function formatDeadLettering({
+  exchange,
+  routing_key: key,
+  queues,
+}: NonNullable<QueueDescription['deadLetters']>): string {
+  const routeParts = [
     exchange === '' ? 'the default exchange' : `exchange ${exchange}`,
     ...(key === null ? [] : [`with routing key ${key}`]),
   ]
-  return `to ${queues.length > 0 ? queues.join(', ') : 'no queue'} by ${way.join(' ')}`
+  return `to ${queues.length > 0 ? queues.join(', ') : 'no queue'} by ${routeParts.join(' ')}`
 }
 
-function consumerEntry({consumer, client, held}: Consuming): Entry {
-  const {consumer_tag: tag, ack_required: acknowledges, prefetch_count: limit, active} = consumer
-  const holds = held === undefined ? '' : heldText(held, limit)
-  const ownTag = tag.startsWith('amq.ctag-') ? '' : `tag ${tag}`
-  const facts = [acknowledges ? holds : 'does not acknowledge', active ? '' : 'waits for its turn', ownTag]
-  return [client ? clientText(client) : 'unknown', facts.filter(Boolean).join(', ')]
+function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescription): Entry {
+  const {consumer_tag: tag, ack_required: isAckRequired, prefetch_count: prefetchCount, active} = consumer
+  const unackedText = unackedCount === undefined ? '' : formatUnacked(unackedCount, prefetchCount)
+  const customTag = tag.startsWith('amq.ctag-') ? '' : `tag ${tag}`
+  const details = [isAckRequired ? unackedText : 'does not acknowledge', active ? '' : 'waits for its turn', customTag]
+  return [client ? formatApplication(client) : 'unknown', details.filter(Boolean).join(', ')]
 }
 
-/** The broker counts for the whole channel, which may have other consumers. */
-function heldText(held: number, limit: number): string {
-  if (limit === 0) return `holds ${count(held)}`
-  return held > limit ? `its channel holds ${count(held)}` : `holds ${count(held)} of at most ${count(limit)}`
+/** The broker counts unacknowledged messages per channel, and the channel may have other consumers. */
+function formatUnacked(unackedCount: number, prefetchCount: number): string {
+  if (prefetchCount === 0) return `holds ${count(unackedCount)}`
+  return unackedCount > prefetchCount
+    ? `its channel holds ${count(unackedCount)}`
+    : `holds ${count(unackedCount)} of at most ${count(prefetchCount)}`
 }
 
-/** A description for programs, with names as in the API. */
-export function descriptionObject(found: Description): JsonObject {
-  const {queue, growth, policy, operatorPolicy, settings, idlePolicies, deadLetters, consumers, findings} = found
-  const {consumer_details: _consumers, messages_details: _lengths, message_stats: stats, ...facts} = queue
-  const perSecond = (details: {rate?: number} | undefined) => details?.rate ?? 0
+/** Converts a queue description to its machine-readable form, with field names in the style of the HTTP API. */
+export function queueDescriptionToJson(description: QueueDescription): JsonObject {
+  const {
+    queue,
+    growth,
+    policy,
+    operatorPolicy,
+    policyDefinition,
+    ineffectivePolicies,
+    deadLetters,
+    consumers,
+    findings,
+  } = description
+  const {consumer_details: _consumers, messages_details: _lengths, message_stats: stats, ...queueFields} = queue
+  const rateOf = (details: {rate?: number} | undefined) => details?.rate ?? 0
   return {
-    ...(facts as unknown as JsonObject),
+    ...(queueFields as unknown as JsonObject),
     rates: {
-      publish: perSecond(stats?.publish_details),
-      deliver_get: perSecond(stats?.deliver_get_details),
-      ack: perSecond(stats?.ack_details),
+      publish: rateOf(stats?.publish_details),
+      deliver_get: rateOf(stats?.deliver_get_details),
+      ack: rateOf(stats?.ack_details),
       messages: growth ?? null,
     },
     policy: policy ?? null,
     operator_policy: operatorPolicy ?? null,
-    effective_policy_definition: settings,
-    policies_without_effect: idlePolicies,
-    bindings: queue.bindings.map(({source, routing_key, arguments: own}) => ({source, routing_key, arguments: own})),
+    effective_policy_definition: policyDefinition,
+    policies_without_effect: ineffectivePolicies,
+    bindings: queue.bindings.map(({source, routing_key, arguments: bindingArguments}) => ({
+      source,
+      routing_key,
+      arguments: bindingArguments,
+    })),
     dead_letters: deadLetters ?? null,
-    consumers: consumers.map(({consumer, client, held}) => ({
+    consumers: consumers.map(({consumer, client, held: unackedCount}) => ({
       consumer_tag: consumer.consumer_tag,
       ack_required: consumer.ack_required,
       prefetch_count: consumer.prefetch_count,
       active: consumer.active,
-      messages_unacknowledged: held ?? null,
+      messages_unacknowledged: unackedCount ?? null,
       client: client ? {...client} : null,
     })),
-    findings: findings.map(findingObject),
+    findings: findings.map(findingToJson),
   }
 }

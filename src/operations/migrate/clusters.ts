@@ -1,4 +1,4 @@
-import {ifThere} from '../../client/api/broker_errors.js'
+import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import {findListeners} from '../../client/api/cluster.js'
 import * as exchanges from '../../client/api/exchanges.js'
 import * as features from '../../client/api/features.js'
@@ -18,24 +18,27 @@ import type {Settings} from '../../config/resolve.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
 import type {Context} from '../../output/context.js'
-import {migrationPrefix, temporaryName} from '../messages/move/temporary.js'
-import type {Target} from './definitions.js'
+import {generateTemporaryName, migrationPrefix} from '../messages/move/temporary.js'
+import type {MigrationTarget} from './definitions.js'
 
-/** Makes the AMQP URI of a virtual host of the old cluster, as the new one reaches it, from the one that was used before. */
-export type UriMaker = (vhost: string, before?: string) => string
+/**
+ * Builds the AMQP URI at which the new cluster reaches a virtual host of the old one. `previousUri` is the URI that the
+ * shovel already has, if any.
+ */
+export type AmqpUriBuilder = (vhost: string, previousUri?: string) => string
 
-/** The cluster that people leave, and how the new one reaches it. */
+/** The cluster that is being migrated from, and how the new cluster reaches it. */
 export class OldCluster {
   private constructor(
     readonly client: HttpClient,
-    /** Such as `blue`. */
+    /** The profile name, such as `blue`, or the URL. */
     readonly name: string,
     private readonly settings: Settings,
   ) {}
 
   /**
-   * @param name a profile or a URL
-   * @param recorder that of the new cluster, so that a rehearsal changes neither
+   * @param name a profile name or a URL
+   * @param recorder the recorder of the new cluster, so that a recorded run changes neither cluster
    */
   static async connect(
     context: Context,
@@ -49,138 +52,169 @@ export class OldCluster {
   }
 
   /**
-   * Makes the AMQP URIs of its virtual hosts.
-   * @param asked such as `amqps://mq1:5671`; by default that of an earlier URI, or the host of the API with the port that the broker
-   * names
-   * @param own the login of the shovels; by default that of this command
-   * @throws ToolError (78) if the command has a token and no password
+   * Returns a function that builds the AMQP URIs of this cluster's virtual hosts.
+   *
+   * @param amqpUrl such as `amqps://mq1:5671`; defaults to the address in the previous URI, or else to the API host
+   *   with the AMQP port that the broker reports
+   * @param shovelCredentials defaults to the credentials of this command
+   * @throws ToolError (78) if the credentials are a token, (69) if the broker reports no AMQP listener
    */
-  async findUris(asked?: string, own?: Login): Promise<UriMaker> {
+  async createUriBuilder(amqpUrl?: string, shovelCredentials?: Login): Promise<AmqpUriBuilder> {
     const [target] = this.settings.targets
-    const login = own ?? ((await target?.login()) as Login)
-    if ('token' in login)
+    const credentials = shovelCredentials ?? ((await target?.login()) as Login)
+    if ('token' in credentials)
       throw new ToolError(
         `shovels need a user with a password on ${this.name}, and this command has a token: add --make-user.`,
         'config',
       )
-    const usual = asked ?? (await this.findAddress())
-    const user = `${encodeURIComponent(login.username)}:${encodeURIComponent(login.password)}`
-    return (vhost, before) => {
-      const base = new URL(asked ?? before ?? usual)
-      return `${base.protocol}//${user}@${base.host}/${encodeURIComponent(vhost)}${base.search}`
+    const defaultUrl = amqpUrl ?? (await this.fetchAmqpAddress())
+    const userInfo = `${encodeURIComponent(credentials.username)}:${encodeURIComponent(credentials.password)}`
+    return (vhost, previousUri) => {
+      const base = new URL(amqpUrl ?? previousUri ?? defaultUrl)
+      return `${base.protocol}//${userInfo}@${base.host}/${encodeURIComponent(vhost)}${base.search}`
     }
   }
 
-  private async findAddress(): Promise<string> {
+  private async fetchAmqpAddress(): Promise<string> {
     const listeners = (await findListeners(this.client)) ?? []
     const {protocol, hostname} = new URL(this.client.url)
-    const wanted = protocol === 'https:' ? ['amqp/ssl', 'amqp'] : ['amqp', 'amqp/ssl']
-    const found = wanted.flatMap((name) => listeners.find((each) => each.protocol === name) ?? [])[0]
-    if (!found) throw new ToolError(`${this.name} does not tell its AMQP port: add --from-amqp.`, 'unavailable')
-    return `${found.protocol === 'amqp' ? 'amqp' : 'amqps'}://${hostname}:${found.port}`
+    const preferredProtocols = protocol === 'https:' ? ['amqp/ssl', 'amqp'] : ['amqp', 'amqp/ssl']
+    const listener = preferredProtocols.flatMap(
+      (name) => listeners.find((candidate) => candidate.protocol === name) ?? [],
+    )[0]
+    if (!listener) throw new ToolError(`${this.name} does not tell its AMQP port: add --from-amqp.`, 'unavailable')
+    return `${listener.protocol === 'amqp' ? 'amqp' : 'amqps'}://${hostname}:${listener.port}`
   }
 }
 
-interface Identity {
+interface ClusterIdentity {
   id: Json
-  nodes: nodes.Node[]
+  nodes: nodes.ClusterNode[]
 }
 
-/** Definitions that were imported bring the id of their cluster along, so that it is not enough. */
-async function identify(client: HttpClient): Promise<Identity> {
-  const [all, members] = await Promise.all([
+/** The cluster ID alone does not identify a cluster, because importing definitions copies it. */
+async function fetchClusterIdentity(client: HttpClient): Promise<ClusterIdentity> {
+  const [globalParameters, members] = await Promise.all([
     parameters.listGlobal(client),
     nodes.list(client, ['name', 'os_pid', 'uptime']),
   ])
-  return {id: all.find(({name}) => name === 'internal_cluster_id')?.value ?? null, nodes: members}
+  return {id: globalParameters.find(({name}) => name === 'internal_cluster_id')?.value ?? null, nodes: members}
 }
 
-/** By how much the uptime of a node may differ in two answers, which are not of the same moment. */
-const toleranceMs = 60_000
+/** How much the uptime of one node may differ between two responses, which are not simultaneous. */
+const uptimeToleranceMs = 60_000
 
 /**
- * Shovels between a cluster and itself would carry the same messages round for ever.
- * @throws ToolError (64) if both names lead to the same cluster
+ * Checks that the old and new clusters differ. Shovels from a cluster to itself would move the same messages in an
+ * endless loop.
+ *
+ * @throws ToolError (64) if both are the same cluster
  */
-export async function expectTwo(old: OldCluster, now: HttpClient): Promise<void> {
-  const [one, other] = (await Promise.all([old.client, now].map(identify))) as [Identity, Identity]
-  const isSame = one.nodes.some(({name, os_pid, uptime = 0}) =>
-    other.nodes.some(
-      (node) => node.name === name && node.os_pid === os_pid && Math.abs((node.uptime ?? 0) - uptime) < toleranceMs,
+export async function assertDistinctClusters(oldCluster: OldCluster, newClient: HttpClient): Promise<void> {
+  const [oldIdentity, newIdentity] = (await Promise.all([oldCluster.client, newClient].map(fetchClusterIdentity))) as [
+    ClusterIdentity,
+    ClusterIdentity,
+  ]
+  const hasCommonNode = oldIdentity.nodes.some(({name, os_pid, uptime = 0}) =>
+    newIdentity.nodes.some(
+      (node) =>
+        node.name === name && node.os_pid === os_pid && Math.abs((node.uptime ?? 0) - uptime) < uptimeToleranceMs,
     ),
   )
-  if (one.id === other.id && isSame)
-    throw new ToolError(`${old.name} is the new cluster itself: name another one with --from or --to.`, 'usage')
+  if (oldIdentity.id === newIdentity.id && hasCommonNode)
+    throw new ToolError(`${oldCluster.name} is the new cluster itself: name another one with --from or --to.`, 'usage')
 }
 
-/** The global parameter of the new cluster that tells with which one it is connected. */
-const partner = `${migrationPrefix}from`
+/** The global parameter in which the new cluster records the cluster that it is migrating from. */
+const markerParameter = `${migrationPrefix}from`
 
-interface Partner {
+interface MigrationMarker {
   id: Json
   nodes: string[]
-  /** The user that the old cluster has for the shovels alone. */
+  /** The dedicated shovel user on the old cluster. */
   user?: string
 }
 
-const findPartner = async (now: HttpClient) =>
-  (await parameters.listGlobal(now)).find(({name}) => name === partner)?.value as Partner | undefined
+const fetchMigrationMarker = async (newClient: HttpClient) =>
+  (await parameters.listGlobal(newClient)).find(({name}) => name === markerParameter)?.value as
+    | MigrationMarker
+    | undefined
 
-/** Any policymaker of the new cluster can change the note, so the name of a real user does not count. */
-async function findShovelUser(now: HttpClient): Promise<string | undefined> {
-  const user = (await findPartner(now))?.user
+/** Any policymaker on the new cluster can edit the marker, so a name without the migration prefix is ignored. */
+async function fetchShovelUsername(newClient: HttpClient): Promise<string | undefined> {
+  const user = (await fetchMigrationMarker(newClient))?.user
   return user?.startsWith(migrationPrefix) ? user : undefined
 }
 
 /**
- * Notes in the new cluster with which one it is connected. Otherwise a command that names a third one would end the links, since that
- * one has no messages.
+ * Records on the new cluster which cluster it is migrating from. Without this marker, a command that named a third
+ * cluster would find no messages there and remove the links.
  *
- * @returns the name of the user for the shovels, if this command or an earlier one wants such a user
+ * @returns the name of the dedicated shovel user, or `undefined` if neither this run nor an earlier one requested it
  */
-export async function notePartner(old: OldCluster, now: HttpClient, wantsUser: boolean): Promise<string | undefined> {
-  const {id, nodes} = await identify(old.client)
-  // Otherwise a policymaker could delete the note, and the next start would put an administrator's password into the shovels.
-  const hadUser = (await users.list(old.client, ['name'])).some(({name}) => name.startsWith(migrationPrefix))
-  const user = (await findShovelUser(now)) ?? (wantsUser || hadUser ? temporaryName('migrate') : undefined)
-  await parameters.setGlobal(now, {name: partner, value: {id, nodes: nodes.map(({name}) => name), ...(user && {user})}})
+export async function writeMigrationMarker(
+  oldCluster: OldCluster,
+  newClient: HttpClient,
+  isUserRequested: boolean,
+): Promise<string | undefined> {
+  const {id, nodes} = await fetchClusterIdentity(oldCluster.client)
+  // Otherwise a policymaker could delete the marker, and the next `migrate start` would put an administrator's password
+  // into the shovels.
+  const hadUser = (await users.list(oldCluster.client, ['name'])).some(({name}) => name.startsWith(migrationPrefix))
+  const user =
+    (await fetchShovelUsername(newClient)) ??
+    (isUserRequested || hadUser ? generateTemporaryName('migrate') : undefined)
+  await parameters.setGlobal(newClient, {
+    name: markerParameter,
+    value: {id, nodes: nodes.map(({name}) => name), ...(user && {user})},
+  })
   return user
 }
 
-/** @throws ToolError (64) if the new cluster is connected with another one */
-export async function expectPartner(old: OldCluster, now: HttpClient): Promise<void> {
-  const noted = await findPartner(now)
-  if (!noted) return
-  const {id, nodes} = await identify(old.client)
-  if (noted.id === id && nodes.some(({name}) => noted.nodes.includes(name))) return
+/**
+ * Checks the old cluster against the migration marker, if there is one.
+ *
+ * @throws ToolError (64) if the new cluster is migrating from a different cluster
+ */
+export async function assertMarkerMatches(oldCluster: OldCluster, newClient: HttpClient): Promise<void> {
+  const marker = await fetchMigrationMarker(newClient)
+  if (!marker) return
+  const {id, nodes} = await fetchClusterIdentity(oldCluster.client)
+  if (marker.id === id && nodes.some(({name}) => marker.nodes.includes(name))) return
   throw new ToolError(
-    `the new cluster is connected with ${noted.nodes.join(', ')}, and not with ${old.name}: name the right one with --from, or finish that migration first.`,
+    `the new cluster is connected with ${marker.nodes.join(', ')}, and not with ${oldCluster.name}: name the right one with --from, or finish that migration first.`,
     'usage',
   )
 }
 
-/** Forgets it at the end, and deletes the user of the shovels. */
-export async function forgetPartner(old: OldCluster, now: HttpClient): Promise<void> {
-  const user = await findShovelUser(now)
-  if (user) await ifThere(users.remove(old.client, user))
-  await ifThere(parameters.clearGlobal(now, partner))
+/** Deletes the dedicated shovel user from the old cluster and the migration marker from the new one, if they exist. */
+export async function clearMigrationMarker(oldCluster: OldCluster, newClient: HttpClient): Promise<void> {
+  const user = await fetchShovelUsername(newClient)
+  if (user) await ignoreNotFound(users.remove(oldCluster.client, user))
+  await ignoreNotFound(parameters.clearGlobal(newClient, markerParameter))
 }
 
-/** Finds out what the new cluster accepts. */
-export async function describeTarget(client: HttpClient, queueType?: string): Promise<Target> {
-  const {rabbitmq_version: release} = await overview.get(client)
+/**
+ * Fetches the properties of the new cluster that determine which definitions it accepts.
+ *
+ * @param queueType the value of `--queue-type`
+ */
+export async function fetchMigrationTarget(client: HttpClient, queueType?: string): Promise<MigrationTarget> {
+  const {rabbitmq_version: version} = await overview.get(client)
   const [types, allUsers, allVhosts, deprecated] = await Promise.all([
     exchanges.listTypes(client),
     users.listWithHashes(client),
     vhosts.list(client, ['name', 'default_queue_type']),
-    isAtLeast(release, '4.1') ? features.listDeprecated(client, 'all') : [],
+    isAtLeast(version, '4.1') ? features.listDeprecated(client, 'all') : [],
   ])
   return {
-    release,
+    version,
     users: new Map(allUsers.map(({name, password_hash: hash}) => [name, hash])),
     vhosts: new Map(allVhosts.map(({name, default_queue_type: type}) => [name, type])),
     exchangeTypes: new Set(types),
-    refusesTransient: deprecated.some(({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied'),
+    rejectsTransientQueues: deprecated.some(
+      ({name, state}) => name === 'transient_nonexcl_queues' && state === 'denied',
+    ),
     queueType,
   }
 }

@@ -1,115 +1,144 @@
-import {effectivePolicy, type PolicyRules} from '../../client/api/effective_policy.js'
+import {type PolicyRules, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
 import type {Queue} from '../../client/api/queue.js'
-import {listRefusedArguments} from '../../client/api/queue_arguments.js'
+import {listRejectedArguments} from '../../client/api/queue_arguments.js'
 import {Retention} from '../../client/api/retention.js'
 import {isAtLeast} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
 import {groupsOf, listed} from '../../lib/text.js'
-import {asExport} from '../definitions/apply/undo.js'
+import {toExport} from '../definitions/apply/undo.js'
 import {exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
 import {isInVhost, type Kind} from '../definitions/kinds/kind.js'
-import {fullNameIn, quoted} from '../definitions/load/naming.js'
-import {partnersFor, toQuorum, whyClassic} from '../definitions/plan/conversion.js'
-import {readAll} from '../definitions/plan/live_state.js'
+import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
+import {deriveQuorumPolicies, findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
+import {fetchUserDefinedItems} from '../definitions/plan/live_state.js'
 
-/** The new cluster, as far as it decides what it can get. */
-export interface Target {
-  release: string
-  /** The hash of the password of each user. */
+/** The properties of the new cluster that determine which definitions it accepts. */
+export interface MigrationTarget {
+  version: string
+  /** Password hashes by username. */
   users: ReadonlyMap<string, string>
-  /** The default queue type of each virtual host. */
+  /** Default queue types by virtual host. */
   vhosts: ReadonlyMap<string, string | undefined>
   exchangeTypes: ReadonlySet<string>
-  /** Whether it refuses queues that are neither durable nor exclusive. */
-  refusesTransient: boolean
-  /** The type that durable queues get. By default they keep theirs, unless the virtual host is made for quorum queues. */
+  /** Whether the cluster rejects transient non-exclusive queues. */
+  rejectsTransientQueues: boolean
+  /**
+   * The type for durable queues. By default they keep their type, unless the default queue type of the virtual host is
+   * `quorum`.
+   */
   queueType?: string | undefined
 }
 
-/** The type that clients get which name none. */
-const typeIn = ({queueType, vhosts}: Target, name: unknown): string | undefined =>
-  queueType ?? (vhosts.get(String(name)) === 'quorum' ? 'quorum' : undefined)
+/** Returns the default queue type to use in a virtual host of the new cluster, or `undefined` to leave it unchanged. */
+const resolveQueueType = ({queueType, vhosts}: MigrationTarget, vhostName: unknown): string | undefined =>
+  queueType ?? (vhosts.get(String(vhostName)) === 'quorum' ? 'quorum' : undefined)
 
-export interface Translation {
+export interface TranslatedDefinitions {
   definitions: JsonObject
-  /** What the new cluster does not get, or gets in another way, as sentences without full stops. */
+  /** What is omitted or changed for the new cluster, as sentences without a full stop. */
   notes: string[]
 }
 
 /**
- * Makes definitions for a new cluster out of what the old one has.
- * @param chosen a single virtual host; all if it is missing
+ * Reads the definitions of the old cluster and adapts them to the new one.
+ *
+ * @param selectedVhost limits the result to one virtual host and the users with permissions in it; `undefined` for all
  */
-export async function translate(old: HttpClient, target: Target, chosen?: string): Promise<Translation> {
+export async function translateDefinitions(
+  oldClient: HttpClient,
+  target: MigrationTarget,
+  selectedVhost?: string,
+): Promise<TranslatedDefinitions> {
   const notes: string[] = []
-  const all = await readAll(old, chosen)
-  const permitted = new Set(all.map(({item}) => item.user))
-  const isNeeded = ({kind, item}: Item) => kind !== user || chosen === undefined || permitted.has(item.name)
+  const allItems = await fetchUserDefinedItems(oldClient, selectedVhost)
+  const usersWithPermissions = new Set(allItems.map(({item}) => item.user))
+  const isNeeded = ({kind, item}: DefinitionItem) =>
+    kind !== user || selectedVhost === undefined || usersWithPermissions.has(item.name)
   const converted = new Set<JsonObject>()
-  const items = all.filter(isNeeded).flatMap(({kind, item}) => {
-    const {item: changed, note} = changes.get(kind)?.(item, target) ?? {item}
-    if (note !== undefined) notes.push(`${fullNameIn({kind, item})} ${note}`)
-    if (changed && changed.type !== item.type) converted.add(changed)
-    return changed ? [{kind, item: changed}] : []
+  const items = allItems.filter(isNeeded).flatMap(({kind, item}) => {
+    const {item: translated, note} = translators.get(kind)?.(item, target) ?? {item}
+    if (note !== undefined) notes.push(`${describeItemWithVhost({kind, item})} ${note}`)
+    if (translated && translated.type !== item.type) converted.add(translated)
+    return translated ? [{kind, item: translated}] : []
   })
-  const {release} = target
-  for (const note of behaviourNotes(items, release)) notes.push(note)
-  return {definitions: asExport(release, [...items, ...partners(items, converted, release)]), notes}
+  const {version} = target
+  for (const note of listBehaviorNotes(items, version)) notes.push(note)
+  return {definitions: toExport(version, [...items, ...buildQuorumPolicies(items, converted, version)]), notes}
 }
 
-interface Item {
+interface DefinitionItem {
   kind: Kind
   item: JsonObject
 }
 
-/** The queues of each virtual host, with its policies. */
-const byVhost = (items: readonly Item[], release: string): {queues: JsonObject[]; rules: PolicyRules}[] =>
+/** Returns the queues and the policies of each virtual host. */
+const groupQueuesByVhost = (
+  items: readonly DefinitionItem[],
+  version: string,
+): {queues: JsonObject[]; rules: PolicyRules}[] =>
   groupsOf(
     items.filter(({kind}) => isInVhost(kind)),
     ({item}) => item.vhost,
-  ).map((own) => {
-    const of = (wanted: Kind) => own.flatMap(({kind, item}) => (kind === wanted ? [item] : []))
-    const rules = {policies: of(policy), operatorPolicies: of(operatorPolicy), release} as unknown as PolicyRules
-    return {queues: of(queue), rules}
+  ).map((vhostItems) => {
+    const itemsOfKind = (selectedKind: Kind) =>
+      vhostItems.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))
+    const rules = {
+      policies: itemsOfKind(policy),
+      operatorPolicies: itemsOfKind(operatorPolicy),
+      version,
+    } as unknown as PolicyRules
+    return {queues: itemsOfKind(queue), rules}
   })
 
-/** The policies that converted queues need, since those of classic queues do not apply to them. */
-const partners = (items: readonly Item[], converted: ReadonlySet<JsonObject>, release: string): Item[] =>
-  byVhost(items, release).flatMap(({queues, rules}) => {
-    const quorum = queues.filter((item) => converted.has(item))
-    return partnersFor(quorum, rules).map((item) => ({kind: policy, item}))
+/**
+ * Builds the policies that converted queues need, because their classic queue policies do not apply to quorum queues.
+ */
+const buildQuorumPolicies = (
+  items: readonly DefinitionItem[],
+  converted: ReadonlySet<JsonObject>,
+  version: string,
+): DefinitionItem[] =>
+  groupQueuesByVhost(items, version).flatMap(({queues, rules}) => {
+    const convertedQueues = queues.filter((item) => converted.has(item))
+    return deriveQuorumPolicies(convertedQueues, rules).map((item) => ({kind: policy, item}))
   })
 
-/** Names the queues that both clusters have, and that do not work as one. */
-const behaviourNotes = (items: readonly Item[], release: string): string[] =>
-  byVhost(items, release).flatMap(({queues, rules}) =>
+/** Warns about queues whose instances on the two clusters do not behave as a single queue. */
+const listBehaviorNotes = (items: readonly DefinitionItem[], version: string): string[] =>
+  groupQueuesByVhost(items, version).flatMap(({queues, rules}) =>
     queues.flatMap((item) => {
-      const name = fullNameIn({kind: queue, item})
-      const own = item as unknown as Queue
-      if (own.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]
-      const {dropsOldest} = new Retention(own, effectivePolicy({queue: own.name, type: own.type}, rules), release)
+      const name = describeItemWithVhost({kind: queue, item})
+      const queueDefinition = item as unknown as Queue
+      if (queueDefinition.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]
+      const {dropsOldest} = new Retention(
+        queueDefinition,
+        resolveEffectivePolicy({queue: queueDefinition.name, type: queueDefinition.type}, rules),
+        version,
+      )
       return dropsOldest
         ? []
         : [`${name} refuses messages when it is full, but publishers on the other cluster notice that only later`]
     }),
   )
 
-interface Change {
-  /** Missing for what the new cluster does not get. */
+interface ItemTranslation {
+  /** `undefined` if the item is omitted. */
   item?: JsonObject
   note?: string
 }
 
-/** What differs on the new cluster, by kind. */
-const changes = new Map<Kind, (item: JsonObject, target: Target) => Change>([
-  [user, changeUser],
+/** Kinds without a translator are copied unchanged. */
+const translators = new Map<Kind, (item: JsonObject, target: MigrationTarget) => ItemTranslation>([
+  [user, translateUser],
   [
     vhost,
-    ({name, description, tags, default_queue_type: before}, target) => {
-      const type = typeIn(target, name) ?? before
-      const isThere = target.vhosts.has(String(name))
-      return {item: {name, ...(!isThere && {description, tags}), ...(type && {default_queue_type: type})} as JsonObject}
+    ({name, description, tags, default_queue_type: oldType}, target) => {
+      const type = resolveQueueType(target, name) ?? oldType
+      const isOnTarget = target.vhosts.has(String(name))
+      return {
+        item: {name, ...(!isOnTarget && {description, tags}), ...(type && {default_queue_type: type})} as JsonObject,
+      }
     },
   ],
   [
@@ -117,11 +146,11 @@ const changes = new Map<Kind, (item: JsonObject, target: Target) => Change>([
     (item, {exchangeTypes}) =>
       exchangeTypes.has(String(item.type))
         ? {item}
-        : {note: `cannot be created: the new cluster has no exchange type ${quoted(String(item.type))}`},
+        : {note: `cannot be created: the new cluster has no exchange type ${quote(String(item.type))}`},
   ],
-  [queue, changeQueue],
-  [policy, changePolicy],
-  [operatorPolicy, changePolicy],
+  [queue, translateQueue],
+  [policy, translatePolicy],
+  [operatorPolicy, translatePolicy],
   [
     parameter,
     (item) =>
@@ -131,8 +160,8 @@ const changes = new Map<Kind, (item: JsonObject, target: Target) => Change>([
   ],
 ])
 
-/** Somebody may log in there with another password, such as this command. */
-function changeUser(item: JsonObject, {users}: Target): Change {
+/** An existing user keeps its password, because clients, including this command, may authenticate with it. */
+function translateUser(item: JsonObject, {users}: MigrationTarget): ItemTranslation {
   const name = String(item.name)
   if (!users.has(name)) return {item}
   return users.get(name) === item.password_hash
@@ -140,34 +169,37 @@ function changeUser(item: JsonObject, {users}: Target): Change {
     : {note: 'is on the new cluster already: it keeps its password there, and gets the permissions of the old one'}
 }
 
-function changeQueue(item: JsonObject, target: Target): Change {
-  const {release, refusesTransient} = target
+function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslation {
+  const {version, rejectsTransientQueues} = target
   const {durable, auto_delete, exclusive} = item
   if (exclusive === true) return {}
   if (auto_delete === true) return {note: 'is left to its clients, since it is auto-delete'}
-  if (durable !== true && refusesTransient)
+  if (durable !== true && rejectsTransientQueues)
     return {note: 'is left to its clients: the new cluster refuses queues that are neither durable nor exclusive'}
-  const isChanged = typeIn(target, item.vhost) === 'quorum' && item.type === 'classic' && whyClassic(item) === undefined
-  const wanted = isChanged ? toQuorum(item) : item
-  const own = wanted.arguments as JsonObject
-  const refused = listRefusedArguments(String(wanted.type), own, release)
-  if (refused.length === 0) return {item: wanted}
-  const kept = Object.entries(own).filter(([name]) => !refused.includes(name))
+  const isConverted =
+    resolveQueueType(target, item.vhost) === 'quorum' &&
+    item.type === 'classic' &&
+    findConversionBlocker(item) === undefined
+  const desired = isConverted ? toQuorumQueue(item) : item
+  const queueArguments = desired.arguments as JsonObject
+  const rejectedArguments = listRejectedArguments(String(desired.type), queueArguments, version)
+  if (rejectedArguments.length === 0) return {item: desired}
+  const acceptedEntries = Object.entries(queueArguments).filter(([name]) => !rejectedArguments.includes(name))
   return {
-    item: {...wanted, arguments: Object.fromEntries(kept)},
-    note: `loses ${listed(refused)}, which RabbitMQ ${release} refuses`,
+    item: {...desired, arguments: Object.fromEntries(acceptedEntries)},
+    note: `loses ${listed(rejectedArguments)}, which RabbitMQ ${version} refuses`,
   }
 }
 
-function changePolicy(item: JsonObject, {release}: Target): Change {
-  const isRefused = (setting: string) =>
-    (setting.startsWith('ha-') && isAtLeast(release, '4.0')) ||
-    (setting === 'queue-master-locator' && isAtLeast(release, '4.3'))
-  const all = Object.entries(item.definition as JsonObject)
-  const kept = all.filter(([setting]) => !isRefused(setting))
-  if (kept.length === all.length) return {item}
-  const refusal = `${listed(all.map(([setting]) => setting).filter(isRefused))}, which RabbitMQ ${release} refuses`
-  return kept.length > 0
-    ? {item: {...item, definition: Object.fromEntries(kept)}, note: `loses ${refusal}`}
-    : {note: `is left out: it has only ${refusal}`}
+function translatePolicy(item: JsonObject, {version}: MigrationTarget): ItemTranslation {
+  const isRejected = (setting: string) =>
+    (setting.startsWith('ha-') && isAtLeast(version, '4.0')) ||
+    (setting === 'queue-master-locator' && isAtLeast(version, '4.3'))
+  const entries = Object.entries(item.definition as JsonObject)
+  const acceptedEntries = entries.filter(([setting]) => !isRejected(setting))
+  if (acceptedEntries.length === entries.length) return {item}
+  const rejectionText = `${listed(entries.map(([setting]) => setting).filter(isRejected))}, which RabbitMQ ${version} refuses`
+  return acceptedEntries.length > 0
+    ? {item: {...item, definition: Object.fromEntries(acceptedEntries)}, note: `loses ${rejectionText}`}
+    : {note: `is left out: it has only ${rejectionText}`}
 }

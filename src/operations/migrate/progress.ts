@@ -1,5 +1,5 @@
 import {setTimeout} from 'node:timers/promises'
-import {type Application, listApplications, listConnections} from '../../client/api/clients.js'
+import {type ClientApplication, groupByApplication, listConnections} from '../../client/api/clients.js'
 import * as consumers from '../../client/api/consumers.js'
 import type {Queue} from '../../client/api/queue.js'
 import {type Count, countOf} from '../../client/api/queue_counts.js'
@@ -8,42 +8,45 @@ import {keyOf} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupsOf} from '../../lib/text.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
-import type {Link} from './links.js'
+import type {MigrationLink} from './links.js'
 
-/** A connected queue with its messages on both clusters; `null` where the queue is missing. */
-export interface Progress extends Link {
+/** A link with the message count of its queue on each cluster; `null` where the queue does not exist. */
+export interface LinkProgress extends MigrationLink {
   old: Count | null
   new: Count | null
 }
 
-/** Counts the messages of connected queues. The numbers of quorum queues are up to 10 seconds old. */
-export async function countBoth(
+/** Fetches the message counts of linked queues on both clusters. Those of quorum queues are up to 10 seconds old. */
+export async function fetchLinkProgress(
   clusters: {old: HttpClient; new: HttpClient},
-  links: readonly Link[],
-): Promise<Progress[]> {
-  const all: Progress[] = []
+  links: readonly MigrationLink[],
+): Promise<LinkProgress[]> {
+  const progress: LinkProgress[] = []
   for (const vhost of new Set(links.map((link) => link.vhost))) {
-    const [before, after] = await Promise.all(
+    const [oldCounts, newCounts] = await Promise.all(
       [clusters.old, clusters.new].map(async (client) => {
-        const found = await queues.listCounted(client, vhost)
-        return new Map(found.map((queue) => [queue.name, countOf(queue)]))
+        const allQueues = await queues.listWithCounts(client, vhost)
+        return new Map(allQueues.map((queue) => [queue.name, countOf(queue)]))
       }),
     )
     for (const link of links)
       if (link.vhost === vhost)
-        all.push({...link, old: before?.get(link.name) ?? null, new: after?.get(link.name) ?? null})
+        progress.push({...link, old: oldCounts?.get(link.name) ?? null, new: newCounts?.get(link.name) ?? null})
   }
-  return all
+  return progress
 }
 
 /**
- * The applications that are connected, without the shovels of the migration. Those of others publish or consume too. Only the
- * protocol tells the broker's own connections: some of MQTT, STOMP and AMQP 1.0 are of the type `direct` too.
+ * Lists the connected applications, excluding the broker's internal connections and the shovels of the migration. Other
+ * shovels are included, because they also publish or consume. Internal connections are recognized by protocol, since
+ * some MQTT, STOMP and AMQP 1.0 connections also have the type `direct`.
+ *
+ * @param vhost `undefined` for all virtual hosts
  */
-export async function listPeople(client: HttpClient, vhost?: string): Promise<Application[]> {
-  const all = await listConnections(client)
-  return listApplications(
-    all.filter(
+export async function listConnectedApplications(client: HttpClient, vhost?: string): Promise<ClientApplication[]> {
+  const connections = await listConnections(client)
+  return groupByApplication(
+    connections.filter(
       ({protocol, user_provided_name: name = '', ...connection}) =>
         !protocol?.startsWith('Direct') &&
         !name.startsWith(`Shovel ${migrationPrefix}`) &&
@@ -52,33 +55,43 @@ export async function listPeople(client: HttpClient, vhost?: string): Promise<Ap
   )
 }
 
-/** The applications that are connected, with the queues that they consume from. The broker does not tell who publishes to which. */
-export async function listUse(
+/**
+ * Lists the connected applications with the queues that they consume from. The broker does not report which queues they
+ * publish to.
+ */
+export async function listQueueUsage(
   client: HttpClient,
   vhost?: string,
-): Promise<{application: Application; queues: {vhost: string; name: string}[]}[]> {
-  const [applications, consuming] = await Promise.all([listPeople(client, vhost), consumers.listEverywhere(client)])
+): Promise<{application: ClientApplication; queues: {vhost: string; name: string}[]}[]> {
+  const [applications, allConsumers] = await Promise.all([
+    listConnectedApplications(client, vhost),
+    consumers.listAll(client),
+  ])
   return applications.map((application) => {
-    const own = consuming.filter(({channel_details: {connection_name: name = ''}}) =>
+    const applicationConsumers = allConsumers.filter(({channel_details: {connection_name: name = ''}}) =>
       application.connections.includes(name),
     )
-    return {application, queues: groupsOf(own, ({queue}) => keyOf(queue)).map(([{queue}]) => queue)}
+    return {application, queues: groupsOf(applicationConsumers, ({queue}) => keyOf(queue)).map(([{queue}]) => queue)}
   })
 }
 
-/** The numbers of quorum queues are at most this old. */
-const ageMs = 10_000
+/** The maximum age of the counts that a quorum queue reports. */
+const maxCountAgeMs = 10_000
 
 /**
- * Finds a queue that still has messages, or one that does not tell them since its node is down. Streams keep theirs, and are left as
- * they are.
+ * Finds a queue that still has messages, or whose count is unknown because its node is down. Streams are ignored, since
+ * they keep their messages. Checks again after 10 seconds if counts may be stale.
+ *
+ * @returns `undefined` if all queues are empty
  */
-export async function findFull(client: HttpClient, vhost?: string): Promise<Queue | undefined> {
-  for (let isLast = false; ; isLast = true) {
-    const found = await queues.listEverywhere(client)
-    const all = found.filter(({type, ...queue}) => type !== 'stream' && (vhost === undefined || queue.vhost === vhost))
-    const full = all.find((queue) => countOf(queue) !== 0)
-    if (full || isLast || !all.some(queues.hasOldCounts)) return full
-    await setTimeout(ageMs)
+export async function findNonEmptyQueue(client: HttpClient, vhost?: string): Promise<Queue | undefined> {
+  for (let isLastAttempt = false; ; isLastAttempt = true) {
+    const allQueues = await queues.listAll(client)
+    const candidates = allQueues.filter(
+      ({type, ...queue}) => type !== 'stream' && (vhost === undefined || queue.vhost === vhost),
+    )
+    const nonEmpty = candidates.find((queue) => countOf(queue) !== 0)
+    if (nonEmpty || isLastAttempt || !candidates.some(queues.hasStaleCounts)) return nonEmpty
+    await setTimeout(maxCountAgeMs)
   }
 }

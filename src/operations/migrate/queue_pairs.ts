@@ -1,101 +1,129 @@
-import {listConsuming} from '../../client/api/clients.js'
+import {listConsumersByQueue} from '../../client/api/clients.js'
 import {countByQueue} from '../../client/api/consumers.js'
 import {countOf, describeOutage, isAvailable} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import {Routing} from '../../client/api/routing.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {deadLetterQueues, findKeepers, type Keeper} from '../messages/move/capacity.js'
-import type {Place} from '../messages/move/counts.js'
-import {isOwn} from '../messages/move/temporary.js'
+import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from '../messages/move/capacity.js'
+import type {ResourceRef} from '../messages/move/counts.js'
+import {isRmqctlObject} from '../messages/move/temporary.js'
 
-/** A queue on one of both clusters. */
-interface Twin extends Keeper {
+/** A queue on one of the two clusters. */
+interface PairedQueue extends QueueLimits {
   type: string
-  /** Whether it may have messages, or has any consumer. */
+  /** Whether the queue may have messages, or has any consumer. */
   isUsed: boolean
-  /** Why its message count is unknown, if it is. */
+  /** Why its message count is unknown; `undefined` if it is known. */
   outage: string | undefined
   /** Whether it is down or has lost quorum. */
   isDown: boolean
-  /** Whether an application consumes from it. The cluster's own shovels do not count. */
+  /** Whether an application consumes from it. Shovels that run on the same cluster do not count. */
   hasConsumer: boolean
-  /** The queues that get its dead letters. */
-  letterBoxes: string[]
+  deadLetterQueues: string[]
 }
 
-/** Reads the queues of a virtual host by their names, without those that end with their clients. */
-async function readTwins(client: HttpClient, vhost: string): Promise<Map<string, Twin>> {
-  const [all, consuming, consumers] = await Promise.all([
-    queues.listCounted(client, vhost, ['arguments', 'auto_delete', 'exclusive']),
-    listConsuming(client, vhost),
+/** Fetches the queues of a virtual host by name, excluding auto-delete and exclusive queues. */
+async function fetchPairedQueues(client: HttpClient, vhost: string): Promise<Map<string, PairedQueue>> {
+  const [allQueues, consumingClients, consumerCounts] = await Promise.all([
+    queues.listWithCounts(client, vhost, ['arguments', 'auto_delete', 'exclusive']),
+    listConsumersByQueue(client, vhost),
     countByQueue(client, vhost),
   ])
-  const lasting = all.filter(({auto_delete, exclusive}) => !auto_delete && !exclusive)
-  const names = new Set(lasting.map(({name}) => name))
-  const keepers = await findKeepers(client, vhost, lasting)
-  const hasLetters = keepers.some(({keeps}) => keeps.get('dead-letter-exchange') !== undefined)
-  const routing = hasLetters ? await Routing.read(client, vhost) : undefined
-  // Nothing is known about the bindings of these, so they are not compared.
-  for (const name of routing?.hidden ?? []) names.delete(name)
+  const longLivedQueues = allQueues.filter(({auto_delete, exclusive}) => !auto_delete && !exclusive)
+  const names = new Set(longLivedQueues.map(({name}) => name))
+  const allLimits = await fetchQueueLimits(client, vhost, longLivedQueues)
+  const hasDeadLettering = allLimits.some(({retention}) => retention.get('dead-letter-exchange') !== undefined)
+  const routing = hasDeadLettering ? await Routing.fetch(client, vhost) : undefined
+  // The bindings of these queues are unknown, so they are not compared.
+  for (const name of routing?.queuesWithUnknownBindings ?? []) names.delete(name)
   return new Map(
-    lasting.map((queue, at) => {
+    longLivedQueues.map((queue, index) => {
       const {name, type} = queue
-      const keeper = keepers[at] as Keeper
-      const letterBoxes = routing ? [...deadLetterQueues(keeper, routing)].filter((each) => names.has(each)) : []
+      const limits = allLimits[index] as QueueLimits
+      const deadLetterQueues = routing
+        ? [...findDeadLetterQueues(limits, routing)].filter((queueName) => names.has(queueName))
+        : []
       const messages = countOf(queue)
-      const isUsed = messages !== 0 || consumers.has(name)
+      const isUsed = messages !== 0 || consumerCounts.has(name)
       const outage = messages === 'unknown' ? describeOutage(queue) : undefined
       return [
         name,
-        {...keeper, type, isUsed, outage, isDown: !isAvailable(queue), hasConsumer: consuming.has(name), letterBoxes},
+        {
+          ...limits,
+          type,
+          isUsed,
+          outage,
+          isDown: !isAvailable(queue),
+          hasConsumer: consumingClients.has(name),
+          deadLetterQueues,
+        },
       ]
     }),
   )
 }
 
-/** A queue that both clusters have. */
-export interface Twins extends Place {
-  old: Twin
-  new: Twin
+/** A queue that exists on both clusters. */
+export interface QueuePair extends ResourceRef {
+  old: PairedQueue
+  new: PairedQueue
 }
 
-/** Lists the queues that both clusters have and that can be connected. Streams keep their messages where they are. */
-export async function listTwins(clusters: {old: HttpClient; new: HttpClient}, vhost: string): Promise<Twins[]> {
-  const [before, after] = await Promise.all([readTwins(clusters.old, vhost), readTwins(clusters.new, vhost)])
-  return [...before].flatMap(([name, old]) => {
-    const now = after.get(name)
-    if (!now || [old.type, now.type].includes('stream') || name.startsWith('amq.') || isOwn(name)) return []
-    return [{vhost, name, old, new: now}]
+/**
+ * Lists the queues that exist on both clusters and can be linked. Excludes streams, whose messages are not moved, and
+ * auto-delete, exclusive, `amq.*` and rmqctl's temporary queues.
+ */
+export async function listQueuePairs(
+  clusters: {old: HttpClient; new: HttpClient},
+  vhost: string,
+): Promise<QueuePair[]> {
+  const [oldQueues, newQueues] = await Promise.all([
+    fetchPairedQueues(clusters.old, vhost),
+    fetchPairedQueues(clusters.new, vhost),
+  ])
+  return [...oldQueues].flatMap(([name, oldQueue]) => {
+    const newQueue = newQueues.get(name)
+    if (
+      !newQueue ||
+      [oldQueue.type, newQueue.type].includes('stream') ||
+      name.startsWith('amq.') ||
+      isRmqctlObject(name)
+    )
+      return []
+    return [{vhost, name, old: oldQueue, new: newQueue}]
   })
 }
 
 /**
- * Whether a queue only delays messages, and lives as long as its publishers declare it again. They do so on their own cluster, so
- * the other queue would end with the messages. Without a shovel, each sends its own messages on.
+ * Returns whether a queue only delays messages and expires unless its publishers redeclare it. Such a queue is not
+ * linked: publishers redeclare it only on their own cluster, so its counterpart would expire with the messages. Without
+ * a shovel, each instance forwards its own messages.
  */
-export const staysApart = ({old: {keeps, hasConsumer}}: Twins): boolean =>
-  keeps.isDelay && Number.isFinite(keeps.limit('expires')) && !hasConsumer
+export const isExpiringDelayQueue = ({old: {retention, hasConsumer}}: QueuePair): boolean =>
+  retention.isDelayQueue && Number.isFinite(retention.limit('expires')) && !hasConsumer
 
-/** Says in a clause why no shovel should lead to a queue. A shovel repeats a message for as long as it is refused. */
-export const whyFlooded = ({keeps, letterBoxes: [box]}: Twin): string | undefined =>
-  box !== undefined && keeps.get('overflow') === 'reject-publish-dlx' && !keeps.dropsOldest
-    ? `has overflow reject-publish-dlx, so a shovel would flood '${box}' with copies whenever it is full`
+/**
+ * Returns, as a clause, why a shovel would flood the dead-letter queue of its destination, or `undefined` if it would
+ * not. A shovel republishes a message for as long as it is rejected.
+ */
+export const findFloodReason = ({retention, deadLetterQueues: [deadLetterQueue]}: PairedQueue): string | undefined =>
+  deadLetterQueue !== undefined && retention.get('overflow') === 'reject-publish-dlx' && !retention.dropsOldest
+    ? `has overflow reject-publish-dlx, so a shovel would flood '${deadLetterQueue}' with copies whenever it is full`
     : undefined
 
 /**
- * Says in a clause why a queue would lose messages that its twin keeps. How many there are now does not matter, since all later ones
- * go the same way.
+ * Returns, as a clause, why the target would lose messages that the source keeps, or `undefined` if it would not.
+ * Current message counts are irrelevant, because all future messages take the same path.
  *
- * @param isGentle whether the consumers of the source go on, so that nobody may be about to start one on the target
+ * @param isGentle whether the consumers of the source keep running, so that the target may not get a consumer soon
  */
-export function whyWorse(source: Twin, target: Twin, isGentle: boolean): string | undefined {
+export function findSwitchBlocker(source: PairedQueue, target: PairedQueue, isGentle: boolean): string | undefined {
   if (target.isDown) return 'is not running'
-  const [stricter] = target.keeps.listLosingLimits(source.keeps)
-  if (stricter) return `drops more messages, with ${stricter} ${target.keeps.limit(stricter)}`
-  const box = source.letterBoxes.find((name) => !target.letterBoxes.includes(name))
-  if (box !== undefined) return `does not send its dead letters to '${box}'`
-  const [limit] = isGentle && source.hasConsumer && !target.hasConsumer ? target.keeps.listLosingLimits() : []
+  const [stricterLimit] = target.retention.listDroppingLimits(source.retention)
+  if (stricterLimit) return `drops more messages, with ${stricterLimit} ${target.retention.limit(stricterLimit)}`
+  const deadLetterQueue = source.deadLetterQueues.find((name) => !target.deadLetterQueues.includes(name))
+  if (deadLetterQueue !== undefined) return `does not send its dead letters to '${deadLetterQueue}'`
+  const [limit] = isGentle && source.hasConsumer && !target.hasConsumer ? target.retention.listDroppingLimits() : []
   return limit
-    ? `has no consumer yet, and drops messages with ${limit} ${target.keeps.limit(limit)}`
-    : whyFlooded(target)
+    ? `has no consumer yet, and drops messages with ${limit} ${target.retention.limit(limit)}`
+    : findFloodReason(target)
 }

@@ -5,23 +5,25 @@ import * as users from '../../client/api/users.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Login} from '../../client/http/options.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
-import {type Link, oldUriOf} from './links.js'
+import {getOldClusterUri, type MigrationLink} from './links.js'
 
 /**
- * Gives the old cluster a user for the shovels alone, so that no administrator's password stands in them. Safe to call again: it
- * keeps the password that the links have.
+ * Creates a dedicated shovel user on the old cluster, so that the shovel definitions contain no administrator's
+ * password. Idempotent: reuses the password of existing links.
+ *
+ * @returns the credentials of the user
  */
-export async function makeShovelUser(
-  old: HttpClient,
+export async function ensureShovelUser(
+  oldClient: HttpClient,
   username: string,
   vhosts: Iterable<string>,
-  links: readonly Link[],
+  links: readonly MigrationLink[],
 ): Promise<Login> {
-  const known = links.map((link) => new URL(oldUriOf(link))).find((uri) => uri.username === username)
-  const password = known?.password ?? randomBytes(24).toString('hex')
-  // Without this tag, the broker refuses messages whose user_id names somebody else.
-  await users.put(old, username, {password}, 'impersonator')
+  const existingUri = links.map((link) => new URL(getOldClusterUri(link))).find((uri) => uri.username === username)
+  const password = existingUri?.password ?? randomBytes(24).toString('hex')
+  // Without the `impersonator` tag, the broker rejects messages whose `user_id` names another user.
+  await users.put(oldClient, username, {password}, 'impersonator')
   for (const vhost of vhosts)
-    await permissions.set(old, vhost, username, {configure: '^$', write: `^${migrationPrefix}`, read: '.*'})
+    await permissions.set(oldClient, vhost, username, {configure: '^$', write: `^${migrationPrefix}`, read: '.*'})
   return {username, password}
 }

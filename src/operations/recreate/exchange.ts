@@ -1,99 +1,113 @@
-import type {Identity} from '../../client/api/bindings.js'
-import {ifThere} from '../../client/api/broker_errors.js'
+import type {BindingIdentity} from '../../client/api/bindings.js'
+import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as bulk from '../../client/api/bulk.js'
 import * as exchanges from '../../client/api/exchanges.js'
 import * as permissions from '../../client/api/permissions.js'
 import {QueueUnavailable} from '../../client/api/queue_counts.js'
-import {listWithHiddenBindings} from '../../client/api/unavailable_queues.js'
+import {listWithUnknownBindings} from '../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {canonical, type JsonObject} from '../../lib/json.js'
-import {bindingsFor, copyBindings} from './bindings.js'
-import {type Definition, holderOf, type Item} from './item.js'
-import {replaceOrUndo} from './rollback.js'
+import {copyBindings, listBindingCopies} from './bindings.js'
+import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
+import {replaceOrRollBack} from './rollback.js'
 
 /**
- * Replaces an exchange, with its bindings and topic permissions. Another exchange, the holder, keeps them meanwhile. Like
- * `replaceQueue`, it can be called again at any time. The caller has to be an administrator.
+ * Replaces an exchange and preserves its bindings and topic permissions, which a temporary exchange holds in the
+ * meantime. Like `replaceQueue`, it can be called again after an interruption. Requires the administrator tag.
  *
- * @throws ToolError if the broker refuses the new exchange, or one of its bindings: then everything is as before;
- * Unfinished if the broker is away
+ * @throws ToolError after a rollback, if the broker rejects the new exchange or one of its bindings
+ * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
  */
-export async function replaceExchange(client: HttpClient, item: Item): Promise<void> {
-  const holder = {...item, name: holderOf(item)}
+export async function replaceExchange(client: HttpClient, item: ReplacementItem): Promise<void> {
+  const tempExchange = {...item, name: temporaryObjectName(item)}
   const find = () => exchanges.find(client, item.vhost, item.name)
-  await replaceOrUndo(item, {
-    undo: () => bringBack(client, item, holder, item.from),
+  await replaceOrRollBack(item, {
+    rollBack: () => recreateAndRestore(client, item, tempExchange, item.from),
     async isReplaced() {
       const exchange = await find()
-      return exchange !== undefined && isLike(exchange, item.to)
+      return exchange !== undefined && matchesDefinition(exchange, item.to)
     },
     async replace() {
       const exchange = await find()
-      if (exchange && !isLike(exchange, item.to)) await takeAway(client, item, holder)
-      await bringBack(client, item, holder, item.to)
+      if (exchange && !matchesDefinition(exchange, item.to)) await saveAndDelete(client, item, tempExchange)
+      await recreateAndRestore(client, item, tempExchange, item.to)
     },
   })
 }
 
-const isLike = ({type, durable, auto_delete, internal, arguments: own}: exchanges.Exchange, wanted: Definition) =>
-  canonical({type, durable, auto_delete, internal, arguments: own}) === canonical(wanted)
+const matchesDefinition = (
+  {type, durable, auto_delete, internal, arguments: args}: exchanges.Exchange,
+  definition: ResourceDefinition,
+) => canonical({type, durable, auto_delete, internal, arguments: args}) === canonical(definition)
 
-async function takeAway(client: HttpClient, item: Item, holder: Item): Promise<void> {
-  // It already has the new type, so that the broker refuses a binding before anything is deleted.
-  await exchanges.declare(client, item.vhost, holder.name, {...(item.to as exchanges.Declaration), auto_delete: false})
-  await copyBindings(client, item, holder.name)
-  await copyPermissions(client, item, holder.name)
-  // Somebody may have bound it since.
-  await copyBindings(client, item, holder.name)
+async function saveAndDelete(client: HttpClient, item: ReplacementItem, tempExchange: ReplacementItem): Promise<void> {
+  // The temporary exchange has the new type, so that the broker rejects an invalid binding before anything is deleted.
+  await exchanges.declare(client, item.vhost, tempExchange.name, {
+    ...(item.to as exchanges.ExchangeDeclaration),
+    auto_delete: false,
+  })
+  await copyBindings(client, item, tempExchange.name)
+  await copyTopicPermissions(client, item, tempExchange.name)
+  // Bindings may have been added in the meantime.
+  await copyBindings(client, item, tempExchange.name)
   await assertBindingsVisible(client, item.vhost)
-  await remove(client, item)
+  await deleteExchange(client, item)
 }
 
-/** Deleting an exchange also deletes its hidden bindings, which were not copied. @throws QueueUnavailable */
+/**
+ * Deleting an exchange also deletes its hidden bindings, which were not copied.
+ *
+ * @throws QueueUnavailable
+ */
 async function assertBindingsVisible(client: HttpClient, vhost: string): Promise<void> {
-  const [hidden] = await listWithHiddenBindings(client, vhost)
-  if (hidden) throw new QueueUnavailable(hidden)
+  const [unavailableQueue] = await listWithUnknownBindings(client, vhost)
+  if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
 }
 
-async function bringBack(client: HttpClient, item: Item, holder: Item, definition: Definition): Promise<void> {
+async function recreateAndRestore(
+  client: HttpClient,
+  item: ReplacementItem,
+  tempExchange: ReplacementItem,
+  definition: ResourceDefinition,
+): Promise<void> {
   const {vhost, name} = item
-  if (!(await exchanges.find(client, vhost, holder.name))) {
-    if (!(await exchanges.find(client, vhost, name))) await create(client, item, definition)
+  if (!(await exchanges.find(client, vhost, tempExchange.name))) {
+    if (!(await exchanges.find(client, vhost, name))) await importExchange(client, item, definition)
     return
   }
-  // Without its topic permissions, users could publish with every routing key.
-  const grants = (await grantsOf(client, holder)).map((grant) => ({...grant, exchange: name}))
-  // Until it has its bindings, the exchange drops what is published.
-  const copies = (await bindingsFor(client, holder, name)).map(({new: copy}) => copy)
-  await create(client, item, definition, grants, copies)
-  // Somebody may have bound the holder since, and the broker may have left out some.
-  await copyBindings(client, holder, name)
+  // Without the topic permissions, users could publish with any routing key.
+  const grants = (await listTopicGrants(client, tempExchange)).map((grant) => ({...grant, exchange: name}))
+  // The exchange drops published messages until it has its bindings.
+  const bindingCopies = (await listBindingCopies(client, tempExchange, name)).map(({new: copy}) => copy)
+  await importExchange(client, item, definition, grants, bindingCopies)
+  // Bindings may have been added to the temporary exchange in the meantime, and the broker may have skipped some.
+  await copyBindings(client, tempExchange, name)
   await assertBindingsVisible(client, vhost)
-  for (const {user} of grants) await permissions.clearTopics(client, vhost, user, holder.name)
-  await remove(client, holder)
+  for (const {user} of grants) await permissions.clearTopics(client, vhost, user, tempExchange.name)
+  await deleteExchange(client, tempExchange)
 }
 
-const create = (
+const importExchange = (
   client: HttpClient,
-  {vhost, name}: Item,
-  definition: Definition,
+  {vhost, name}: ReplacementItem,
+  definition: ResourceDefinition,
   grants: readonly permissions.TopicGrant[] = [],
-  copies: readonly Identity[] = [],
+  bindingCopies: readonly BindingIdentity[] = [],
 ): Promise<unknown> =>
-  bulk.createTogether(client, {
+  bulk.createAll(client, {
     exchanges: [{vhost, name, ...definition} as JsonObject],
     topic_permissions: grants as unknown as JsonObject[],
-    bindings: copies as unknown as JsonObject[],
+    bindings: bindingCopies as unknown as JsonObject[],
   })
 
-const grantsOf = async (client: HttpClient, {vhost, name}: Item): Promise<permissions.TopicGrant[]> =>
+const listTopicGrants = async (client: HttpClient, {vhost, name}: ReplacementItem): Promise<permissions.TopicGrant[]> =>
   (await permissions.listTopicsInVhost(client, vhost)).filter(({exchange}) => exchange === name)
 
-async function copyPermissions(client: HttpClient, item: Item, to: string): Promise<void> {
-  for (const {user, write, read} of await grantsOf(client, item))
+async function copyTopicPermissions(client: HttpClient, item: ReplacementItem, to: string): Promise<void> {
+  for (const {user, write, read} of await listTopicGrants(client, item))
     await permissions.setTopic(client, item.vhost, user, {exchange: to, write, read})
 }
 
-async function remove(client: HttpClient, {vhost, name}: Item): Promise<void> {
-  await ifThere(exchanges.remove(client, vhost, name))
+async function deleteExchange(client: HttpClient, {vhost, name}: ReplacementItem): Promise<void> {
+  await ignoreNotFound(exchanges.remove(client, vhost, name))
 }

@@ -1,121 +1,133 @@
 import * as deletionMarks from '../../client/api/deletion_marks.js'
-import {expectOneLine} from '../../client/api/session.js'
+import {assertNoNewline} from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import {InvalidName, ToolError} from '../../lib/errors.js'
 import {inParallel} from '../../lib/parallel.js'
 import type {Io} from '../../output/io.js'
 import {isTemporary} from '../messages/move/temporary.js'
-import {expectMayStop, letBack, sendAway} from './block_clients.js'
+import {assertCanRestartShovels, blockClients, unblockClients} from './block_clients.js'
 import {replaceExchange} from './exchange.js'
-import type {Item} from './item.js'
-import {Job} from './journal.js'
+import type {ReplacementItem} from './item.js'
+import {ReplacementRun} from './journal.js'
 import {replaceQueue} from './queue.js'
-import {Overtaken, Surplus, Unfinished} from './rollback.js'
+import {IncompleteReplacementError, LeaseLostError, LeftoverMessagesError} from './rollback.js'
 
-export interface Wishes {
-  /** Users whose clients are disconnected, and kept out until all is done. */
-  keepOut?: readonly string[]
-  /** The default queue type that the virtual host gets with the queues, if all of them are replaced. */
+export interface ReplaceOptions {
+  /** Users whose clients are disconnected and blocked until the run has finished. */
+  blockedUsers?: readonly string[]
+  /** The default queue type to set on the virtual host if all queues are replaced. */
   defaultType?: string | undefined
   /** Once it is aborted, no further replacement is begun. Those in flight are finished. */
   signal?: AbortSignal
-  /** Called after each item, with the error if it is as before. */
-  done?: (item: Item, error?: ToolError) => void
+  /** Called after each item, with the error if its replacement failed. */
+  onItemDone?: (item: ReplacementItem, error?: ToolError) => void
 }
 
 /**
- * Replaces queues and exchanges of one virtual host with all that belongs to them. Whatever ends in the middle, nothing is lost:
- * the broker knows what is left to do, and the next call finishes it first, from any machine.
+ * Replaces queues and exchanges of one virtual host and preserves their messages, bindings and topic permissions. An
+ * interruption loses nothing: progress is stored on the broker, and the next call, from any machine, finishes the run
+ * first. The errors of individual items are passed to `onItemDone`.
  *
- * @returns whether all were replaced
- * @throws ToolError if the broker is away, (75) if another program replaces something for long
+ * @returns whether all items were replaced
+ * @throws IncompleteReplacementError (3) if an item could not be rolled back, for example because the broker is
+ *   unreachable
+ * @throws LeaseLostError (3) if another run has taken over
+ * @throws ToolError (75) if another run is still active after a timeout, (77) if the user could not restart a shovel
  */
 export async function replaceAll(
   client: HttpClient,
   io: Io,
-  all: readonly Item[],
-  wishes: Wishes = {},
+  requestedItems: readonly ReplacementItem[],
+  options: ReplaceOptions = {},
 ): Promise<boolean> {
-  const items = all.filter((item) => isAddressable(item, wishes))
-  const [first] = items
-  if (!first) return false
-  await expectMayStop(client, items)
-  const keptOut = (wishes.keepOut ?? []).map((user) => ({user}))
-  const {defaultType} = items.length === all.length ? wishes : {}
-  const notes = {vhost: first.vhost, items, shovels: [], keptOut, defaultType}
-  const job = await Job.start(client, io, notes, (left) => finish(io, left))
-  return job.whileOpen(() => work(job, wishes))
+  const items = requestedItems.filter((item) => isAddressable(item, options))
+  const [firstItem] = items
+  if (!firstItem) return false
+  await assertCanRestartShovels(client, items)
+  const keptOut = (options.blockedUsers ?? []).map((user) => ({user}))
+  const {defaultType} = items.length === requestedItems.length ? options : {}
+  const journal = {vhost: firstItem.vhost, items, shovels: [], keptOut, defaultType}
+  const run = await ReplacementRun.start(client, io, journal, (run) => recoverRun(io, run))
+  return run.execute(() => executeReplacements(run, options))
 }
 
-/** Whether requests for an item reach it, and no other object. */
-function isAddressable(item: Item, {done = () => {}}: Wishes): boolean {
+/** Whether a request for the item would reach that item and no other object. */
+function isAddressable(item: ReplacementItem, {onItemDone = () => {}}: ReplaceOptions): boolean {
   try {
-    expectOneLine(item.name)
+    assertNoNewline(item.name)
     return path`/${item.vhost}/${item.name}` !== ''
   } catch (error) {
     if (!(error instanceof InvalidName)) throw error
-    done(item, error)
+    onItemDone(item, error)
     return false
   }
 }
 
 /**
- * Finishes what runs have left that were killed.
- * @returns whether there was anything
- * @throws Surplus at the end, if a new queue has no room for all messages
+ * Finishes all interrupted runs.
+ *
+ * @returns whether there were any
+ * @throws LeftoverMessagesError (3) after all runs are finished, if a new queue could not accept all messages
+ * @throws IncompleteReplacementError (3) if a run still cannot be finished
+ * @throws ToolError (75) if a run is still active after a timeout
  */
-export async function finishLeft(client: HttpClient, io: Io): Promise<boolean> {
-  let surplus: Surplus | undefined
-  const isFound = await Job.finishLeft(client, io, async (left) => {
-    surplus ??= await finish(io, left)
+export async function recoverInterruptedRuns(client: HttpClient, io: Io): Promise<boolean> {
+  let leftoverError: LeftoverMessagesError | undefined
+  const hasRecovered = await ReplacementRun.recoverInterrupted(client, io, async (run) => {
+    leftoverError ??= await recoverRun(io, run)
   })
-  if (surplus) throw surplus
-  return isFound
+  if (leftoverError) throw leftoverError
+  return hasRecovered
 }
 
-async function finish(io: Io, left: Job): Promise<Surplus | undefined> {
-  const names = left.notes.items.map(({name}) => `'${name}'`)
-  const shown = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} others` : ''}`
-  if (shown) io.warn(`Finishing an earlier run that was interrupted while it replaced ${shown}.`)
-  let surplus: Surplus | undefined
-  const done = ({name}: Item, error?: ToolError) => {
-    if (error instanceof Surplus) surplus = error
-    else if (error && !(error instanceof Unfinished)) io.warn(`Warning: '${name}' stays as it was: ${error.message}`)
+async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessagesError | undefined> {
+  const names = run.journal.items.map(({name}) => `'${name}'`)
+  const nameList = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} others` : ''}`
+  if (nameList) io.warn(`Finishing an earlier run that was interrupted while it replaced ${nameList}.`)
+  let leftoverError: LeftoverMessagesError | undefined
+  const onItemDone = ({name}: ReplacementItem, error?: ToolError) => {
+    if (error instanceof LeftoverMessagesError) leftoverError = error
+    else if (error && !(error instanceof IncompleteReplacementError))
+      io.warn(`Warning: '${name}' stays as it was: ${error.message}`)
   }
-  await work(left, {done})
-  await deletionMarks.clear(left.client, ({vhost, name}) => vhost === left.notes.vhost && isTemporary(name))
-  return surplus
+  await executeReplacements(run, {onItemDone})
+  await deletionMarks.clear(run.client, ({vhost, name}) => vhost === run.journal.vhost && isTemporary(name))
+  return leftoverError
 }
 
-async function work(job: Job, {signal, done = () => {}}: Wishes): Promise<boolean> {
-  const {client} = job
-  await sendAway(client, job.notes, job.write)
-  // Two exchanges may be bound to each other, so they are replaced one after the other.
-  const exchanges = job.notes.items.filter(({kind}) => kind === 'exchange')
-  const left = job.notes.items.filter(({kind}) => kind === 'queue')
-  let unfinished: ToolError | undefined
-  let open = job.notes.items.length
-  const goesOn = () => unfinished === undefined && !signal?.aborted
-  const replace = async (item: Item): Promise<void> => {
+async function executeReplacements(
+  run: ReplacementRun,
+  {signal, onItemDone = () => {}}: ReplaceOptions,
+): Promise<boolean> {
+  const {client} = run
+  await blockClients(client, run.journal, run.saveJournal)
+  // Exchanges may be bound to each other, so they are replaced sequentially.
+  const exchangeItems = run.journal.items.filter(({kind}) => kind === 'exchange')
+  const queueItems = run.journal.items.filter(({kind}) => kind === 'queue')
+  let fatalError: ToolError | undefined
+  let remainingCount = run.journal.items.length
+  const shouldContinue = () => fatalError === undefined && !signal?.aborted
+  const replace = async (item: ReplacementItem): Promise<void> => {
     try {
       await (item.kind === 'queue'
-        ? replaceQueue(client, item, {signal, note: job.write})
+        ? replaceQueue(client, item, {signal, saveJournal: run.saveJournal})
         : replaceExchange(client, item))
-      open--
-      done(item)
+      remainingCount--
+      onItemDone(item)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
-      if (error instanceof Unfinished || error instanceof Overtaken) unfinished = error
-      done(item, error)
+      if (error instanceof IncompleteReplacementError || error instanceof LeaseLostError) fatalError = error
+      onItemDone(item, error)
     }
   }
-  for (const exchange of exchanges) if (goesOn()) await replace(exchange)
-  await inParallel(left, replace, goesOn)
-  if (unfinished !== undefined) throw unfinished
-  const {vhost, defaultType} = job.notes
-  // With another default, clients that name no type could not declare the new queues.
-  if (open === 0 && defaultType !== undefined) await vhosts.update(client, vhost, {default_queue_type: defaultType})
-  await letBack(client, job.notes)
-  return open === 0
+  for (const exchange of exchangeItems) if (shouldContinue()) await replace(exchange)
+  await inParallel(queueItems, replace, shouldContinue)
+  if (fatalError !== undefined) throw fatalError
+  const {vhost, defaultType} = run.journal
+  // With a different default, clients that omit the queue type could not declare the new queues.
+  if (remainingCount === 0 && defaultType !== undefined)
+    await vhosts.update(client, vhost, {default_queue_type: defaultType})
+  await unblockClients(client, run.journal)
+  return remainingCount === 0
 }

@@ -2,99 +2,109 @@ import {setTimeout} from 'node:timers/promises'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import {countOf, describeMessages} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
-import type {SeenQueue} from '../../client/api/recent.js'
+import type {QueueSnapshot} from '../../client/api/recent.js'
 import * as session from '../../client/api/session.js'
 import {keyOf, listIfVisible, type Snapshot} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import {listed} from '../../lib/text.js'
-import {type Finding, findAll, inVhost, type Rule} from '../diagnostics/finding.js'
-import {isOwn, isTemporary} from '../messages/move/temporary.js'
-import {holderOf} from './item.js'
-import {listRuns, type Notes} from './journal.js'
+import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
+import {isRmqctlObject, isTemporary} from '../messages/move/temporary.js'
+import {temporaryObjectName} from './item.js'
+import {type Journal, listJournals} from './journal.js'
 
-const interrupted: Rule<readonly Notes[]> = {
+const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
   name: 'interrupted-replacement',
   level: 'stuck',
-  find: (all) =>
-    all.map(({vhost, items, keptOut}) => {
+  find: (journals) =>
+    journals.map(({vhost, items, keptOut}) => {
       const names = items.map(({name}) => JSON.stringify(name))
       const users = keptOut.map(({user}) => user)
-      const barred = users.length > 0 ? `, and ${listed(users, 3)} cannot connect` : ''
+      const blockedClause = users.length > 0 ? `, and ${listed(users, 3)} cannot connect` : ''
       return {
-        objects: [inVhost(vhost)],
-        message: `is half changed, since apply or convert_queues was interrupted while it replaced ${listed(names, 3)}. Until you run that command again, messages may wait in temporary queues${barred}`,
+        objects: [vhostSubject(vhost)],
+        message: `is half changed, since apply or convert_queues was interrupted while it replaced ${listed(names, 3)}. Until you run that command again, messages may wait in temporary queues${blockedClause}`,
       }
     }),
 }
 
-/** A queue that was replaced, and the temporary one that still has some of its messages. */
-interface Rest {
-  queue: SeenQueue
-  holder: SeenQueue
+/** A replaced queue and the temporary queue that still holds some of its messages. */
+interface LeftoverMessages {
+  queue: QueueSnapshot
+  tempQueue: QueueSnapshot
 }
 
-const leftBehind: Rule<readonly Rest[]> = {
+const leftoverMessagesRule: DiagnosticRule<readonly LeftoverMessages[]> = {
   name: 'messages-left-behind',
   level: 'stuck',
-  find: (all) =>
-    all.map(({queue: {vhost, name}, holder}) => ({
+  find: (leftovers) =>
+    leftovers.map(({queue: {vhost, name}, tempQueue}) => ({
       objects: [{kind: 'queue', vhost, name}],
-      message: `was full when it was replaced, so "${holder.name}" still holds ${describeMessages(countOf(holder))} for it`,
-      command: ['move_messages', '-p', vhost, '--', holder.name, name],
+      message: `was full when it was replaced, so "${tempQueue.name}" still holds ${describeMessages(countOf(tempQueue))} for it`,
+      command: ['move_messages', '-p', vhost, '--', tempQueue.name, name],
     })),
 }
 
-const halfDeleted: Rule<readonly deletionMarks.Mark[]> = {
+const interruptedDeletionRule: DiagnosticRule<readonly deletionMarks.DeletionMark[]> = {
   name: 'interrupted-deletion',
   level: 'stuck',
-  find: (all) =>
-    all.map(({vhost, name}) => ({
+  find: (marks) =>
+    marks.map(({vhost, name}) => ({
       objects: [{kind: 'exchange', vhost, name}],
       message: 'cannot be created again, since its deletion was interrupted: the broker ignores declarations of it',
-      command: deletionMarks.clearingWords({vhost, name}),
+      command: deletionMarks.toClearCommandArgs({vhost, name}),
     })),
 }
 
 /**
- * Finds runs and deletions that were cut off and that nobody is finishing, for `doctor`.
- * @param vhost undefined for all
+ * Returns `doctor` findings for interrupted replacements that no run is finishing, messages left in temporary queues,
+ * and interrupted exchange deletions.
+ *
+ * @param vhost the virtual host to check; `undefined` for all
  */
-export async function findInterrupted(client: HttpClient, now: Snapshot, vhost?: string): Promise<Finding[]> {
-  const dead: Notes[] = []
-  const runs = await listRuns(client)
-  for (const {name, notes} of runs)
-    if ((vhost ?? notes.vhost) === notes.vhost && !(await mayLive(client, notes.vhost, name))) dead.push(notes)
+export async function findInterrupted(client: HttpClient, snapshot: Snapshot, vhost?: string): Promise<Finding[]> {
+  const abandonedJournals: Journal[] = []
+  const storedJournals = await listJournals(client)
+  for (const {name, journal} of storedJournals)
+    if ((vhost ?? journal.vhost) === journal.vhost && !(await mayBeActive(client, journal.vhost, name)))
+      abandonedJournals.push(journal)
   return [
-    ...findAll([interrupted], dead),
-    ...findAll([leftBehind], runs.length === 0 ? await listRests(client, now) : []),
-    ...findAll([halfDeleted], await listLastingMarks(client, vhost)),
+    ...runRules([interruptedReplacementRule], abandonedJournals),
+    ...runRules(
+      [leftoverMessagesRule],
+      storedJournals.length === 0 ? await listLeftoverMessages(client, snapshot) : [],
+    ),
+    ...runRules([interruptedDeletionRule], await listStaleDeletionMarks(client, vhost)),
   ]
 }
 
-/** Only administrators surely know that no run is at work. One may also have ended since the snapshot. */
-async function listRests(client: HttpClient, now: Snapshot): Promise<Rest[]> {
-  const rests: Rest[] = []
-  for (const holder of now.queues.filter(({name, messages}) => messages && isTemporary(name))) {
-    const queue = now.queues.find(
-      ({vhost, name}) => vhost === holder.vhost && holderOf({kind: 'queue', name}) === holder.name,
+/** Only an administrator can be sure that no run is active. A run may also have ended since the snapshot was taken. */
+async function listLeftoverMessages(client: HttpClient, snapshot: Snapshot): Promise<LeftoverMessages[]> {
+  const leftovers: LeftoverMessages[] = []
+  for (const tempQueue of snapshot.queues.filter(({name, messages}) => messages && isTemporary(name))) {
+    const queue = snapshot.queues.find(
+      ({vhost, name}) => vhost === tempQueue.vhost && temporaryObjectName({kind: 'queue', name}) === tempQueue.name,
     )
-    if (queue && (await queues.exists(client, holder.vhost, holder.name))) rests.push({queue, holder})
+    if (queue && (await queues.exists(client, tempQueue.vhost, tempQueue.name))) leftovers.push({queue, tempQueue})
   }
-  return rests.length > 0 && session.isAdministrator(await session.whoami(client)) ? rests : []
+  return leftovers.length > 0 && session.isAdministrator(await session.whoami(client)) ? leftovers : []
 }
 
-/** Looks twice, since each deletion has a mark for a moment. rmqctl itself clears those of its own exchanges. */
-async function listLastingMarks(client: HttpClient, vhost?: string): Promise<deletionMarks.Mark[]> {
-  const all = await listIfVisible('parameters', deletionMarks.list(client), [])
-  const first = all.filter((mark) => (vhost ?? mark.vhost) === mark.vhost && !isOwn(mark.name)).map(keyOf)
-  if (first.length === 0) return []
+/**
+ * Polls twice, because every deletion has a mark briefly. rmqctl itself clears the marks of its temporary exchanges.
+ */
+async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promise<deletionMarks.DeletionMark[]> {
+  const marks = await listIfVisible('parameters', deletionMarks.list(client), [])
+  const initialKeys = marks
+    .filter((mark) => (vhost ?? mark.vhost) === mark.vhost && !isRmqctlObject(mark.name))
+    .map(keyOf)
+  if (initialKeys.length === 0) return []
   await setTimeout(1000)
-  return (await deletionMarks.list(client)).filter((mark) => first.includes(keyOf(mark)))
+  return (await deletionMarks.list(client)).filter((mark) => initialKeys.includes(keyOf(mark)))
 }
 
-/** The lease of a run may be hidden from the user. */
-const mayLive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
+/** The user may lack access to the lease of a run. */
+const mayBeActive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
   queues.exists(client, vhost, name).catch((error) => {
     if (error instanceof ToolError && error.exit === 'noPermission') return true
     throw error

@@ -1,43 +1,52 @@
 import {createHash} from 'node:crypto'
-import type {Identity} from '../../client/api/bindings.js'
+import type {BindingIdentity} from '../../client/api/bindings.js'
 
 import type {JsonObject} from '../../lib/json.js'
 
-/** What a queue or an exchange is like, as RabbitMQ's definitions have it. The type of a queue is an argument. */
-export type Definition = {
+/**
+ * The properties of a queue or an exchange in RabbitMQ's definitions format. The type of a queue is one of its
+ * arguments.
+ */
+export type ResourceDefinition = {
   durable: boolean
   auto_delete: boolean
   arguments: JsonObject
-  /** Only of an exchange. */
+  /** Only for exchanges. */
   type?: string
   internal?: boolean
 }
 
-/** A queue or an exchange to be replaced, because the broker cannot change it in place. */
-export interface Item {
+/**
+ * A queue or an exchange that must be replaced because the broker cannot change it in place. Items are stored in the
+ * journal, so the field names are a persistent format.
+ */
+export interface ReplacementItem {
   kind: 'queue' | 'exchange'
   vhost: string
   name: string
-  from: Definition
-  to: Definition
-  /** Whether the new queue may drop messages that the old one kept. */
+  from: ResourceDefinition
+  to: ResourceDefinition
+  /** Whether the new queue may drop messages that the old one retained. */
   allowsLoss?: boolean
-  /** Whether the queue is deleted with its messages if it is still unavailable. The plan has said so, and the user has allowed it. */
+  /**
+   * Whether to delete the queue with its messages if it is still unavailable. Set only if the plan showed this and the
+   * user allowed it.
+   */
   discardsIfUnavailable?: boolean
-  /** The bindings of a queue that was discarded, until the new one has them. */
-  bindings?: Identity[]
-  /** The last request that may have been cut off. rmqctl has put no messages into its queue since. */
-  pending?: Pending
+  /** The bindings of a discarded queue, kept until the new queue has them. */
+  bindings?: BindingIdentity[]
+  /** The last request that may have been interrupted. rmqctl has not moved any messages into its queue since. */
+  pending?: PendingRequest
 }
 
-export interface Pending {
+export interface PendingRequest {
   action: 'create' | 'delete'
   queue: string
 }
 
 /**
- * The name of the object that holds what belongs to an item while it is away: messages, bindings, permissions. It follows
- * from the item, so that another run finds it.
+ * Returns the name of the temporary queue or exchange that holds an item's messages, bindings and permissions during
+ * the replacement. The name is deterministic, so that a later run can find it.
  */
-export const holderOf = ({kind, name}: Pick<Item, 'kind' | 'name'>): string =>
+export const temporaryObjectName = ({kind, name}: Pick<ReplacementItem, 'kind' | 'name'>): string =>
   `rmqctl-${kind}-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`

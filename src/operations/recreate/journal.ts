@@ -7,162 +7,193 @@ import {byBytes} from '../../lib/byte_order.js'
 import {HttpError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
 import type {Io} from '../../output/io.js'
-import {temporaryName} from '../messages/move/temporary.js'
-import type {Item} from './item.js'
-import {Lease, waitForEnd} from './lease.js'
+import {generateTemporaryName} from '../messages/move/temporary.js'
+import type {ReplacementItem} from './item.js'
+import {Lease, waitForLeaseRelease} from './lease.js'
 
-/** What another run needs to finish this one. It stands in the broker, as a global parameter, before the first change. */
-export interface Notes {
-  /** The virtual host of the items, in which the run shows that it lives. */
+/**
+ * The state that another run needs to finish this one. It is stored on the broker as a global parameter before the
+ * first change, so the field names are a persistent format.
+ */
+export interface Journal {
+  /** The virtual host of the items, which also contains the run's lease. */
   vhost: string
-  items: Item[]
-  /** Shovels that are stopped meanwhile. They would declare a missing queue again, in their own way. */
+  items: ReplacementItem[]
+  /**
+   * The shovels that are stopped during the run. They would otherwise redeclare a missing queue with their own
+   * settings.
+   */
   shovels: parameters.Parameter[]
-  /** Users who may not connect meanwhile, with the limit of their connections that they had before; `null` for none. */
+  /** The users who are blocked during the run, each with the previous connection limit (`null` for none). */
   keptOut: {user: string; limit?: Json}[]
-  /** The default queue type that the virtual host gets when all queues are replaced, before users come back. */
+  /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
   defaultType?: string | undefined
-  /** The run that has written the notes last. Each run writes them before it changes anything else. */
+  /** The lease owner that last wrote the journal. Every run writes the journal before it changes anything else. */
   owner?: number
 }
 
-/** A run as the broker knows it. Its notes and its lease have the same name. */
-interface Run {
+/** A journal and the name of its global parameter, which is also the name of the run's lease. */
+interface StoredJournal {
   name: string
-  notes: Notes
+  journal: Journal
 }
 
 const purpose = 'replacing'
-const jobPrefix = `rmqctl-${purpose}-`
+const journalPrefix = `rmqctl-${purpose}-`
 
-/** The notes of one run, which others can finish once its lease has ended. */
-export class Job {
-  /** The client for all work of the run. Its changes fail with Overtaken once another run has taken over. */
+/** A journaled run that replaces queues and exchanges. Another run can finish it once its lease has expired. */
+export class ReplacementRun {
+  /** The client for all requests of the run. Its writes fail with LeaseLostError once another run has taken over. */
   readonly client: HttpClient
-  #written: Promise<unknown> = Promise.resolve()
-  #isWriteWaiting = false
+  #lastWrite: Promise<unknown> = Promise.resolve()
+  #isWriteQueued = false
 
   private constructor(
     client: HttpClient,
     private readonly name: string,
     private readonly lease: Lease,
-    readonly notes: Notes,
+    readonly journal: Journal,
   ) {
-    this.client = client.guardedBy(lease.expectHeld)
+    this.client = client.guardedBy(lease.assertHeld)
   }
 
   /**
-   * Begins a run, once nobody else replaces anything.
-   * @param finish called before, for each run that was killed
-   * @throws ToolError (75) if another run goes on for long
+   * Starts a run as soon as no other run is active.
+   *
+   * @param recover called first, for each interrupted run
+   * @throws ToolError (75) if another run is still active after a timeout
    */
-  static async start(client: HttpClient, io: Io, notes: Notes, finish: (left: Job) => Promise<unknown>): Promise<Job> {
-    await Job.finishLeft(client, io, finish)
-    const name = temporaryName(purpose)
-    const job = new Job(client, name, await takeLease(client, notes.vhost, name), notes)
-    if (await job.#isAlone()) return job
-    await job.whileOpen(async () => {})
+  static async start(
+    client: HttpClient,
+    io: Io,
+    journal: Journal,
+    recover: (interruptedRun: ReplacementRun) => Promise<unknown>,
+  ): Promise<ReplacementRun> {
+    await ReplacementRun.recoverInterrupted(client, io, recover)
+    const name = generateTemporaryName(purpose)
+    const run = new ReplacementRun(client, name, await acquireLease(client, journal.vhost, name), journal)
+    if (await run.#isOnlyRun()) return run
+    await run.execute(async () => {})
     await setTimeout(1000 * Math.random())
-    return Job.start(client, io, notes, finish)
+    return ReplacementRun.start(client, io, journal, recover)
   }
 
-  /** Of two runs that begin at the same time, at least one sees the other, and has to try again later. */
-  async #isAlone(): Promise<boolean> {
+  /** If two runs start at the same time, at least one of them sees the other and must retry. */
+  async #isOnlyRun(): Promise<boolean> {
     try {
-      await this.write()
-      return (await listRuns(this.client)).every(({name}) => name === this.name)
+      await this.saveJournal()
+      return (await listJournals(this.client)).every(({name}) => name === this.name)
     } catch (error) {
-      await this.lease.end()
+      await this.lease.release()
       throw error
     }
   }
 
   /**
-   * Calls a function for each run that was killed, once it is sure that the run is dead.
-   * @returns whether there were any
+   * Calls `recover` for each interrupted run, after its lease has expired.
+   *
+   * @returns whether any journal was found
+   * @throws ToolError (75) if a run is still active after a timeout
    */
-  static async finishLeft(client: HttpClient, io: Io, finish: (left: Job) => Promise<unknown>): Promise<boolean> {
-    const all = await listRuns(client)
-    for (const run of all) while (!(await Job.#finishOne(client, io, run, finish)));
-    return all.length > 0
-  }
-
-  /** @returns whether nothing is left of the run. Otherwise yet another one is finishing it. */
-  static async #finishOne(
+  static async recoverInterrupted(
     client: HttpClient,
     io: Io,
-    {name, notes}: Run,
-    finish: (left: Job) => Promise<unknown>,
+    recover: (interruptedRun: ReplacementRun) => Promise<unknown>,
   ): Promise<boolean> {
-    const {vhost} = await withoutMissingVhosts(client, notes)
-    await waitForEnd(client, io, {vhost, name})
-    const lease = await takeLease(client, vhost, name).catch((error) => {
+    const storedJournals = await listJournals(client)
+    for (const storedJournal of storedJournals)
+      while (!(await ReplacementRun.#recoverOne(client, io, storedJournal, recover)));
+    return storedJournals.length > 0
+  }
+
+  /** @returns true if the run is finished, false if another process is recovering it */
+  static async #recoverOne(
+    client: HttpClient,
+    io: Io,
+    {name, journal}: StoredJournal,
+    recover: (interruptedRun: ReplacementRun) => Promise<unknown>,
+  ): Promise<boolean> {
+    const {vhost} = await withoutMissingVhosts(client, journal)
+    await waitForLeaseRelease(client, io, {vhost, name})
+    const lease = await acquireLease(client, vhost, name).catch((error) => {
       if (HttpError.is(error, 400)) return undefined
       throw error
     })
     if (!lease) return false
     try {
-      // The run may have gone on in the meantime, and ended as it should.
-      const last = await findNotes(client, name)
-      if (!last) return true
-      const job = new Job(client, name, lease, await withoutMissingVhosts(client, last))
-      await job.whileOpen(() => finish(job))
+      // The run may have resumed in the meantime and completed normally.
+      const latestJournal = await findJournal(client, name)
+      if (!latestJournal) return true
+      const run = new ReplacementRun(client, name, lease, await withoutMissingVhosts(client, latestJournal))
+      await run.execute(() => recover(run))
       return true
     } finally {
-      await lease.end()
+      await lease.release()
     }
   }
 
-  /** Writes the notes, one version after the other. All who ask during one request share the next. */
-  write = async (): Promise<void> => {
-    this.notes.owner = this.lease.owner
+  /** Writes the journal. Writes are serialized, and all calls made during one request share the next request. */
+  saveJournal = async (): Promise<void> => {
+    this.journal.owner = this.lease.owner
     const write = () => {
-      this.#isWriteWaiting = false
-      return parameters.setGlobal(this.client, {name: this.name, value: this.notes as unknown as Json})
+      this.#isWriteQueued = false
+      return parameters.setGlobal(this.client, {name: this.name, value: this.journal as unknown as Json})
     }
-    if (!this.#isWriteWaiting) this.#written = this.#written.then(write, write)
-    this.#isWriteWaiting = true
-    await this.#written
+    if (!this.#isWriteQueued) this.#lastWrite = this.#lastWrite.then(write, write)
+    this.#isWriteQueued = true
+    await this.#lastWrite
   }
 
-  /** Does the work, and removes the notes if it is done. Otherwise the next run goes on. */
-  async whileOpen<T>(work: () => Promise<T>): Promise<T> {
+  /**
+   * Runs `work` and deletes the journal if it succeeds; otherwise the journal remains for the next run. Always releases
+   * the lease.
+   */
+  async execute<T>(work: () => Promise<T>): Promise<T> {
     try {
       const result = await work()
       await parameters.clearGlobal(this.client, this.name)
       return result
     } finally {
-      await this.lease.end()
+      await this.lease.release()
     }
   }
 }
 
-const takeLease = (client: HttpClient, vhost: string, name: string): Promise<Lease> =>
-  Lease.take(client, {vhost, name}, async () => (await findNotes(client, name))?.owner)
+const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<Lease> =>
+  Lease.acquire(client, {vhost, name}, async () => (await findJournal(client, name))?.owner)
 
-const findNotes = async (client: HttpClient, name: string) =>
-  (await listRuns(client)).find((each) => each.name === name)?.notes
+const findJournal = async (client: HttpClient, name: string) =>
+  (await listJournals(client)).find((storedJournal) => storedJournal.name === name)?.journal
 
-/** A virtual host that somebody has deleted took everything with it. */
-async function withoutMissingVhosts(client: HttpClient, notes: Notes): Promise<Notes> {
-  const names = (await vhosts.list(client, ['name'])).map(({name}) => name)
-  const {vhost, shovels, keptOut} = notes
-  if (names.includes(vhost)) return {...notes, shovels: shovels.filter((each) => names.includes(each.vhost))}
-  return {vhost: names[0] ?? vhost, items: [], shovels: shovels.filter((each) => names.includes(each.vhost)), keptOut}
+/** Drops the items and shovels of virtual hosts that have been deleted. */
+async function withoutMissingVhosts(client: HttpClient, journal: Journal): Promise<Journal> {
+  const vhostNames = (await vhosts.list(client, ['name'])).map(({name}) => name)
+  const {vhost, shovels, keptOut} = journal
+  if (vhostNames.includes(vhost))
+    return {...journal, shovels: shovels.filter((shovel) => vhostNames.includes(shovel.vhost))}
+  return {
+    vhost: vhostNames[0] ?? vhost,
+    items: [],
+    shovels: shovels.filter((shovel) => vhostNames.includes(shovel.vhost)),
+    keptOut,
+  }
 }
 
-/** Lists the runs that are at work or were killed. Users who may not see notes get none, and cannot write any either. */
-export async function listRuns(client: HttpClient): Promise<Run[]> {
-  const all = await parameters.listGlobal(client).catch((error) => {
+/**
+ * Lists the journals of active and interrupted runs, sorted by name. Returns an empty array for users who may not read
+ * global parameters; they cannot write a journal either.
+ */
+export async function listJournals(client: HttpClient): Promise<StoredJournal[]> {
+  const globalParameters = await parameters.listGlobal(client).catch((error) => {
     if (HttpError.is(error, 401, 403)) return []
     throw error
   })
-  return all
-    .filter(({name}) => name.startsWith(jobPrefix))
-    .sort((one, other) => byBytes(one.name, other.name))
-    .map(({name, value}) => ({name, notes: value as unknown as Notes}))
+  return globalParameters
+    .filter(({name}) => name.startsWith(journalPrefix))
+    .sort((a, b) => byBytes(a.name, b.name))
+    .map(({name, value}) => ({name, journal: value as unknown as Journal}))
 }
 
-/** What is left of runs that were killed, or of those that are still at work. */
-export const listLeft = async (client: HttpClient): Promise<Item[]> =>
-  (await listRuns(client)).flatMap(({notes}) => notes.items)
+/** Lists the items of all active and interrupted runs. */
+export const listUnfinishedItems = async (client: HttpClient): Promise<ReplacementItem[]> =>
+  (await listJournals(client)).flatMap(({journal}) => journal.items)

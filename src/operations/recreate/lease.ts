@@ -5,20 +5,26 @@ import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {Io} from '../../output/io.js'
-import type {Place} from '../messages/move/counts.js'
-import {Overtaken} from './rollback.js'
+import type {ResourceRef} from '../messages/move/counts.js'
+import {LeaseLostError} from './rollback.js'
 
-/** How long a run is believed to live after it last said so, in milliseconds. */
-const leaseMs = 5000
+/** How long a lease remains valid after its last renewal. */
+const leaseTtlMs = 5000
 
-/** Finds the run that has done the work last; nothing if the work is finished. */
+/** Returns the owner that last wrote the journal, or `undefined` if the run is finished. */
 type FindOwner = () => Promise<number | undefined>
 
-/** Shows that a run lives, and keeps others out: a queue that the run renews, and that the broker deletes soon after it has ended. */
+/**
+ * A lock that shows that a run is alive and excludes other runs. It is a queue with a TTL (`x-expires`), which the run
+ * redeclares periodically and the broker deletes soon after the run has died.
+ */
 export class Lease {
-  /** Tells runs apart. It is the limit of the queue, so the broker refuses to declare the queue for another run. */
+  /**
+   * Identifies the run. It is stored as the queue's `x-max-length`, so the broker rejects a declaration by any other
+   * run.
+   */
   readonly owner = randomInt(1, 2 ** 31)
-  /** When the last request was sent that has renewed the lease. Its answer may have been read much later. */
+  /** When the last successful renewal request was sent. Its response may have been read much later. */
   #renewedAt = Date.now()
   #isLost = false
   #renewal: Promise<void> | undefined
@@ -26,42 +32,43 @@ export class Lease {
 
   private constructor(
     private readonly client: HttpClient,
-    private readonly place: Place,
+    private readonly queue: ResourceRef,
     private readonly findOwner: FindOwner,
   ) {}
 
-  /** @throws HttpError (400) if another run has it */
-  static async take(client: HttpClient, place: Place, findOwner: FindOwner): Promise<Lease> {
-    const lease = new Lease(client, place, findOwner)
+  /** @throws HttpError (400) if another run holds the lease */
+  static async acquire(client: HttpClient, queue: ResourceRef, findOwner: FindOwner): Promise<Lease> {
+    const lease = new Lease(client, queue, findOwner)
     await lease.#declare()
-    lease.#timer = setInterval(() => void lease.#renew().catch(() => {}), leaseMs / 4)
+    lease.#timer = setInterval(() => void lease.#renew().catch(() => {}), leaseTtlMs / 4)
     return lease
   }
 
   /**
-   * Asks the broker if the last renewal is too long ago: the program may have been suspended, or the broker slow.
-   * @throws Overtaken if another run has gone on with the work meanwhile
+   * Renews the lease if it may have expired, because the process was suspended or the broker was slow.
+   *
+   * @throws LeaseLostError (3) if another run has taken over
    */
-  expectHeld = async (): Promise<void> => {
-    while (!this.#isLost && Date.now() - this.#renewedAt > leaseMs) await this.#renew()
-    if (this.#isLost) throw new Overtaken()
+  assertHeld = async (): Promise<void> => {
+    while (!this.#isLost && Date.now() - this.#renewedAt > leaseTtlMs) await this.#renew()
+    if (this.#isLost) throw new LeaseLostError()
   }
 
-  /** Joins the renewal that is under way, if there is one. */
+  /** Joins the renewal in flight, if there is one. */
   #renew(): Promise<void> {
-    this.#renewal ??= this.#declareAgain().finally(() => {
+    this.#renewal ??= this.#redeclare().finally(() => {
       this.#renewal = undefined
     })
     return this.#renewal
   }
 
-  async #declareAgain(): Promise<void> {
+  async #redeclare(): Promise<void> {
     if (this.#isLost) return
     const sentAt = Date.now()
     try {
       await this.#declare()
-      const mayHaveEnded = Date.now() - this.#renewedAt > leaseMs
-      this.#isLost = mayHaveEnded && (await this.findOwner()) !== this.owner
+      const mayHaveExpired = Date.now() - this.#renewedAt > leaseTtlMs
+      this.#isLost = mayHaveExpired && (await this.findOwner()) !== this.owner
       this.#renewedAt = sentAt
     } catch (error) {
       if (!HttpError.is(error, 400)) throw error
@@ -70,33 +77,37 @@ export class Lease {
   }
 
   #declare = (): Promise<number> =>
-    queues.declare(this.client, this.place.vhost, this.place.name, {
+    queues.declare(this.client, this.queue.vhost, this.queue.name, {
       durable: true,
       auto_delete: false,
-      arguments: {'x-queue-type': 'classic', 'x-expires': leaseMs, 'x-max-length': this.owner},
+      arguments: {'x-queue-type': 'classic', 'x-expires': leaseTtlMs, 'x-max-length': this.owner},
     })
 
-  /** Safe to call twice: the second call would end the lease of somebody else. */
-  async end(): Promise<void> {
+  /** Idempotent: a second call does nothing, because it could delete another run's lease. */
+  async release(): Promise<void> {
     if (!this.#timer) return
     clearInterval(this.#timer)
     this.#timer = undefined
     try {
       await this.#renewal
-      await this.expectHeld()
-      await queues.remove(this.client, this.place.vhost, this.place.name, [])
+      await this.assertHeld()
+      await queues.remove(this.client, this.queue.vhost, this.queue.name, [])
     } catch {
-      // The queue belongs to another run, or the broker deletes it soon.
+      // The queue belongs to another run, or it will expire soon.
     }
   }
 }
 
-/** Waits until nobody has a lease. @throws ToolError (75) if that takes long */
-export async function waitForEnd(client: HttpClient, io: Io, {vhost, name}: Place): Promise<void> {
-  const end = Date.now() + 1.5 * leaseMs
+/**
+ * Waits until a lease is released or has expired.
+ *
+ * @throws ToolError (75) if it is still held after 1.5 times the lease TTL
+ */
+export async function waitForLeaseRelease(client: HttpClient, io: Io, {vhost, name}: ResourceRef): Promise<void> {
+  const deadline = Date.now() + 1.5 * leaseTtlMs
   await io.withProgress({kind: 'work', describe: () => 'Waiting for another rmqctl that replaces queues'}, async () => {
     while (await queues.exists(client, vhost, name)) {
-      if (Date.now() > end)
+      if (Date.now() > deadline)
         throw new ToolError('another rmqctl is replacing queues or exchanges: wait until it has finished.', 'temporary')
       await setTimeout(500)
     }

@@ -1,5 +1,5 @@
 import {setTimeout} from 'node:timers/promises'
-import {ifThere} from '../../client/api/broker_errors.js'
+import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as messages from '../../client/api/messages.js'
 import {hasStatistics} from '../../client/api/new_queues.js'
 import {QueueUnavailable} from '../../client/api/queue_counts.js'
@@ -7,65 +7,71 @@ import * as queues from '../../client/api/queues.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, TimedOut, ToolError} from '../../lib/errors.js'
-import type {Place} from '../messages/move/counts.js'
-import type {Pending} from './item.js'
+import type {ResourceRef} from '../messages/move/counts.js'
+import type {PendingRequest} from './item.js'
 
-/** A queue that works answers sooner, and has reported to the statistics. In seconds. */
-const patience = 10
+/** In seconds. A working queue responds, and has emitted statistics, within this time. */
+const probeTimeout = 10
 
 /**
- * Deletes what a killed program has left of a quorum queue. If it waited for the answer to a declaration or a deletion, the
- * broker has stopped in the middle: the queue is listed, but takes no messages and never answers (3.10.8 to 4.3.6).
+ * Deletes a quorum queue that a killed process left half declared or half deleted. If the process was waiting for the
+ * response, the broker abandons the operation: the queue is listed, but accepts no messages and never responds (3.10.8
+ * to 4.3.6). Does nothing if the queue works, does not exist or is of another type.
  *
- * @throws ToolError (69) if the queue does not answer, and may have messages
+ * @throws ToolError (69) if the queue does not respond and may contain messages, or if one of its members is down
  */
-export async function removeRemains(client: HttpClient, vhost: string, {action, queue: name}: Pending): Promise<void> {
-  const find = () => ifThere(queues.get(client, vhost, name, ['type', 'members', 'open_files']))
-  // The numbers of messages tell nothing: they may be those of an earlier queue with this name.
-  const hasReported = async () => (await find())?.open_files !== undefined
+export async function removeOrphanedQueue(
+  client: HttpClient,
+  vhost: string,
+  {action, queue: name}: PendingRequest,
+): Promise<void> {
+  const find = () => ignoreNotFound(queues.get(client, vhost, name, ['type', 'members', 'open_files']))
+  // Message counts prove nothing: they may belong to an earlier queue of the same name.
+  const hasReportedStats = async () => (await find())?.open_files !== undefined
   const queue = await find()
   if (queue?.type !== 'quorum') return
-  const sign = await ask(client, {vhost, name})
-  if (sign === 'works') return
-  // Clients may have filled the queue since, and it can be silent because the broker is busy.
-  const isEmpty = (sign === 'dead' && action === 'delete') || ((await hasStatistics(client)) && !(await hasReported()))
+  const probeResult = await probeQueue(client, {vhost, name})
+  if (probeResult === 'works') return
+  // Clients may have published to the queue since, and it may be unresponsive only because the broker is busy.
+  const isEmpty =
+    (probeResult === 'dead' && action === 'delete') || ((await hasStatistics(client)) && !(await hasReportedStats()))
   if (!isEmpty)
     throw new ToolError(
       `the queue '${name}' does not answer: if that lasts and it has no messages, delete it.`,
       'unavailable',
     )
-  await assertMembersRun(client, {vhost, name}, queue.members)
-  await ifThere(queues.remove(client, vhost, name, []))
+  await assertMembersRunning(client, {vhost, name}, queue.members)
+  await ignoreNotFound(queues.remove(client, vhost, name, []))
 }
 
-/** A queue that has lost quorum is silent too, and has no statistics either. It may hold messages. */
-async function assertMembersRun(
+/** A queue that has lost quorum is also unresponsive and has no statistics, but it may contain messages. */
+async function assertMembersRunning(
   client: HttpClient,
-  {vhost, name}: Place,
+  {vhost, name}: ResourceRef,
   members: readonly string[] = [],
 ): Promise<void> {
   const states = (await vhosts.list(client, ['name', 'cluster_state'])).find(
-    (each) => each.name === vhost,
+    (liveVhost) => liveVhost.name === vhost,
   )?.cluster_state
-  const down = members.filter((member) => states?.[member] !== 'running')
-  if (down.length > 0)
-    throw new ToolError(`the queue '${name}' cannot be checked while ${down.join(', ')} is down.`, 'unavailable')
+  const downMembers = members.filter((member) => states?.[member] !== 'running')
+  if (downMembers.length > 0)
+    throw new ToolError(`the queue '${name}' cannot be checked while ${downMembers.join(', ')} is down.`, 'unavailable')
 }
 
-/** Tries to read a queue. If it has messages, that counts as a delivery of the first one. */
-async function ask(client: HttpClient, place: Place): Promise<'works' | 'dead' | 'silent'> {
-  for (const brief = client.within(patience); ; await setTimeout(500))
+/** Tries to get a message from a queue. If there is one, that counts as a delivery of it. */
+async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'works' | 'dead' | 'silent'> {
+  for (const probeClient = client.within(probeTimeout); ; await setTimeout(500))
     try {
-      await messages.get(brief, place, {count: 1, fate: 'keep', truncate: 1})
+      await messages.get(probeClient, queue, {count: 1, ackMode: 'keep', truncate: 1})
       return 'works'
     } catch (error) {
       if (error instanceof TimedOut || error instanceof QueueUnavailable) return 'silent'
       if (/noproc/.test(String(error))) return 'dead'
-      // The broker has internal errors while the process of a queue ends.
+      // The broker returns internal errors while the queue process is terminating.
       if (HttpError.is(error, 500) || /: 541 /.test(String(error))) continue
-      // A queue with a single active consumer refuses, for example.
+      // For example, a queue with single active consumer rejects the get.
       if (error instanceof ToolError && HttpError.is(error.cause, 400)) return 'works'
-      if (await queues.exists(client, place.vhost, place.name)) throw error
+      if (await queues.exists(client, queue.vhost, queue.name)) throw error
       return 'dead'
     }
 }

@@ -1,6 +1,6 @@
 import {setTimeout} from 'node:timers/promises'
 import * as bindings from '../../client/api/bindings.js'
-import {AmqpError, ifThere, QueueNotFound} from '../../client/api/broker_errors.js'
+import {AmqpError, ignoreNotFound, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as consumers from '../../client/api/consumers.js'
 import * as messages from '../../client/api/messages.js'
 import * as policies from '../../client/api/policies.js'
@@ -12,189 +12,236 @@ import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
 import {canonical} from '../../lib/json.js'
 import {shellWord} from '../../lib/shell_quote.js'
-import {findKeepers, type Keeper, noLoad, whyDropped} from '../messages/move/capacity.js'
-import {count, countBytes, countNow, type Place} from '../messages/move/counts.js'
-import {Route, through} from '../messages/move/route.js'
-import {movePortion} from '../messages/move/shovel.js'
-import {bindingsFor, passBindings} from './bindings.js'
-import {endMoves} from './block_clients.js'
-import {type Definition, holderOf, type Item} from './item.js'
-import {removeRemains} from './orphaned_queue.js'
-import {replaceOrUndo, Surplus} from './rollback.js'
-import {prepareHolder} from './temporary_queue.js'
+import {emptyVolume, fetchQueueLimits, findDropReason, type QueueLimits} from '../messages/move/capacity.js'
+import {fetchDepth, fetchFreshDepth, fetchMessageBytes, type ResourceRef} from '../messages/move/counts.js'
+import {TemporaryRoute, withRouteCleanup} from '../messages/move/route.js'
+import {moveChunk} from '../messages/move/shovel.js'
+import {listBindingCopies, moveBindings} from './bindings.js'
+import {finishPendingMoves} from './block_clients.js'
+import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
+import {removeOrphanedQueue} from './orphaned_queue.js'
+import {LeftoverMessagesError, replaceOrRollBack} from './rollback.js'
+import {prepareTemporaryQueue} from './temporary_queue.js'
 
-/** What the steps share. */
-interface Work {
+/** The state that the steps of one queue replacement share. */
+interface QueueReplacement {
   client: HttpClient
-  item: Item
-  /** The queue that holds messages and bindings. */
-  holder: Place
+  item: ReplacementItem
+  /** The temporary queue that holds the messages and bindings. */
+  tempQueue: ResourceRef
   /** Ends the wait for a broker that does not respond. */
   signal: AbortSignal | undefined
-  /** Writes down what has changed in the item. */
-  note: () => Promise<unknown>
+  /** Persists the changes made to `item`. */
+  saveJournal: () => Promise<unknown>
 }
 
-/** How long to wait for clients to give back what they hold. */
-const patienceMs = 10_000
+/** How long to wait for clients to return their unacknowledged messages. */
+const drainTimeoutMs = 10_000
 
-/** A quorum queue that is younger than a second may lose everything if the broker is killed (3.10.8 to 4.3.6). */
-const youngMs = 1300
+/** A quorum queue that is less than a second old may lose everything if the broker is killed (3.10.8 to 4.3.6). */
+const newQueueDelayMs = 1300
 
 /**
- * Replaces a queue, with its messages and bindings. Another queue, the holder, keeps them while the queue is away. Each step
- * can be repeated: if the program or the broker ends in the middle, another call goes on from there.
+ * Replaces a queue and preserves its messages and bindings, which a temporary queue holds in the meantime. Every step
+ * is idempotent: if the process or the broker stops midway, another call resumes from there.
  *
- * @throws ToolError if the queue cannot be taken away, or the broker refuses the new one: then everything is as before;
- * Unfinished if the broker is away
+ * @throws ToolError after a rollback, if the old queue cannot be drained and deleted or the broker rejects the new one
+ * @throws LeftoverMessagesError (3) if the new queue does not accept all messages
+ * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
  */
-export async function replaceQueue(client: HttpClient, item: Item, more: Pick<Work, 'signal' | 'note'>): Promise<void> {
-  const work = {client: client, item, holder: {vhost: item.vhost, name: holderOf(item)}, ...more}
+export async function replaceQueue(
+  client: HttpClient,
+  item: ReplacementItem,
+  options: Pick<QueueReplacement, 'signal' | 'saveJournal'>,
+): Promise<void> {
+  const replacement = {client, item, tempQueue: {vhost: item.vhost, name: temporaryObjectName(item)}, ...options}
   const isReplaced = async () => {
-    const queue = await find(client, item)
-    return queue !== undefined && isLike(queue, item.to)
+    const queue = await findQueue(client, item)
+    return queue !== undefined && matchesDefinition(queue, item.to)
   }
-  await replaceOrUndo(item, {
+  await replaceOrRollBack(item, {
     isReplaced,
-    async undo() {
-      // A shovel that still runs would put messages into the holder after it was found empty.
-      await endMoves(client, [item])
-      await endPending(work)
-      await bringBack(work, item.from)
+    async rollBack() {
+      // A shovel that is still running could move messages into the temporary queue after it was found empty.
+      await finishPendingMoves(client, [item])
+      await recoverPendingRequest(replacement)
+      await recreateAndRestore(replacement, item.from)
     },
     async replace() {
-      await endPending(work)
-      const queue = await find(client, item)
-      if (queue && !isLike(queue, item.to) && !(await discardIfUnavailable(work))) await takeAway(work, queue)
-      if (!item.allowsLoss && !(await isReplaced())) await expectRoom(work)
-      await bringBack(work, item.to)
+      await recoverPendingRequest(replacement)
+      const queue = await findQueue(client, item)
+      if (queue && !matchesDefinition(queue, item.to) && !(await discardIfUnavailable(replacement)))
+        await drainAndDelete(replacement, queue)
+      if (!item.allowsLoss && !(await isReplaced())) await assertCapacity(replacement)
+      await recreateAndRestore(replacement, item.to)
     },
   })
 }
 
-const find = (client: HttpClient, {vhost, name}: Place): Promise<Queue | undefined> =>
+const findQueue = (client: HttpClient, {vhost, name}: ResourceRef): Promise<Queue | undefined> =>
   queues.get(client, vhost, name, ['name', 'type', 'durable', 'auto_delete', 'arguments']).catch((error) => {
     if (error instanceof QueueNotFound) return undefined
     throw error
   })
 
-/** Whether a queue is as wanted. A definition without a type takes any. */
-function isLike(queue: Queue, wanted: Definition): boolean {
-  const {'x-queue-type': type = queue.type, ...own} = wanted.arguments
-  const {'x-queue-type': _, ...present} = queue.arguments
-  const sameFlags = queue.durable === wanted.durable && queue.auto_delete === wanted.auto_delete
-  return sameFlags && queue.type === type && canonical(present) === canonical(own)
+/** A definition without a queue type matches any type. */
+function matchesDefinition(queue: Queue, definition: ResourceDefinition): boolean {
+  const {'x-queue-type': type = queue.type, ...desiredArgs} = definition.arguments
+  const {'x-queue-type': _, ...liveArgs} = queue.arguments
+  const hasSameFlags = queue.durable === definition.durable && queue.auto_delete === definition.auto_delete
+  return hasSameFlags && queue.type === type && canonical(liveArgs) === canonical(desiredArgs)
 }
 
 /**
- * Deletes a queue whose messages cannot be moved, if that is allowed. The journal keeps its bindings.
- * @returns whether it was deleted
+ * Deletes an unavailable queue, whose messages cannot be moved, if that is allowed. The journal keeps its bindings.
+ *
+ * @returns whether the queue was deleted
  */
-async function discardIfUnavailable({client, item, note}: Work): Promise<boolean> {
-  const queue = item.discardsIfUnavailable ? await queues.findCounted(client, item.vhost, item.name) : undefined
+async function discardIfUnavailable({client, item, saveJournal}: QueueReplacement): Promise<boolean> {
+  const queue = item.discardsIfUnavailable ? await queues.findWithCounts(client, item.vhost, item.name) : undefined
   if (!queue || isAvailable(queue) || isElecting(queue)) return false
-  item.bindings = (await bindingsFor(client, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
-  await note()
+  item.bindings = (await listBindingCopies(client, {...item, kind: 'queue'}, item.name)).map(({old}) => old)
+  await saveJournal()
   await queues.remove(client, item.vhost, item.name, [])
   return true
 }
 
-/** Moves everything to the holder, and deletes the queue once it is empty and nobody uses it. */
-async function takeAway(work: Work, queue: Queue): Promise<void> {
-  const {client, item, holder} = work
-  if (!(await find(client, holder)))
-    await create(work, holder.name, await prepareHolder(client, holder, {...queue, vhost: item.vhost}))
-  const route = await Route.toQueue(client, item, holder, `${holder.name}-out`)
-  await through(route, async () => {
-    await pass(work, queue, route)
-    for (let end = Date.now() + patienceMs; ; await setTimeout(250)) {
-      // Somebody may have bound the queue in the meantime.
-      await passBindings(client, {...item, kind: 'queue'}, holder.name)
-      if (await pass(work, queue, route)) end = Date.now() + patienceMs
-      if (await removeUnused(work, queue.type)) return
-      if (Date.now() > end) throw await inUseError(client, item)
+/** Moves the messages and bindings to the temporary queue, and deletes the queue once it is empty and unused. */
+async function drainAndDelete(replacement: QueueReplacement, queue: Queue): Promise<void> {
+  const {client, item, tempQueue} = replacement
+  if (!(await findQueue(client, tempQueue)))
+    await createQueue(
+      replacement,
+      tempQueue.name,
+      await prepareTemporaryQueue(client, tempQueue, {...queue, vhost: item.vhost}),
+    )
+  const route = await TemporaryRoute.toQueue(client, item, tempQueue, `${tempQueue.name}-out`)
+  await withRouteCleanup(route, async () => {
+    await moveMessages(replacement, queue, route)
+    for (let deadline = Date.now() + drainTimeoutMs; ; await setTimeout(250)) {
+      // Bindings may have been added in the meantime.
+      await moveBindings(client, {...item, kind: 'queue'}, tempQueue.name)
+      if (await moveMessages(replacement, queue, route)) deadline = Date.now() + drainTimeoutMs
+      if (await deleteIfUnused(replacement, queue.type)) return
+      if (Date.now() > deadline) throw await createInUseError(client, item)
     }
   })
 }
 
-/** Looks again before the new queue is created: messages may have come since the plan, above all after an interruption. */
-async function expectRoom({client, item, holder}: Work): Promise<void> {
-  const both = [item.from, item.to].map(({arguments: own}) => {
-    return {name: item.name, type: String(own['x-queue-type'] ?? 'classic'), arguments: own}
+/**
+ * Checks the limits again before the new queue is created: messages may have arrived since the plan, especially after
+ * an interruption.
+ */
+async function assertCapacity({client, item, tempQueue}: QueueReplacement): Promise<void> {
+  const oldAndNewQueue = [item.from, item.to].map(({arguments: args}) => {
+    return {name: item.name, type: String(args['x-queue-type'] ?? 'classic'), arguments: args}
   })
-  const [before, after] = (await findKeepers(client, item.vhost, both)) as [Keeper, Keeper]
-  if (after.keeps.listLosingLimits(before.keeps).length === 0 || !(await find(client, holder))) return
-  const messages = await countReady(client, holder)
-  const reason = messages > 0 && (await whyDropped(after, {messages, bytes: () => countBytes(client, holder)}, noLoad))
+  const [before, after] = (await fetchQueueLimits(client, item.vhost, oldAndNewQueue)) as [QueueLimits, QueueLimits]
+  if (after.retention.listDroppingLimits(before.retention).length === 0 || !(await findQueue(client, tempQueue))) return
+  const messages = await countReady(client, tempQueue)
+  const reason =
+    messages > 0 &&
+    (await findDropReason(after, {messages, bytes: () => fetchMessageBytes(client, tempQueue)}, emptyVolume))
   if (reason) throw new ToolError(`the new ${reason}. To replace it all the same, add --allow-data-loss.`, 'differs')
 }
 
-/** Creates the queue if it is missing, and gives it what the holder has. Old messages come first, so that they keep their order. */
-async function bringBack(work: Work, definition: Definition): Promise<void> {
-  const {client, item, holder} = work
+/**
+ * Creates the queue if it is missing, and moves everything back from the temporary queue. Messages are moved before
+ * bindings, to preserve their order.
+ */
+async function recreateAndRestore(replacement: QueueReplacement, definition: ResourceDefinition): Promise<void> {
+  const {client, item, tempQueue} = replacement
   const {vhost, name} = item
-  if (!(await find(client, item))) await create(work, name, definition)
+  if (!(await findQueue(client, item))) await createQueue(replacement, name, definition)
   for (const binding of item.bindings ?? []) await bindings.create(client, binding)
-  if (await find(client, holder)) {
-    await assertAvailable(client, vhost, [name, holder.name])
-    const route = await Route.toQueue(client, holder, item, `${holder.name}-back`)
-    await through(route, async () => {
-      await pass(work, {name: holder.name, type: 'quorum'}, route)
-      await passBindings(client, {...holder, kind: 'queue'}, name)
-      await passRest(work, route)
+  if (await findQueue(client, tempQueue)) {
+    await assertAvailable(client, vhost, [name, tempQueue.name])
+    const route = await TemporaryRoute.toQueue(client, tempQueue, item, `${tempQueue.name}-back`)
+    await withRouteCleanup(route, async () => {
+      await moveMessages(replacement, {name: tempQueue.name, type: 'quorum'}, route)
+      await moveBindings(client, {...tempQueue, kind: 'queue'}, name)
+      await moveRemainingMessages(replacement, route)
     })
-    await removeEmpty(work, holder.name, [])
+    await deleteEmptyQueue(replacement, tempQueue.name, [])
   }
-  await ifThere(policies.clear(client, 'policies', vhost, holder.name))
+  await ignoreNotFound(policies.clear(client, 'policies', vhost, tempQueue.name))
 }
 
-/** Moves what came into the holder last. @throws Surplus if the queue refuses it */
-async function passRest(work: Work, route: Route): Promise<void> {
-  const {client, item, holder} = work
-  for (let last = Number.POSITIVE_INFINITY; ; ) {
-    const left = await countReady(client, holder)
-    if (left === 0) return
-    if (left >= last) throw surplusError(item, holder, left)
-    last = left
-    await pass(work, {name: holder.name, type: 'quorum'}, route)
+/**
+ * Moves the messages that reached the temporary queue last.
+ *
+ * @throws LeftoverMessagesError (3) if the queue rejects them
+ */
+async function moveRemainingMessages(replacement: QueueReplacement, route: TemporaryRoute): Promise<void> {
+  const {client, item, tempQueue} = replacement
+  for (let previousCount = Number.POSITIVE_INFINITY; ; ) {
+    const remainingCount = await countReady(client, tempQueue)
+    if (remainingCount === 0) return
+    if (remainingCount >= previousCount) throw createLeftoverError(item, tempQueue, remainingCount)
+    previousCount = remainingCount
+    await moveMessages(replacement, {name: tempQueue.name, type: 'quorum'}, route)
   }
 }
 
-function surplusError({vhost, name}: Place, holder: Place, left: number): Surplus {
-  const words = ['move_messages', '--vhost', shellWord(vhost), holder.name, shellWord(name)].join(' ')
-  return new Surplus(
-    `'${name}' was replaced, but it takes no more messages: ${left} are still in '${holder.name}'. Move them later with ${words}`,
+function createLeftoverError(
+  {vhost, name}: ResourceRef,
+  tempQueue: ResourceRef,
+  remainingCount: number,
+): LeftoverMessagesError {
+  const command = ['move_messages', '--vhost', shellWord(vhost), tempQueue.name, shellWord(name)].join(' ')
+  return new LeftoverMessagesError(
+    `'${name}' was replaced, but it takes no more messages: ${remainingCount} are still in '${tempQueue.name}'. Move them later with ${command}`,
     'partial',
   )
 }
 
-/** Moves the messages that a queue has now. @returns whether the broker was away or stuck */
-async function pass(
-  {client, item, signal}: Work,
+/**
+ * Moves the messages that are currently in a queue.
+ *
+ * @returns whether the broker was unreachable or stalled during the move
+ */
+async function moveMessages(
+  {client, item, signal}: QueueReplacement,
   {name, type}: Pick<Queue, 'name' | 'type'>,
-  route: Route,
+  route: TemporaryRoute,
 ): Promise<boolean> {
   if (type === 'stream') return false
   const source = {vhost: item.vhost, name}
-  const before = await count(client, source)
-  // Quorum queues tell their numbers some seconds late.
+  const before = await fetchDepth(client, source)
+  // Quorum queues report their message counts with a delay of several seconds.
   if (type === 'classic' && before.messages_ready === 0) return false
-  const end = await movePortion(client, {source, route, size: 'queue-length', before, watch: () => {}, signal})
-  return end.wasLost
+  const result = await moveChunk(client, {
+    source,
+    route,
+    size: 'queue-length',
+    initialDepth: before,
+    onProgress: () => {},
+    signal,
+  })
+  return result.wasDisrupted
 }
 
-/** Asks a quorum queue how many messages are ready. If there are any, that counts as a delivery of the first one. */
-async function countReady(client: HttpClient, place: Place): Promise<number> {
-  const [first] = await messages.get(client, place, {count: 1, fate: 'keep', truncate: 1})
-  return first ? first.message_count + 1 : 0
+/**
+ * Queries the number of ready messages in a quorum queue. If there are any, that counts as a delivery of the first one.
+ */
+async function countReady(client: HttpClient, queue: ResourceRef): Promise<number> {
+  const [firstMessage] = await messages.get(client, queue, {count: 1, ackMode: 'keep', truncate: 1})
+  return firstMessage ? firstMessage.message_count + 1 : 0
 }
 
-/** Deletes the old queue if it is empty and has no consumers. The broker checks that only for classic queues. */
-async function removeUnused(work: Work, type: string): Promise<boolean> {
-  const {client, item} = work
+/**
+ * Deletes the old queue if it is empty and has no consumers. The broker checks these conditions only for classic
+ * queues.
+ */
+async function deleteIfUnused(replacement: QueueReplacement, type: string): Promise<boolean> {
+  const {client, item} = replacement
   const {vhost, name} = item
-  // The broker would delete messages that a client holds.
-  if (type !== 'stream' && (await countNow(client, item, ({messages: now}) => now > 0)).messages > 0) return false
+  // The broker would also delete unacknowledged messages.
+  if (
+    type !== 'stream' &&
+    (await fetchFreshDepth(client, item, ({messages: messageCount}) => messageCount > 0)).messages > 0
+  )
+    return false
   try {
     if (
       type !== 'classic' &&
@@ -202,7 +249,7 @@ async function removeUnused(work: Work, type: string): Promise<boolean> {
     )
       return false
     if (type === 'quorum' && (await countReady(client, item)) > 0) return false
-    await removeEmpty(work, name, type === 'classic' ? ['if-empty', 'if-unused'] : [])
+    await deleteEmptyQueue(replacement, name, type === 'classic' ? ['if-empty', 'if-unused'] : [])
     return true
   } catch (error) {
     if (error instanceof AmqpError) return false
@@ -210,37 +257,47 @@ async function removeUnused(work: Work, type: string): Promise<boolean> {
   }
 }
 
-/** Creates a queue, and waits until messages are safe in it. */
-async function create({client, item, note}: Work, name: string, declaration: queues.Declaration): Promise<void> {
+/** Declares a queue and waits until it can hold messages safely. */
+async function createQueue(
+  {client, item, saveJournal}: QueueReplacement,
+  name: string,
+  declaration: queues.QueueDeclaration,
+): Promise<void> {
   item.pending = {action: 'create', queue: name}
-  await note()
+  await saveJournal()
   await queues.declare(client, item.vhost, name, declaration)
   delete item.pending
-  await Promise.all([note(), setTimeout(youngMs)])
+  await Promise.all([saveJournal(), setTimeout(newQueueDelayMs)])
 }
 
-/** Cleans up after a request that was cut off. That has to come before any message is moved. */
-async function endPending({client, item, note}: Work): Promise<void> {
+/** Cleans up after an interrupted request. Must run before any message is moved. */
+async function recoverPendingRequest({client, item, saveJournal}: QueueReplacement): Promise<void> {
   if (!item.pending) return
-  await removeRemains(client, item.vhost, item.pending)
+  await removeOrphanedQueue(client, item.vhost, item.pending)
   delete item.pending
-  await note()
+  await saveJournal()
 }
 
-/** Notes that a queue is empty, and deletes it. */
-async function removeEmpty({client, item, note}: Work, name: string, conditions: queues.Condition[]): Promise<void> {
+/** Records in the journal that a queue is empty, then deletes it. */
+async function deleteEmptyQueue(
+  {client, item, saveJournal}: QueueReplacement,
+  name: string,
+  conditions: queues.DeleteCondition[],
+): Promise<void> {
   item.pending = {action: 'delete', queue: name}
-  await note()
-  await ifThere(queues.remove(client, item.vhost, name, conditions))
+  await saveJournal()
+  await ignoreNotFound(queues.remove(client, item.vhost, name, conditions))
 }
 
-/** Names the clients, if the API tells them. */
-async function inUseError(client: HttpClient, {vhost, name}: Place): Promise<ToolError> {
-  const all = await consumers.list(client, vhost, ['queue.name', 'channel_details.name'])
-  const own = all.flatMap(({queue, channel_details: channel}) => (queue.name === name ? [channel.name] : []))
-  const who = own.length > 0 ? `: ${own.slice(0, 5).join(', ')}` : ''
+/** The message names the consumers' channels if the API reports them. */
+async function createInUseError(client: HttpClient, {vhost, name}: ResourceRef): Promise<ToolError> {
+  const liveConsumers = await consumers.list(client, vhost, ['queue.name', 'channel_details.name'])
+  const channelNames = liveConsumers.flatMap(({queue, channel_details: channel}) =>
+    queue.name === name ? [channel.name] : [],
+  )
+  const clientList = channelNames.length > 0 ? `: ${channelNames.slice(0, 5).join(', ')}` : ''
   return new ToolError(
-    `'${name}' was not replaced, because clients still use it${who}. It is as before.`,
+    `'${name}' was not replaced, because clients still use it${clientList}. It is as before.`,
     'unavailable',
   )
 }

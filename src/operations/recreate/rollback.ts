@@ -1,14 +1,14 @@
 import {ToolError} from '../../lib/errors.js'
-import type {Item} from './item.js'
+import type {ReplacementItem} from './item.js'
 
-/** The broker could not be brought to the old state either. The next run goes on. */
-export class Unfinished extends ToolError {}
+/** The replacement failed, and so did its rollback. The next run resumes it. */
+export class IncompleteReplacementError extends ToolError {}
 
-/** The new object is there, but something did not find room in it and is kept elsewhere. */
-export class Surplus extends ToolError {}
+/** The new queue exists but did not accept all messages. The remaining ones are in the temporary queue. */
+export class LeftoverMessagesError extends ToolError {}
 
-/** Another run believes that this one is dead, and goes on with its work. */
-export class Overtaken extends ToolError {
+/** Another run considers this one dead and has taken over its work. */
+export class LeaseLostError extends ToolError {
   constructor() {
     super(
       'this run did not reach the broker for so long that another one may have taken over: run the command again.',
@@ -17,30 +17,37 @@ export class Overtaken extends ToolError {
   }
 }
 
-interface Steps {
+interface ReplacementSteps {
   replace: () => Promise<void>
-  /** Brings the old object back, with all that belongs to it. */
-  undo: () => Promise<void>
-  /** Whether the new object is there. */
+  /** Restores the old object with its messages, bindings and permissions. */
+  rollBack: () => Promise<void>
+  /** Whether the new object exists. */
   isReplaced: () => Promise<boolean>
 }
 
 /**
- * Replaces an object, or leaves it as it was.
- * @throws ToolError if it is as before; Surplus; Overtaken; Unfinished if the broker is away
+ * Replaces an object, and rolls back if that fails. Succeeds if the new object exists after the rollback attempt.
+ *
+ * @throws ToolError the original error, after a successful rollback
+ * @throws IncompleteReplacementError (3) if the rollback fails, for example because the broker is unreachable
+ * @throws LeftoverMessagesError (3) or LeaseLostError (3) from `replace`, without a rollback
  */
-export async function replaceOrUndo({kind, name}: Item, {replace, undo, isReplaced}: Steps): Promise<void> {
+export async function replaceOrRollBack(
+  {kind, name}: ReplacementItem,
+  {replace, rollBack, isReplaced}: ReplacementSteps,
+): Promise<void> {
   try {
     await replace()
   } catch (error) {
-    if (!(error instanceof ToolError) || error instanceof Surplus || error instanceof Overtaken) throw error
-    const isAsBefore = await undo().then(
+    if (!(error instanceof ToolError) || error instanceof LeftoverMessagesError || error instanceof LeaseLostError)
+      throw error
+    const isRolledBack = await rollBack().then(
       async () => !(await isReplaced()),
       () => undefined,
     )
-    if (isAsBefore) throw error
-    if (isAsBefore === undefined)
-      throw new Unfinished(
+    if (isRolledBack) throw error
+    if (isRolledBack === undefined)
+      throw new IncompleteReplacementError(
         `${error.message} The ${kind} '${name}' is half replaced. Nothing is lost: the next run finishes it.`,
         'partial',
         {cause: error},

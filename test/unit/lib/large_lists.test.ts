@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import type {Received} from '../../../src/client/api/messages.js'
+import type {ReceivedMessage} from '../../../src/client/api/messages.js'
 import {textOf} from '../../../src/lib/erlang/parse.js'
-import {Keepsakes} from '../../../src/operations/messages/backup/recovery_buffer.js'
+import {RecoveryBuffer} from '../../../src/operations/messages/backup/recovery_buffer.js'
 import {block} from '../../../src/output/formatters/markdown.js'
 import {measureColumns} from '../../../src/output/width.js'
 
@@ -10,7 +10,7 @@ const many = <T>(item: T) => Array<T>(1_000_000).fill(item)
 
 describe('more items than a function can take as arguments', () => {
   it('are kept as removed messages', () => {
-    expect(() => new Keepsakes().add(many({payload: ''} as Received))).not.toThrow()
+    expect(() => new RecoveryBuffer().add(many({payload: ''} as ReceivedMessage))).not.toThrow()
   })
 
   it('are measured as the lines of a cell', () => {

@@ -1,6 +1,6 @@
-import {isCore} from '../../../client/api/erlang_applications.js'
-import {type Alarm, alarmsOf} from '../../../client/api/nodes.js'
-import type {Node, Overview, Status} from '../../../client/api/status.js'
+import {isCoreApplication} from '../../../client/api/erlang_applications.js'
+import {type NodeAlarm, toAlarms} from '../../../client/api/nodes.js'
+import type {NodeDetails, NodeStatus, StatusOverview} from '../../../client/api/status.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import {byBytes} from '../../../lib/byte_order.js'
 import {lookUp, parseTerm, textOf} from '../../../lib/erlang/parse.js'
@@ -11,12 +11,12 @@ const reservedFiles = 97
 
 /** The values that all forms of the output show. */
 export class Facts {
-  readonly node: Node
-  readonly overview: Overview
+  readonly node: NodeDetails
+  readonly overview: StatusOverview
   /** Paths from the environment of the node. */
   readonly files: {plugins: string | undefined; raft: string | undefined}
 
-  constructor(readonly status: Status) {
+  constructor(readonly status: NodeStatus) {
     this.node = status.node
     this.overview = status.overview
     const environment = status.environment === undefined ? [] : parseTerm(status.environment)
@@ -105,11 +105,11 @@ export class Facts {
 
   get plugins(): string[] {
     const names = (this.node.applications ?? []).map(({name}) => name)
-    return names.filter((name) => !isCore(name, this.version)).sort(byBytes)
+    return names.filter((name) => !isCoreApplication(name, this.version)).sort(byBytes)
   }
 
-  get alarms(): Alarm[] {
-    return alarmsOf(this.node)
+  get alarms(): NodeAlarm[] {
+    return toAlarms(this.node)
   }
 
   get listeners() {

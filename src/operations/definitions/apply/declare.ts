@@ -5,23 +5,23 @@ import type {FindableKind} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 
 /**
- * Creates an object, or does nothing if the same one is there. The broker answers with success also when an argument differs,
- * so that the object is compared here.
+ * Creates a queue or an exchange, or does nothing if an identical one exists. The broker reports success even if an
+ * argument differs, so the object is compared here.
  *
- * @returns whether it was created
- * @throws ToolError (65) with each property that differs
+ * @returns whether the object was created
+ * @throws ToolError (65) that lists the differing properties, if the object exists with other properties
  */
-export async function declare(client: HttpClient, kind: FindableKind, wanted: JsonObject): Promise<boolean> {
-  const before = await kind.find(client, wanted)
-  if (!before) await kind.create(client, wanted)
-  // A failed check is no reason to report the declaration as failed.
-  const live = before ?? (await kind.find(client, wanted).catch(() => undefined))
-  const differences = live ? compare(wanted, live) : []
-  if (differences.length === 0) return !before
-  const text = (value: unknown) => (value === undefined ? 'none' : canonical(value as never))
-  const all = differences.map(({path, from, to}) => `${path} is ${text(from)} and not ${text(to)}`).join(', ')
+export async function declare(client: HttpClient, kind: FindableKind, desired: JsonObject): Promise<boolean> {
+  const existing = await kind.find(client, desired)
+  if (!existing) await kind.create(client, desired)
+  // A failed verification does not mean that the declaration failed.
+  const live = existing ?? (await kind.find(client, desired).catch(() => undefined))
+  const differences = live ? compare(desired, live) : []
+  if (differences.length === 0) return !existing
+  const format = (value: unknown) => (value === undefined ? 'none' : canonical(value as never))
+  const summary = differences.map(({path, from, to}) => `${path} is ${format(from)} and not ${format(to)}`).join(', ')
   throw new ToolError(
-    `${kind.name} ${JSON.stringify(wanted.name)} already exists with other properties: ${all}.`,
+    `${kind.name} ${JSON.stringify(desired.name)} already exists with other properties: ${summary}.`,
     'dataError',
   )
 }

@@ -2,57 +2,61 @@ import {randomUUID} from 'node:crypto'
 
 import {canonical, type JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
-import {standInPrefix} from '../kinds/policies.js'
+import {temporaryPolicyPrefix} from '../kinds/policies.js'
 import type {Change} from '../plan/plan.js'
 
-/** A copy of a policy as it was, which stays until all others have changed. */
-export interface StandIn {
-  of: Change
+/** A copy of the old version of a policy, which exists until all other policies have been changed. */
+export interface TemporaryPolicy {
+  change: Change
   creation: Change
   removal: Change
 }
 
-export interface Order {
-  /** The changes of one step may be made at the same time. */
+export interface PolicyChangeOrder {
+  /** The changes within one step may be applied concurrently. */
   steps: Change[][]
-  standIns: StandIn[]
+  temporaryPolicies: TemporaryPolicy[]
 }
 
 /**
- * Orders changes of policies so that at any time each queue has either the policy that it had before, or the one that it
- * will have: first come new policies, the highest priority first, then old ones go, the lowest priority first. A changed policy is
- * both. So a copy of the old one stays to the end, unless it makes no difference.
+ * Orders policy changes so that every queue has either its old or its new policy at all times. New policies are set
+ * first, by descending priority; then old ones are deleted, by ascending priority. An update is both, so a temporary
+ * copy of the old version is kept until the end, unless that makes no difference.
  */
-export function inSafeOrder(changes: readonly Change[]): Order {
-  const neighbours = groupBy(changes, ({kind, item}) => `${kind.name} ${item.vhost}`)
-  const standIns = [...neighbours.values()]
-    .filter((own) => own.length > 1)
-    .flatMap((own) => own.filter(coversOthers).map(standInFor))
-  const set = changes.filter(({action}) => action !== 'delete')
-  const removed = changes.filter(({action}) => action === 'delete')
+export function orderPolicyChanges(changes: readonly Change[]): PolicyChangeOrder {
+  const changesByVhost = groupBy(changes, ({kind, item}) => `${kind.name} ${item.vhost}`)
+  const temporaryPolicies = [...changesByVhost.values()]
+    .filter((group) => group.length > 1)
+    .flatMap((group) => group.filter(mayChangeCoverage).map(toTemporaryPolicy))
+  const upserts = changes.filter(({action}) => action !== 'delete')
+  const deletions = changes.filter(({action}) => action === 'delete')
   return {
     steps: [
-      standIns.map(({creation}) => creation),
-      ...byPriority(set).toReversed(),
-      ...byPriority([...removed, ...standIns.map(({removal}) => removal)]),
+      temporaryPolicies.map(({creation}) => creation),
+      ...groupByPriority(upserts).toReversed(),
+      ...groupByPriority([...deletions, ...temporaryPolicies.map(({removal}) => removal)]),
     ],
-    standIns,
+    temporaryPolicies,
   }
 }
 
-const byPriority = (changes: readonly Change[]): Change[][] =>
-  [...groupBy(changes, ({item}) => Number(item.priority))].sort(([one], [other]) => one - other).map(([, own]) => own)
+const groupByPriority = (changes: readonly Change[]): Change[][] =>
+  [...groupBy(changes, ({item}) => Number(item.priority))].sort(([a], [b]) => a - b).map(([, group]) => group)
 
-/** Whether a changed policy may apply to other queues than before. That depends also on which settings it has. */
-function coversOthers({action, item, live}: Change): boolean {
+/** Whether an updated policy may match different queues than before. That also depends on which keys it defines. */
+function mayChangeCoverage({action, item, live}: Change): boolean {
   if (action !== 'update' || !live) return false
-  const coverage = ({pattern, priority, 'apply-to': to, definition}: JsonObject) =>
-    canonical([pattern, priority, to, Object.keys(definition as JsonObject).sort()] as never)
+  const coverage = ({pattern, priority, 'apply-to': applyTo, definition}: JsonObject) =>
+    canonical([pattern, priority, applyTo, Object.keys(definition as JsonObject).sort()] as never)
   return coverage(item) !== coverage(live)
 }
 
-function standInFor(of: Change): StandIn {
-  const item = {...(of.live as JsonObject), name: `${standInPrefix}${randomUUID()}`}
-  const common = {kind: of.kind, item, differences: [], isSecret: of.isSecret, needs: []}
-  return {of, creation: {...common, action: 'create'}, removal: {...common, live: item, action: 'delete'}}
+function toTemporaryPolicy(change: Change): TemporaryPolicy {
+  const item = {...(change.live as JsonObject), name: `${temporaryPolicyPrefix}${randomUUID()}`}
+  const commonFields = {kind: change.kind, item, differences: [], isSecret: change.isSecret, needs: []}
+  return {
+    change,
+    creation: {...commonFields, action: 'create'},
+    removal: {...commonFields, live: item, action: 'delete'},
+  }
 }

@@ -8,16 +8,25 @@ import {keyOf} from '../kinds/kind.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change} from '../plan/plan.js'
 
-/** Looks whether the broker is as it was told to be, and notes where it is not. */
-export async function verify(client: HttpClient, comparison: Comparison, login: string): Promise<void> {
+/**
+ * Plans again and marks applied changes as failed if their objects still differ from the desired state. Does nothing if
+ * planning fails with a ToolError.
+ *
+ * @param username the user that rmqctl authenticates as, whose password the plan may have changed
+ */
+export async function verifyChanges(client: HttpClient, comparison: Comparison, username: string): Promise<void> {
   const {changes} = comparison.plan
-  const own = changes.find(({kind, item, result}) => kind === user && item.name === login && result === 'done')
-  const left = await comparison.repeat(own ? asNewSelf(client, own.item) : client).catch((error) => {
-    if (error instanceof ToolError) return undefined
-    throw error
-  })
-  if (!left) return
-  const keys = new Set(left.changes.map(({kind, item}) => keyOf(kind, item)))
+  const currentUserChange = changes.find(
+    ({kind, item, result}) => kind === user && item.name === username && result === 'done',
+  )
+  const remainingPlan = await comparison
+    .replan(currentUserChange ? withNewPassword(client, currentUserChange.item) : client)
+    .catch((error) => {
+      if (error instanceof ToolError) return undefined
+      throw error
+    })
+  if (!remainingPlan) return
+  const keys = new Set(remainingPlan.changes.map(({kind, item}) => keyOf(kind, item)))
   for (const change of changes) {
     if (change.result !== 'done' || !keys.has(keyOf(change.kind, change.item))) continue
     change.result = 'failed'
@@ -25,18 +34,24 @@ export async function verify(client: HttpClient, comparison: Comparison, login: 
   }
 }
 
-/** The same client after its own password has changed. */
-const asNewSelf = (client: HttpClient, {name, password}: JsonObject) =>
+/** Returns a client that authenticates with the current user's new password, if it has one. */
+const withNewPassword = (client: HttpClient, {name, password}: JsonObject) =>
   password === undefined ? client : client.as({username: String(name), password: String(password)})
 
-/** Hides secrets in errors: brokers quote what they refuse, sometimes in a notation that cannot be searched. */
-export function hideSecrets(redactor: Redactor, changes: readonly Change[], secrets: ReadonlySet<string>): void {
-  const known = [...secrets].filter(({length}) => length > 3)
+/**
+ * Redacts secrets from the errors of changes. The broker quotes values that it rejects, sometimes in a notation in
+ * which they cannot be replaced; such a reason is withheld entirely.
+ */
+export function redactErrors(redactor: Redactor, changes: readonly Change[], secrets: ReadonlySet<string>): void {
+  const redactableSecrets = [...secrets].filter(({length}) => length > 3)
   for (const change of changes) {
     if (change.error === undefined) continue
-    const shown = known.reduce((text, secret) => text.replaceAll(secret, '****'), redactor.text(change.error))
-    change.error = redactor.isQuotedIn(shown)
+    const redactedError = redactableSecrets.reduce(
+      (text, secret) => text.replaceAll(secret, '****'),
+      redactor.text(change.error),
+    )
+    change.error = redactor.isQuotedIn(redactedError)
       ? 'the broker refuses it. Its reason is not shown, because it quotes a secret.'
-      : withoutSecrets(shown)
+      : withoutSecrets(redactedError)
   }
 }

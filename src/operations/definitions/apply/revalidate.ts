@@ -5,88 +5,94 @@ import {groupBy} from '../../../lib/text.js'
 import {queue, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
-import {nameIn, quoted} from '../load/naming.js'
+import {describeItem, quote} from '../load/naming.js'
 import type {Change} from '../plan/plan.js'
 import {addPolicyEffects} from '../plan/policy_effects.js'
-import {contentsOf, isLoss, type Usage, usageOf} from '../plan/usage.js'
+import {fetchQueueUsage, fetchVhostContents, mayLoseData, type QueueUsage} from '../plan/usage.js'
 
 /**
- * Looks at objects again right before they are changed. A change fails if its object is no longer what the plan shows, or holds
- * more. It counts as done if somebody else has made it.
+ * Fetches objects again immediately before they are changed. A change fails if its object no longer matches the plan,
+ * or has gained contents. It is marked as done if someone else has already applied it.
  */
-export async function lookAgain(client: HttpClient, changes: readonly Change[]): Promise<void> {
-  for (const [kind, own] of groupBy(changes.filter(overwrites), (change) => change.kind)) {
-    const vhosts = [...new Set(own.map(({item}) => String(item.vhost)))]
-    const there = new Map((await kind.list(client, vhosts)).map((item) => [keyOf(kind, item), item]))
-    for (const change of own) {
-      const now = there.get(keyOf(kind, change.item))
-      if (canonical(now) === canonical(change.live)) continue
-      if (isMade(change, now)) change.result = 'done'
-      else refuse(change, 'it has changed since the plan was made')
+export async function revalidateChanges(client: HttpClient, changes: readonly Change[]): Promise<void> {
+  for (const [kind, group] of groupBy(changes.filter(mayOverwrite), (change) => change.kind)) {
+    const vhosts = [...new Set(group.map(({item}) => String(item.vhost)))]
+    const liveItems = new Map((await kind.list(client, vhosts)).map((item) => [keyOf(kind, item), item]))
+    for (const change of group) {
+      const liveItem = liveItems.get(keyOf(kind, change.item))
+      if (canonical(liveItem) === canonical(change.live)) continue
+      if (isAlreadyApplied(change, liveItem)) change.result = 'done'
+      else failChange(change, 'it has changed since the plan was made')
     }
   }
-  const removed = changes.filter(({action, result}) => action === 'delete' && result === undefined)
-  await lookIntoQueues(client, removed)
-  await lookIntoVhosts(client, removed)
+  const deletions = changes.filter(({action, result}) => action === 'delete' && result === undefined)
+  await revalidateQueueDeletions(client, deletions)
+  await revalidateVhostDeletions(client, deletions)
 }
 
-/** The broker refuses to create a queue, an exchange or a binding that is there. */
-const overwrites = ({kind, action}: Change) => action !== 'create' || kind.update !== undefined
+/** The broker rejects creating a queue, an exchange or a binding that already exists. */
+const mayOverwrite = ({kind, action}: Change) => action !== 'create' || kind.update !== undefined
 
-function isMade({kind, action, item}: Change, now: JsonObject | undefined): boolean {
-  if (action === 'delete' || now === undefined) return action === 'delete' && now === undefined
-  return compare(kind.align?.(item, now) ?? item, now).length === 0
+function isAlreadyApplied({kind, action, item}: Change, liveItem: JsonObject | undefined): boolean {
+  if (action === 'delete' || liveItem === undefined) return action === 'delete' && liveItem === undefined
+  return compare(kind.align?.(item, liveItem) ?? item, liveItem).length === 0
 }
 
-async function lookIntoQueues(client: HttpClient, removed: readonly Change[]): Promise<void> {
-  const empty = removed.filter(({kind, needs}) => kind === queue && !needs.includes('allow-data-loss'))
-  for (const [name, own] of groupBy(empty, ({item}) => String(item.vhost))) {
-    const usage = await usageOf(client, name)
-    for (const change of own) {
-      const now = usage.get(String(change.item.name))
-      if (now && isLoss(now)) refuse(change, whyLoss(now, 'it is in use since the plan was made'))
+async function revalidateQueueDeletions(client: HttpClient, deletions: readonly Change[]): Promise<void> {
+  const losslessDeletions = deletions.filter(({kind, needs}) => kind === queue && !needs.includes('allow-data-loss'))
+  for (const [name, group] of groupBy(losslessDeletions, ({item}) => String(item.vhost))) {
+    const usage = await fetchQueueUsage(client, name)
+    for (const change of group) {
+      const currentUsage = usage.get(String(change.item.name))
+      if (currentUsage && mayLoseData(currentUsage))
+        failChange(change, describeLoss(currentUsage, 'it is in use since the plan was made'))
     }
   }
 }
 
-async function lookIntoVhosts(client: HttpClient, removed: readonly Change[]): Promise<void> {
-  for (const change of removed.filter(({kind}) => kind === vhost)) {
+async function revalidateVhostDeletions(client: HttpClient, deletions: readonly Change[]): Promise<void> {
+  for (const change of deletions.filter(({kind}) => kind === vhost)) {
     const {item, contents} = change
     const name = String(item.name)
-    const added = (await contentsOf(client, name)).find(([kind, each]) => !contents?.has(keyOf(kind, each)))
-    if (added) refuse(change, `it holds the ${nameIn({kind: added[0], item: added[1]})} since the plan was made`)
+    const newEntry = (await fetchVhostContents(client, name)).find(
+      ([kind, liveItem]) => !contents?.has(keyOf(kind, liveItem)),
+    )
+    if (newEntry)
+      failChange(change, `it holds the ${describeItem({kind: newEntry[0], item: newEntry[1]})} since the plan was made`)
   }
 }
 
 /**
- * Counts the messages of a virtual host right before it is deleted. The broker has no condition for that.
- * @throws ToolError (2) if a queue may hold messages, or has consumers
+ * Counts the messages in a virtual host immediately before it is deleted. The API has no conditional deletion for
+ * virtual hosts.
+ *
+ * @throws ToolError (2) if a queue may contain messages or has consumers
  */
 export async function assertVhostUnused(client: HttpClient, name: string): Promise<void> {
-  const used = [...(await usageOf(client, name)).values()].find(isLoss)
-  if (used)
+  const usedQueue = [...(await fetchQueueUsage(client, name)).values()].find(mayLoseData)
+  if (usedQueue)
     throw new ToolError(
-      `${whyLoss(used, 'its queues are in use since the plan was made')}. Run apply again.`,
+      `${describeLoss(usedQueue, 'its queues are in use since the plan was made')}. Run apply again.`,
       'differs',
     )
 }
 
-const whyLoss = ({outage}: Pick<Usage, 'outage'>, otherwise: string): string =>
-  outage ? `${outage}, so its message count is unknown` : otherwise
+const describeLoss = ({outage}: Pick<QueueUsage, 'outage'>, defaultReason: string): string =>
+  outage ? `${outage}, so its message count is unknown` : defaultReason
 
 /**
- * Looks at queues again right before their policies change, or before they are replaced. Messages that have come since the plan was
- * made are not lost.
+ * Fetches queues again immediately before they are replaced or their policies change. Fails the changes that would lose
+ * messages that arrived after the plan was created.
  */
-export async function lookAtQueues(client: HttpClient, changes: readonly Change[]): Promise<void> {
-  for (const [name, own] of groupBy(changes, ({item}) => String(item.vhost)))
-    for (const loss of await addPolicyEffects(client, name, own))
-      for (const change of own)
+export async function revalidateQueueLosses(client: HttpClient, changes: readonly Change[]): Promise<void> {
+  for (const [name, group] of groupBy(changes, ({item}) => String(item.vhost)))
+    for (const loss of await addPolicyEffects(client, name, group))
+      for (const change of group)
         if (change.kind !== queue || change.item.name === loss.name)
-          refuse(change, whyLoss(loss, `the queue ${quoted(loss.name)} would lose messages by now`))
+          failChange(change, describeLoss(loss, `the queue ${quote(loss.name)} would lose messages by now`))
 }
 
-function refuse(change: Change, reason: string): void {
+function failChange(change: Change, reason: string): void {
   change.result = 'failed'
   change.error = `${reason}. Run apply again.`
 }

@@ -2,63 +2,68 @@ import * as overview from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
-import {type Category, categories, definitionOf, type Kind, keyOf} from '../kinds/kind.js'
+import {type Category, categories, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import type {Change} from '../plan/plan.js'
-import {contentsOf} from '../plan/usage.js'
+import {fetchVhostContents} from '../plan/usage.js'
 
 /**
- * Definitions that bring back what changes are about to alter or delete, though not the messages. `apply` takes them with
- * `--replace --allow-data-loss`.
+ * Builds definitions that revert the given changes: they restore updated and deleted objects, but not messages, and
+ * mark created objects as absent. `apply` accepts them with `--replace --allow-data-loss`.
  */
-export async function undoOf(client: HttpClient, changes: readonly Change[]): Promise<JsonObject> {
+export async function buildUndoDefinitions(client: HttpClient, changes: readonly Change[]): Promise<JsonObject> {
   const {rabbitmq_version} = await overview.get(client)
-  const former = new Map<string, [Kind, JsonObject]>()
-  const keep = (kind: Kind, item: JsonObject) => former.set(keyOf(kind, item), [kind, item])
+  const previousItems = new Map<string, [Kind, JsonObject]>()
+  const remember = (kind: Kind, item: JsonObject) => previousItems.set(keyOf(kind, item), [kind, item])
   for (const {kind, action, live, bindings = []} of changes) {
-    if (live) keep(kind, live)
-    for (const each of bindings) keep(binding, each)
+    if (live) remember(kind, live)
+    for (const dependent of bindings) remember(binding, dependent)
     if (action !== 'delete' || !live) continue
-    if (kind === vhost) for (const [own, item] of await contentsOf(client, String(live.name))) keep(own, item)
-    // From 4.3 on these go with their exchange.
+    if (kind === vhost)
+      for (const [itemKind, item] of await fetchVhostContents(client, String(live.name))) remember(itemKind, item)
+    // From RabbitMQ 4.3 on, topic permissions are deleted with their exchange.
     if (kind === exchange)
-      for (const each of await topicPermission.list(client, [String(live.vhost)]))
-        if (each.exchange === live.name) keep(topicPermission, each)
-    if (kind === user) for (const [own, item] of await permissionsOf(client, String(live.name))) keep(own, item)
+      for (const dependent of await topicPermission.list(client, [String(live.vhost)]))
+        if (dependent.exchange === live.name) remember(topicPermission, dependent)
+    if (kind === user)
+      for (const [itemKind, item] of await fetchUserPermissions(client, String(live.name))) remember(itemKind, item)
   }
-  const created = changes.filter(({action}) => action === 'create')
+  const creations = changes.filter(({action}) => action === 'create')
   return {
-    // As in an export of RabbitMQ, a binding may name a queue that has gone since.
+    // Marks the definitions as an export, in which a binding may refer to a queue that no longer exists.
     rabbitmq_version,
-    rmqctl: {absent: grouped(created.map(({kind, item}) => [kind.category, identityOf(kind, item)]))},
-    ...grouped([...former.values()].map(([kind, item]) => [kind.category, definitionOf(kind, item)])),
+    rmqctl: {absent: groupByCategory(creations.map(({kind, item}) => [kind.category, pickIdentityFields(kind, item)]))},
+    ...groupByCategory([...previousItems.values()].map(([kind, item]) => [kind.category, toDefinition(kind, item)])),
   }
 }
 
-async function permissionsOf(client: HttpClient, name: string): Promise<[Kind, JsonObject][]> {
-  const vhosts = (await vhost.list(client, [])).map((each) => String(each.name))
-  const all = await Promise.all(
+async function fetchUserPermissions(client: HttpClient, name: string): Promise<[Kind, JsonObject][]> {
+  const vhosts = (await vhost.list(client, [])).map((liveVhost) => String(liveVhost.name))
+  const lists = await Promise.all(
     [permission, topicPermission].map(async (kind) =>
       (await kind.list(client, vhosts)).map((item): [Kind, JsonObject] => [kind, item]),
     ),
   )
-  return all.flat().filter(([, item]) => item.user === name)
+  return lists.flat().filter(([, item]) => item.user === name)
 }
 
-/** The members that say which object is meant; what is listed as a parameter needs its component too. */
-function identityOf(kind: Kind, item: JsonObject): JsonObject {
-  const whole = definitionOf(kind, item)
-  const members = [...kind.identity, 'component', 'name'].filter((member) => member in whole)
-  return Object.fromEntries(members.map((member) => [member, whole[member] as Json]))
+/** An item that is listed as a parameter also needs its component. */
+function pickIdentityFields(kind: Kind, item: JsonObject): JsonObject {
+  const definition = toDefinition(kind, item)
+  const fields = [...kind.identity, 'component', 'name'].filter((field) => field in definition)
+  return Object.fromEntries(fields.map((field) => [field, definition[field] as Json]))
 }
 
-/** Definitions like an export of RabbitMQ: no text is a reference, and a binding may name a queue that is not in them. */
-export const asExport = (release: string, items: readonly {kind: Kind; item: JsonObject}[]): JsonObject => ({
-  rabbitmq_version: release,
-  ...grouped(items.map(({kind, item}) => [kind.category, definitionOf(kind, item)])),
+/**
+ * Builds definitions in the form of a RabbitMQ export: they are not interpolated, and a binding may refer to a queue
+ * that they do not contain.
+ */
+export const toExport = (version: string, items: readonly {kind: Kind; item: JsonObject}[]): JsonObject => ({
+  rabbitmq_version: version,
+  ...groupByCategory(items.map(({kind, item}) => [kind.category, toDefinition(kind, item)])),
 })
 
-/** Items as a definitions file lists them, by category. */
-export function grouped(items: readonly (readonly [Category, JsonObject])[]): JsonObject {
+/** Groups items into the top-level lists of a definitions file. Empty categories are omitted. */
+export function groupByCategory(items: readonly (readonly [Category, JsonObject])[]): JsonObject {
   const lists: Partial<Record<Category, JsonObject[]>> = {}
   for (const [category] of items) lists[category] = []
   for (const [category, item] of items) lists[category]?.push(item)

@@ -4,39 +4,40 @@ import {Float} from '../../../lib/float.js'
 import {isObject, type Json, type JsonObject, stringify} from '../../../lib/json.js'
 import {escapeInQuotes} from '../../../output/terminal.js'
 
-/** A string that is written as it is, with its references. Any other `${` is escaped. */
-export class WithReferences {
+/** A string that contains references and is serialized verbatim. In all other strings, `${` is escaped. */
+export class InterpolatedString {
   constructor(readonly text: string) {}
 }
 
-/** In characters: an item that is longer gets a line for each member. */
-const longestItem = 140
+/** In characters. A longer item is written with one field per line. */
+const maxInlineItemLength = 140
 
-/** Definitions as JSON, or as YAML with one short item on a line. */
-export async function definitionsText(definitions: JsonObject, isJson: boolean): Promise<string> {
-  // In an export nothing is a reference.
-  const write = 'rabbitmq_version' in definitions ? (text: string) => text : escaped
-  if (isJson) return `${await stringify(plain(definitions, write))}\n`
+/** Serializes definitions as JSON, or as YAML with one line per short item. */
+export async function serializeDefinitions(definitions: JsonObject, isJson: boolean): Promise<string> {
+  // Exports are not interpolated, so they need no escaping.
+  const escapeText = 'rabbitmq_version' in definitions ? (text: string) => text : escapeReferences
+  if (isJson) return `${await stringify(toPlainJson(definitions, escapeText))}\n`
   const document = new Document(null, {compat: 'yaml-1.1'})
-  document.contents = nodeOf(definitions, write)
+  document.contents = toYamlNode(definitions, escapeText)
   return escapeInQuotes(document.toString({lineWidth: 0, flowCollectionPadding: false}))
 }
 
-/** `$$` would stand for one `$` in a replacement that is text. */
-export const escaped = (text: string) => text.replaceAll('${', () => '$${')
+/** Escapes `${` as `$${`. The replacement is a function because `$$` in a replacement string yields a single `$`. */
+export const escapeReferences = (text: string) => text.replaceAll('${', () => '$${')
 
-type Write = (text: string) => string
+type EscapeText = (text: string) => string
 
-function plain(value: Json | WithReferences, write: Write): Json {
-  if (value instanceof WithReferences) return value.text
-  if (typeof value === 'string') return write(value)
-  if (Array.isArray(value)) return value.map((item) => plain(item, write))
+function toPlainJson(value: Json | InterpolatedString, escapeText: EscapeText): Json {
+  if (value instanceof InterpolatedString) return value.text
+  if (typeof value === 'string') return escapeText(value)
+  if (Array.isArray(value)) return value.map((item) => toPlainJson(item, escapeText))
   if (!isObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, plain(item, write)]))
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, toPlainJson(item, escapeText)]))
 }
 
-function nodeOf(value: Json | WithReferences, write: Write): Node {
-  const text = value instanceof WithReferences ? value.text : typeof value === 'string' ? write(value) : undefined
+function toYamlNode(value: Json | InterpolatedString, escapeText: EscapeText): Node {
+  const text =
+    value instanceof InterpolatedString ? value.text : typeof value === 'string' ? escapeText(value) : undefined
   if (text !== undefined) {
     const isUnsafe = escapeInQuotes(text) !== text
     return Object.assign(new Scalar(text), isUnsafe ? {type: Scalar.QUOTE_DOUBLE} : {})
@@ -44,15 +45,15 @@ function nodeOf(value: Json | WithReferences, write: Write): Node {
   if (value instanceof Float) return Object.assign(new Scalar(value.value), {minFractionDigits: 1})
   if (Array.isArray(value)) {
     const sequence = new YAMLSeq()
-    sequence.items = value.map((item) => nodeOf(item, write))
-    // Lists inside an item, such as tags, and short items stand on one line.
+    sequence.items = value.map((item) => toYamlNode(item, escapeText))
+    // Short items and lists of scalars, such as tags, use flow style.
     for (const node of sequence.items as (Node & {flow?: boolean})[])
-      if (node instanceof YAMLMap && String(node).length <= longestItem) node.flow = true
+      if (node instanceof YAMLMap && String(node).length <= maxInlineItemLength) node.flow = true
     sequence.flow = !value.some(isObject)
     return sequence
   }
   if (!isObject(value)) return new Scalar(value)
   const map = new YAMLMap()
-  map.items = Object.entries(value).map(([name, item]) => new Pair(new Scalar(name), nodeOf(item, write)))
+  map.items = Object.entries(value).map(([name, item]) => new Pair(new Scalar(name), toYamlNode(item, escapeText)))
   return map
 }

@@ -1,9 +1,9 @@
 import * as bindings from '../../../client/api/bindings.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type Kind, listEach} from './kind.js'
-import {textOf, toMap} from './values.js'
+import {type Kind, listAcrossVhosts} from './kind.js'
+import {formatValue, toMap} from './values.js'
 
-/** A binding has no name: it is told from others by all that it has. */
+/** A binding has no name: all of its fields identify it. */
 export const binding: Kind = {
   name: 'binding',
   plural: 'bindings',
@@ -11,9 +11,9 @@ export const binding: Kind = {
   identity: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
   access: 'management',
   title: ({source, destination}) => `${source} → ${destination}`,
-  detail: ({routing_key, arguments: more}) => {
-    const all = Object.entries(toMap(more)).map(([name, value]) => `${name}: ${textOf(value)}`)
-    return [...(routing_key === '' ? [] : [String(routing_key)]), ...all].join(', ')
+  detail: ({routing_key, arguments: args}) => {
+    const formattedArgs = Object.entries(toMap(args)).map(([name, value]) => `${name}: ${formatValue(value)}`)
+    return [...(routing_key === '' ? [] : [String(routing_key)]), ...formattedArgs].join(', ')
   },
   schema: {
     type: 'object',
@@ -29,18 +29,18 @@ export const binding: Kind = {
       properties_key: {type: 'string', description: 'Ignored'},
     },
   },
-  normalise: ({vhost, source, destination_type = 'queue', destination, routing_key = '', arguments: more}) =>
-    ({vhost, source, destination_type, destination, routing_key, arguments: toMap(more)}) as JsonObject,
+  normalize: ({vhost, source, destination_type = 'queue', destination, routing_key = '', arguments: args}) =>
+    ({vhost, source, destination_type, destination, routing_key, arguments: toMap(args)}) as JsonObject,
   list: (client, vhosts) =>
-    listEach(vhosts, async (vhost) => {
-      const members = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
-      const all = await bindings.listDeclared(client, vhost, members)
-      return all.map((each) => binding.normalise({...(each as unknown as JsonObject), vhost}))
+    listAcrossVhosts(vhosts, async (vhost) => {
+      const fields = ['source', 'destination', 'destination_type', 'routing_key', 'arguments']
+      const liveBindings = await bindings.listDeclared(client, vhost, fields)
+      return liveBindings.map((liveBinding) => binding.normalize({...(liveBinding as unknown as JsonObject), vhost}))
     }),
   isBuiltIn: ({source}) => source === '',
-  // Clients of MQTT and STOMP bind their queues to these.
-  isSpared: ({source}) => String(source).startsWith('amq.'),
-  isImported: true,
-  create: (client, item) => bindings.create(client, item as unknown as bindings.Identity),
-  remove: (client, item) => bindings.remove(client, item as unknown as bindings.Identity),
+  // MQTT and STOMP clients bind their queues to the `amq.*` exchanges.
+  isExemptFromPrune: ({source}) => String(source).startsWith('amq.'),
+  isImportable: true,
+  create: (client, item) => bindings.create(client, item as unknown as bindings.BindingIdentity),
+  remove: (client, item) => bindings.remove(client, item as unknown as bindings.BindingIdentity),
 }

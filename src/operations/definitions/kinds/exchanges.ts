@@ -1,8 +1,8 @@
 import * as exchanges from '../../../client/api/exchanges.js'
-import {type FindableKind, listEach} from './kind.js'
+import {type FindableKind, listAcrossVhosts} from './kind.js'
 import {toMap} from './values.js'
 
-/** The broker cannot change an exchange. It takes a PUT with other arguments, and ignores them. */
+/** Exchanges are immutable. The broker accepts a PUT with different arguments but ignores them. */
 export const exchange: FindableKind = {
   name: 'exchange',
   plural: 'exchanges',
@@ -24,15 +24,15 @@ export const exchange: FindableKind = {
       arguments: {$ref: '#/definitions/exchange_arguments'},
     },
   },
-  // 3.10 says `undefined` of an exchange that it has imported without `auto_delete`.
-  normalise: ({
+  // RabbitMQ 3.10 reports `auto_delete` as the string `undefined` for an exchange that was imported without it.
+  normalize: ({
     vhost,
     name,
     type = 'direct',
     durable = true,
     auto_delete = false,
     internal = false,
-    arguments: more,
+    arguments: args,
   }) => ({
     vhost: vhost ?? '',
     name: name ?? '',
@@ -40,11 +40,11 @@ export const exchange: FindableKind = {
     durable,
     auto_delete: auto_delete === 'undefined' ? false : auto_delete,
     internal,
-    arguments: toMap(more),
+    arguments: toMap(args),
   }),
   list: (client, vhosts) =>
-    listEach(vhosts, async (vhost) => {
-      const all = await exchanges.list(client, vhost, [
+    listAcrossVhosts(vhosts, async (vhost) => {
+      const liveExchanges = await exchanges.list(client, vhost, [
         'name',
         'type',
         'durable',
@@ -52,16 +52,16 @@ export const exchange: FindableKind = {
         'internal',
         'arguments',
       ])
-      return all.map((each) => exchange.normalise({...each, vhost}))
+      return liveExchanges.map((liveExchange) => exchange.normalize({...liveExchange, vhost}))
     }),
   async find(client, {vhost, name}) {
-    const found = await exchanges.find(client, String(vhost), String(name))
-    return found && exchange.normalise({...found, vhost: vhost ?? ''})
+    const liveExchange = await exchanges.find(client, String(vhost), String(name))
+    return liveExchange && exchange.normalize({...liveExchange, vhost: vhost ?? ''})
   },
   isBuiltIn: ({name}) => name === '' || String(name).startsWith('amq.'),
-  isSpared: ({internal, auto_delete}) => internal === true || auto_delete === true,
-  isImported: true,
-  create: (client, {vhost, name, ...members}) =>
-    exchanges.declare(client, String(vhost), String(name), members as unknown as exchanges.Declaration),
+  isExemptFromPrune: ({internal, auto_delete}) => internal === true || auto_delete === true,
+  isImportable: true,
+  create: (client, {vhost, name, ...declaration}) =>
+    exchanges.declare(client, String(vhost), String(name), declaration as unknown as exchanges.ExchangeDeclaration),
   remove: (client, {vhost, name}) => exchanges.remove(client, String(vhost), String(name)),
 }

@@ -4,8 +4,8 @@ import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 import {fromPairs} from './values.js'
 
-/** Those that say who the cluster is, or what it has imported when it started. */
-const ofCluster = new Set(['internal_cluster_id', 'cluster_name', 'cluster_tags', 'imported_definition_hash_value'])
+/** Global parameters that identify the cluster or record the definitions that it imported at boot. */
+const builtInNames = new Set(['internal_cluster_id', 'cluster_name', 'cluster_tags', 'imported_definition_hash_value'])
 
 export const globalParameter: Kind = {
   name: 'global parameter',
@@ -19,11 +19,12 @@ export const globalParameter: Kind = {
     additionalProperties: false,
     properties: {name: {type: 'string', minLength: 1}, value: {description: 'Any JSON'}},
   },
-  normalise: ({name, value}) => ({name, value}) as JsonObject,
+  normalize: ({name, value}) => ({name, value}) as JsonObject,
   // rabbitmqctl 3.x exports a map as a list of pairs.
-  align: (wanted, live) => (isObject(live.value) ? {...wanted, value: fromPairs(wanted.value as Json)} : wanted),
-  list: async (client) => (await parameters.listGlobal(client)).map((each) => globalParameter.normalise({...each})),
-  isBuiltIn: ({name}) => ofCluster.has(String(name)),
+  align: (desired, live) => (isObject(live.value) ? {...desired, value: fromPairs(desired.value as Json)} : desired),
+  list: async (client) =>
+    (await parameters.listGlobal(client)).map((liveParameter) => globalParameter.normalize({...liveParameter})),
+  isBuiltIn: ({name}) => builtInNames.has(String(name)),
   create: set,
   update: set,
   remove: (client, {name}) => parameters.clearGlobal(client, String(name)),

@@ -27,8 +27,8 @@ export {
 }
 
 /**
- * In the order in which objects are created. Exchanges come before topic permissions, which name them; policies before the
- * queues that they shape; queues before shovels, which would create missing ones as classic queues.
+ * All kinds, in creation order. Exchanges precede the topic permissions that refer to them, and policies precede the
+ * queues they apply to. Queues precede shovels, which would declare missing queues as classic queues.
  */
 export const kinds: readonly Kind[] = [
   vhost,
@@ -45,6 +45,6 @@ export const kinds: readonly Kind[] = [
   vhostLimits,
 ]
 
-/** The kind of an item that a file lists in a category. */
+/** Returns the kind of an item that a file lists under a category. */
 export const kindOf = (category: Category, item: JsonObject): Kind =>
   kinds.find((kind) => kind.category === category && (kind.includes?.(item) ?? true)) as Kind

@@ -2,7 +2,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
 import {isEmpty} from './values.js'
 
-/** The lists of a definitions file, in the order in which RabbitMQ writes them. */
+/** The top-level lists of a definitions file, in the order in which RabbitMQ exports them. */
 export const categories = [
   'users',
   'vhosts',
@@ -18,95 +18,105 @@ export const categories = [
 
 export type Category = (typeof categories)[number]
 
-/** What the user of the API needs to change objects of a kind. */
-export type Access = 'administrator' | 'policymaker' | 'management'
+/** The user tag that is required to change objects of a kind. */
+export type AccessLevel = 'administrator' | 'policymaker' | 'management'
 
 /**
- * One kind of object, such as queues: what tells two of them apart, how a file and the broker spell them, and the requests
- * that change them. Items are JSON objects in the normal form that `normalise` makes.
+ * A kind of broker object, such as a queue: its identity, its representation in files and on the broker, and the
+ * requests that change it. Items are JSON objects in the normal form that `normalize` returns.
  */
 export interface Kind {
-  /** As a plan names it: `queue`. */
+  /** The name in a plan, such as `queue`. */
   name: string
-  /** As `--only` names it: `queues`. */
+  /** The name for `--only`, such as `queues`. */
   plural: string
   category: Category
-  /** The members that identify an object. Those in a virtual host begin with `vhost`. */
+  /** The fields that identify an object. The first is `vhost` if the object belongs to a virtual host. */
   identity: readonly string[]
-  access: Access
-  /** The JSON Schema of an item in a file; kinds that share a category share it. */
+  access: AccessLevel
+  /** The JSON Schema of an item in a file. Kinds of the same category share one schema. */
   schema: JsonObject
-  /** Whether an item of the category is of this kind; by default all are. */
+  /** Whether an item of the category is of this kind. Default: all items are. */
   includes?: (item: JsonObject) => boolean
-  /** How a plan calls an object; by default by its name. */
+  /** The display name of an object in a plan. Default: its name. */
   title?: (item: JsonObject) => string
-  /** What a plan says of a new object, such as the type of a queue. */
+  /** What a plan shows about a new object, such as the type of a queue. */
   detail?: (item: JsonObject) => string
   /**
-   * What contradicts itself in an item of a file, as a clause.
-   * @param isExported whether a broker has had it so, perhaps since a release that knew less
+   * Describes conflicting fields of an item in a file, as a clause, or returns `undefined`.
+   *
+   * @param isExported whether the item comes from an export; an older RabbitMQ version may have accepted it
    */
-  contradiction?: (item: JsonObject, isExported: boolean) => string | undefined
-  /** Members of which an object has only one, so that a later file which names one removes the others. */
-  alternatives?: readonly string[]
-  /** Members that are left out stay as they are on the broker. */
-  normalise: (item: JsonObject) => JsonObject
-  /** The wanted item as the broker would spell it, for a comparison: such as a password as the hash that is there. */
-  align?: (wanted: JsonObject, live: JsonObject) => JsonObject
-  /** The objects of the given virtual hosts, in normal form; a kind outside virtual hosts lists all. */
-  list: (client: HttpClient, vhosts: readonly string[]) => Promise<JsonObject[]>
-  /** One object, by the members that identify it. */
-  find?: (client: HttpClient, item: JsonObject) => Promise<JsonObject | undefined>
-  /** Whether RabbitMQ makes such objects itself, so that files neither create nor change them. */
-  isBuiltIn?: (item: JsonObject) => boolean
-  /** Whether an apply that was interrupted has left the object behind, so that the next one deletes it. */
-  isLeftover?: (item: JsonObject) => boolean
-  /** Whether `--prune` leaves an object alone that no file lists. */
-  isSpared?: (item: JsonObject) => boolean
+  findContradiction?: (item: JsonObject, isExported: boolean) => string | undefined
+  /** Fields of which an object has at most one. An override file that sets one removes the others. */
+  mutuallyExclusiveFields?: readonly string[]
+  /** Converts an item to normal form. Fields that the result omits are left unchanged on the broker. */
+  normalize: (item: JsonObject) => JsonObject
   /**
-   * Why the broker would refuse an item, as a clause; asked before the first change.
-   * @param live the object that is there, if any
-   * @param release such as `4.0.5`
+   * Adapts a desired item for comparison with the live one, for example by dropping a password that matches the stored
+   * hash.
    */
-  objection?: (item: JsonObject, live: JsonObject | undefined, release: string) => string | undefined
-  /** An item as RabbitMQ's definitions have it; by default its normal form. */
-  definition?: (item: JsonObject) => JsonObject
-  /** Whether an administrator creates and changes such objects with an import, which takes many at once. */
-  isImported?: true
+  align?: (desired: JsonObject, live: JsonObject) => JsonObject
+  /** Lists the objects in the given virtual hosts, in normal form. Cluster-wide kinds ignore `vhosts`. */
+  list: (client: HttpClient, vhosts: readonly string[]) => Promise<JsonObject[]>
+  /** Fetches one object by its identity fields; `undefined` if it does not exist. */
+  find?: (client: HttpClient, item: JsonObject) => Promise<JsonObject | undefined>
+  /** Whether RabbitMQ creates the object itself. Files neither create nor change such objects. */
+  isBuiltIn?: (item: JsonObject) => boolean
+  /** Whether the object was left behind by an interrupted apply. The next apply deletes it. */
+  isLeftover?: (item: JsonObject) => boolean
+  /** Whether `--prune` keeps the object even though no file lists it. */
+  isExemptFromPrune?: (item: JsonObject) => boolean
+  /**
+   * Returns the reason why the broker would reject an item, as a clause, or `undefined`. Called before the first
+   * change.
+   *
+   * @param live the existing object, if any
+   * @param version the RabbitMQ version, such as `4.0.5`
+   */
+  findObjection?: (item: JsonObject, live: JsonObject | undefined, version: string) => string | undefined
+  /** Converts an item to RabbitMQ's definitions format. Default: the normal form. */
+  toDefinition?: (item: JsonObject) => JsonObject
+  /** Whether an administrator creates and updates these objects in bulk, through a definitions import. */
+  isImportable?: true
   create: (client: HttpClient, item: JsonObject) => Promise<unknown>
-  /** Missing where the broker can only delete and recreate an object. */
+  /** Absent if the broker cannot update the object, so that it must be deleted and recreated. */
   update?: (client: HttpClient, item: JsonObject, live: JsonObject) => Promise<unknown>
   remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean) => Promise<unknown>
 }
 
-/** A kind whose objects can be asked for one by one. */
+/** A kind whose objects can be fetched individually. */
 export type FindableKind = Kind & Required<Pick<Kind, 'find'>>
 
-/** The items of several virtual hosts, asked for one after the other where there are many. */
-export async function listEach<T>(vhosts: readonly string[], list: (vhost: string) => Promise<T[]>): Promise<T[]> {
-  const all: T[] = []
-  for (let at = 0; at < vhosts.length; at += 8)
-    for (const items of await Promise.all(vhosts.slice(at, at + 8).map(list))) for (const item of items) all.push(item)
-  return all
+/** Calls `list` for each virtual host, at most eight at a time, and concatenates the results. */
+export async function listAcrossVhosts<T>(
+  vhosts: readonly string[],
+  list: (vhost: string) => Promise<T[]>,
+): Promise<T[]> {
+  const results: T[] = []
+  for (let index = 0; index < vhosts.length; index += 8)
+    for (const items of await Promise.all(vhosts.slice(index, index + 8).map(list)))
+      for (const item of items) results.push(item)
+  return results
 }
 
-/** Whether objects of a kind are in a virtual host. */
+/** Whether objects of a kind belong to a virtual host. */
 export const isInVhost = ({identity}: Kind): boolean => identity[0] === 'vhost'
 
-/** An item as RabbitMQ's definitions have it. */
-export const definitionOf = (kind: Kind, item: JsonObject): JsonObject => kind.definition?.(item) ?? item
+/** Converts an item from normal form to RabbitMQ's definitions format. */
+export const toDefinition = (kind: Kind, item: JsonObject): JsonObject => kind.toDefinition?.(item) ?? item
 
-/** A text that only this object has. */
+/** Returns a key that is unique to the object, built from its kind and its identity fields. */
 export const keyOf = (kind: Kind, item: JsonObject): string =>
-  kind.identity.reduce((key, member) => {
-    const value = item[member]
+  kind.identity.reduce((key, field) => {
+    const value = item[field]
     return `${key}\0${typeof value === 'string' ? value : canonical(value)}`
   }, kind.plural)
 
-/** The name that `--only` and `owns` look at: of a binding that of its destination, of a permission that of the user. */
+/** Returns the name that `--only` and `owns` match: the destination for a binding, the user for a permission. */
 export const nameOf = (item: JsonObject): string => String(item.destination ?? item.name ?? item.user ?? item.vhost)
 
-/** Whether a member may be left out of a file, since its value is the default or holds nothing. */
-export const isUsual = ({schema}: Kind, name: string, value: Json): boolean =>
+/** Whether a field can be omitted from a file because its value is the default or empty. */
+export const isDefaultValue = ({schema}: Kind, name: string, value: Json): boolean =>
   isEmpty(value) ||
   canonical(value) === canonical((schema.properties as Record<string, {default?: Json}>)[name]?.default)

@@ -1,4 +1,6 @@
-/** What policies and arguments can set, as JSON Schema: only what every release refuses, or ignores, is wrong. */
+/**
+ * JSON Schemas for policy keys and optional arguments. They reject only what every RabbitMQ version rejects or ignores.
+ */
 
 export const queueTypes = ['classic', 'quorum', 'stream']
 export const exchangeTypes = [
@@ -7,14 +9,14 @@ export const exchangeTypes = [
 ]
 export const userTags = ['administrator', 'monitoring', 'policymaker', 'management', 'impersonator', 'protected']
 
-const text = {type: 'string'}
+const stringSchema = {type: 'string'}
 export const patternSchema = {type: 'string', format: 'rabbitmq-pattern'}
 const atLeast = (minimum: number) => ({type: 'integer', minimum})
 const oneOf = (...values: (string | number)[]) => ({enum: values})
-const places = ['client-local', 'balanced', 'random', 'least-leaders']
+const leaderLocators = ['client-local', 'balanced', 'random', 'least-leaders']
 
-/** Settings that a policy and an argument of a queue share; the argument begins with `x-`. */
-const shared = {
+/** Settings that exist both as a policy key and, with the prefix `x-`, as a queue argument. */
+const sharedSettings = {
   'message-ttl': {...atLeast(0), description: 'In milliseconds'},
   expires: {...atLeast(1), description: 'Delete the queue when nobody has used it for so many milliseconds'},
   'max-length': atLeast(0),
@@ -22,13 +24,13 @@ const shared = {
   'max-in-memory-length': atLeast(0),
   'max-in-memory-bytes': atLeast(0),
   overflow: oneOf('drop-head', 'reject-publish', 'reject-publish-dlx'),
-  'dead-letter-exchange': text,
-  'dead-letter-routing-key': text,
+  'dead-letter-exchange': stringSchema,
+  'dead-letter-routing-key': stringSchema,
   'dead-letter-strategy': oneOf('at-most-once', 'at-least-once'),
   'delivery-limit': {type: 'integer'},
   'consumer-timeout': {...atLeast(0), description: 'In milliseconds'},
-  'queue-leader-locator': oneOf(...places),
-  'queue-master-locator': text,
+  'queue-leader-locator': oneOf(...leaderLocators),
+  'queue-master-locator': stringSchema,
   'queue-mode': oneOf('default', 'lazy'),
   'queue-version': oneOf(1, 2),
   'max-age': {type: 'string', format: 'rabbitmq-age', description: 'Such as 7D'},
@@ -38,10 +40,10 @@ const shared = {
 }
 
 export const policySettings = {
-  ...shared,
-  'alternate-exchange': text,
-  'federation-upstream': text,
-  'federation-upstream-set': text,
+  ...sharedSettings,
+  'alternate-exchange': stringSchema,
+  'federation-upstream': stringSchema,
+  'federation-upstream-set': stringSchema,
   'federation-upstream-pattern': patternSchema,
   'target-group-size': atLeast(1),
   'ha-mode': oneOf('all', 'exactly', 'nodes'),
@@ -53,9 +55,9 @@ export const policySettings = {
 }
 
 export const queueArguments = {
-  ...Object.fromEntries(Object.entries(shared).map(([name, schema]) => [`x-${name}`, schema])),
-  'x-queue-leader-locator': oneOf(...places, 'min-masters'),
-  'x-queue-type': text,
+  ...Object.fromEntries(Object.entries(sharedSettings).map(([name, schema]) => [`x-${name}`, schema])),
+  'x-queue-leader-locator': oneOf(...leaderLocators, 'min-masters'),
+  'x-queue-type': stringSchema,
   'x-max-priority': {...atLeast(0), maximum: 255},
   'x-single-active-consumer': {type: 'boolean'},
   'x-quorum-initial-group-size': atLeast(1),
@@ -63,8 +65,8 @@ export const queueArguments = {
 
 export const exchangeArguments = {'alternate-exchange': policySettings['alternate-exchange']}
 
-/** The members of policies and of operator policies beside the name. */
-export const policyMembers = {
+/** The fields of policies and operator policies, except the name. */
+export const policyFields = {
   pattern: {...patternSchema, description: 'A regular expression for names of queues and exchanges'},
   'apply-to': {
     ...oneOf('all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams', 'qos0_queues'),
@@ -81,7 +83,7 @@ export const policyMembers = {
   },
 }
 
-/** Of virtual hosts and of users. A negative limit is none. */
+/** Virtual host and user limits. A negative value means unlimited. */
 export const limits = {
   'max-connections': {type: 'integer'},
   'max-queues': {type: 'integer'},

@@ -4,7 +4,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 
-const withValue = (component: string, value: JsonObject) => ({
+const valueSchemaForComponent = (component: string, value: JsonObject) => ({
   if: {properties: {component: {not: {const: component}}}},
   else: {properties: {value}},
 })
@@ -23,15 +23,15 @@ export const parameterSchema = {
     value: {description: 'Depends on the component'},
   },
   allOf: [
-    withValue('operator_policy', {$ref: '#/definitions/operator_policy'}),
-    withValue('vhost-limits', {$ref: '#/definitions/limits'}),
+    valueSchemaForComponent('operator_policy', {$ref: '#/definitions/operator_policy'}),
+    valueSchemaForComponent('vhost-limits', {$ref: '#/definitions/limits'}),
   ],
 }
 
-/** Components with a kind of their own. */
-const elsewhere = new Set(['operator_policy', 'vhost-limits', 'policy'])
+/** Components that are handled by a separate kind. */
+const excludedComponents = new Set(['operator_policy', 'vhost-limits', 'policy'])
 
-/** Shovels, upstreams of federation and what plugins add. */
+/** Runtime parameters: shovels, federation upstreams and the components of other plugins. */
 export const parameter: Kind = {
   name: 'parameter',
   plural: 'parameters',
@@ -40,36 +40,38 @@ export const parameter: Kind = {
   access: 'policymaker',
   title: ({component, name}) => `${component} ${name}`,
   schema: parameterSchema,
-  includes: ({component}) => !elsewhere.has(String(component)),
-  normalise: ({vhost, component, name, value}) =>
-    ({vhost, component, name, value: withSingleUris(value ?? {})}) as JsonObject,
+  includes: ({component}) => !excludedComponents.has(String(component)),
+  normalize: ({vhost, component, name, value}) =>
+    ({vhost, component, name, value: unwrapSingleUris(value ?? {})}) as JsonObject,
   async list(client, vhosts) {
-    const all = (await parameters.list(client)) as unknown as JsonObject[]
-    return all
-      .filter((each) => vhosts.includes(String(each.vhost)) && !elsewhere.has(String(each.component)))
-      .map((each) => parameter.normalise(each))
+    const liveParameters = (await parameters.list(client)) as unknown as JsonObject[]
+    return liveParameters
+      .filter((item) => vhosts.includes(String(item.vhost)) && !excludedComponents.has(String(item.component)))
+      .map((item) => parameter.normalize(item))
   },
-  isBuiltIn: ({component, value}) => component === deletionMarks.component || (component === 'shovel' && isJob(value)),
-  isImported: true,
+  isBuiltIn: ({component, value}) =>
+    component === deletionMarks.component || (component === 'shovel' && isSelfDeletingShovel(value)),
+  isImportable: true,
   create: set,
   update: set,
   remove: (client, item) => parameters.clear(client, item as unknown as parameters.Parameter),
 }
 
-/** A shovel that moves what is there and then ends is a job, not a state. */
-const isJob = (shovel: Json | undefined) => isObject(shovel) && (shovel['src-delete-after'] ?? 'never') !== 'never'
+/** A shovel that deletes itself after moving the existing messages is a one-off task, not desired state. */
+const isSelfDeletingShovel = (shovel: Json | undefined) =>
+  isObject(shovel) && (shovel['src-delete-after'] ?? 'never') !== 'never'
 
 function set(client: HttpClient, item: JsonObject): Promise<void> {
   return parameters.set(client, item as unknown as parameters.Parameter)
 }
 
-/** A list with a single URI means the same as that URI. */
-function withSingleUris(value: Json): Json {
+/** A list with a single URI is equivalent to that URI. */
+function unwrapSingleUris(value: Json): Json {
   if (!isObject(value)) return value
   return Object.fromEntries(
-    Object.entries(value).map(([name, member]) => [
+    Object.entries(value).map(([name, fieldValue]) => [
       name,
-      /uri$/.test(name) && Array.isArray(member) && member.length === 1 ? (member[0] as Json) : member,
+      /uri$/.test(name) && Array.isArray(fieldValue) && fieldValue.length === 1 ? (fieldValue[0] as Json) : fieldValue,
     ]),
   )
 }

@@ -1,11 +1,11 @@
 import * as permissions from '../../../client/api/permissions.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type Kind, listEach} from './kind.js'
+import {type Kind, listAcrossVhosts} from './kind.js'
 import {patternSchema} from './known_settings.js'
 
 const pattern = {...patternSchema, description: 'A regular expression; an empty one denies everything'}
 
-const patterns = ({configure, write, read}: JsonObject) =>
+const toPermissions = ({configure, write, read}: JsonObject) =>
   ({configure, write, read}) as unknown as permissions.Permissions
 
 export const permission: Kind = {
@@ -27,10 +27,10 @@ export const permission: Kind = {
       read: pattern,
     },
   },
-  normalise: ({vhost, user, configure, write, read}) => ({vhost, user, configure, write, read}) as JsonObject,
+  normalize: ({vhost, user, configure, write, read}) => ({vhost, user, configure, write, read}) as JsonObject,
   list: (client, vhosts) =>
-    listEach(vhosts, (vhost) => permissions.listInVhost(client, vhost)) as unknown as Promise<JsonObject[]>,
-  create: (client, item) => permissions.set(client, String(item.vhost), String(item.user), patterns(item)),
-  update: (client, item) => permissions.set(client, String(item.vhost), String(item.user), patterns(item)),
+    listAcrossVhosts(vhosts, (vhost) => permissions.listInVhost(client, vhost)) as unknown as Promise<JsonObject[]>,
+  create: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
+  update: (client, item) => permissions.set(client, String(item.vhost), String(item.user), toPermissions(item)),
   remove: (client, {vhost, user}) => permissions.clear(client, String(vhost), String(user)),
 }

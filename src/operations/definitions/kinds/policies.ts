@@ -2,33 +2,33 @@ import * as policies from '../../../client/api/policies.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type Kind, listEach} from './kind.js'
-import {policyMembers} from './known_settings.js'
+import {type Kind, listAcrossVhosts} from './kind.js'
+import {policyFields} from './known_settings.js'
 import {parameterSchema} from './parameters.js'
 import {toMap} from './values.js'
 
-const normalise = ({vhost, name, pattern, 'apply-to': applyTo = 'all', definition, priority = 0}: JsonObject) =>
+const normalize = ({vhost, name, pattern, 'apply-to': applyTo = 'all', definition, priority = 0}: JsonObject) =>
   ({vhost, name, pattern, 'apply-to': applyTo, definition: toMap(definition), priority}) as JsonObject
 
-/** Begins the names of policies that exist only while others change. */
-export const standInPrefix = 'rmqctl-stand-in-'
+/** The name prefix of temporary policies, which exist only while other policies are being changed. */
+export const temporaryPolicyPrefix = 'rmqctl-stand-in-'
 
-/** What policies and operator policies share. */
-function common(kind: policies.Kind) {
+/** Creates the part of a `Kind` that policies and operator policies share. */
+function createPolicyOperations(kind: policies.PolicyKind) {
   const set = (client: HttpClient, {vhost, name, ...policy}: JsonObject) =>
     policies.set(client, kind, String(vhost), String(name), policy as unknown as policies.Policy)
   return {
     identity: ['vhost', 'name'],
     async list(client: HttpClient, vhosts: readonly string[]) {
-      const all = await listEach(vhosts, (vhost) => policies.listInVhost(client, kind, vhost))
-      return all.map((each) => normalise(each as unknown as JsonObject))
+      const livePolicies = await listAcrossVhosts(vhosts, (vhost) => policies.listInVhost(client, kind, vhost))
+      return livePolicies.map((livePolicy) => normalize(livePolicy as unknown as JsonObject))
     },
-    objection({definition}: JsonObject, _live: unknown, release: string) {
-      const mirroring = Object.keys(toMap(definition)).filter((key) => key.startsWith('ha-'))
-      if (mirroring.length === 0 || !isAtLeast(release, '4.0')) return undefined
-      return `RabbitMQ ${release} has no mirrored queues and refuses ${mirroring.join(', ')}`
+    findObjection({definition}: JsonObject, _live: unknown, version: string) {
+      const mirroringKeys = Object.keys(toMap(definition)).filter((key) => key.startsWith('ha-'))
+      if (mirroringKeys.length === 0 || !isAtLeast(version, '4.0')) return undefined
+      return `RabbitMQ ${version} has no mirrored queues and refuses ${mirroringKeys.join(', ')}`
     },
-    isLeftover: ({name}: JsonObject) => String(name).startsWith(standInPrefix),
+    isLeftover: ({name}: JsonObject) => String(name).startsWith(temporaryPolicyPrefix),
     create: set,
     update: set,
     remove: (client: HttpClient, {vhost, name}: JsonObject) =>
@@ -37,7 +37,7 @@ function common(kind: policies.Kind) {
 }
 
 export const policy: Kind = {
-  ...common('policies'),
+  ...createPolicyOperations('policies'),
   name: 'policy',
   plural: 'policies',
   category: 'policies',
@@ -46,20 +46,20 @@ export const policy: Kind = {
     type: 'object',
     required: ['name', 'pattern', 'definition'],
     additionalProperties: false,
-    properties: {vhost: {$ref: '#/definitions/vhost'}, name: {type: 'string', minLength: 1}, ...policyMembers},
+    properties: {vhost: {$ref: '#/definitions/vhost'}, name: {type: 'string', minLength: 1}, ...policyFields},
   },
-  normalise,
+  normalize,
 }
 
-/** A file lists an operator policy as a parameter of the component `operator_policy`. */
+/** Definitions files list an operator policy as a parameter of the component `operator_policy`. */
 export const operatorPolicy: Kind = {
-  ...common('operator-policies'),
+  ...createPolicyOperations('operator-policies'),
   name: 'operator policy',
   plural: 'operator_policies',
   category: 'parameters',
   access: 'administrator',
   schema: parameterSchema,
   includes: ({component}) => component === 'operator_policy',
-  normalise: ({value, ...item}) => normalise({...item, ...toMap(value)}),
-  definition: ({vhost, name, ...value}) => ({vhost, component: 'operator_policy', name, value}) as JsonObject,
+  normalize: ({value, ...item}) => normalize({...item, ...toMap(value)}),
+  toDefinition: ({vhost, name, ...value}) => ({vhost, component: 'operator_policy', name, value}) as JsonObject,
 }

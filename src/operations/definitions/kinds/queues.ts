@@ -1,18 +1,21 @@
 import {QueueNotFound} from '../../../client/api/broker_errors.js'
-import {foreignArguments, listRefusedArguments} from '../../../client/api/queue_arguments.js'
+import {listRejectedArguments, unsupportedArguments} from '../../../client/api/queue_arguments.js'
 import * as queues from '../../../client/api/queues.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type FindableKind, listEach} from './kind.js'
-import {defined, toMap} from './values.js'
+import {type FindableKind, listAcrossVhosts} from './kind.js'
+import {omitUndefined, toMap} from './values.js'
 
-const members = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments']
+const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments']
 
-/** Names of durable queues that plugins declare, such as the subscription of an MQTT client that is away. */
-const ofPlugins = /^(?:mqtt-subscription-|mqtt-will-|stomp-subscription-|sharding: |federation: )/
+/**
+ * Matches the names of durable queues that plugins declare, such as the subscription queue of an offline MQTT client.
+ */
+const pluginQueuePattern = /^(?:mqtt-subscription-|mqtt-will-|stomp-subscription-|sharding: |federation: )/
 
-export const isOfPlugin = (name: string): boolean => ofPlugins.test(name)
+/** Whether a queue name belongs to the MQTT, STOMP, sharding or federation plugin. */
+export const isPluginQueue = (name: string): boolean => pluginQueuePattern.test(name)
 
-/** The broker cannot change a queue, save by policies. A file that names no type takes any. */
+/** Queues are immutable, except through policies. An item without a type matches a queue of any type. */
 export const queue: FindableKind = {
   name: 'queue',
   plural: 'queues',
@@ -36,69 +39,71 @@ export const queue: FindableKind = {
       },
     },
   },
-  contradiction({type, durable, auto_delete, arguments: more}, isExported) {
-    const {'x-queue-type': named = type, ...rest} = toMap(more)
-    if (type !== undefined && type !== named) return `type is ${type}, but x-queue-type is ${named}`
+  findContradiction({type, durable, auto_delete, arguments: args}, isExported) {
+    const {'x-queue-type': declaredType = type, ...otherArgs} = toMap(args)
+    if (type !== undefined && type !== declaredType) return `type is ${type}, but x-queue-type is ${declaredType}`
     if (isExported) return undefined
-    const refused = Object.keys(rest).filter((name) => foreignArguments[String(named)]?.includes(name))
-    if (refused.length > 0) return `a ${named} queue cannot have ${refused.join(', ')}`
-    if (named !== 'quorum' && named !== 'stream') return undefined
-    if (durable === false) return `a ${named} queue is always durable`
-    return auto_delete === true ? `a ${named} queue cannot be auto-delete` : undefined
+    const unsupportedArgs = Object.keys(otherArgs).filter((name) =>
+      unsupportedArguments[String(declaredType)]?.includes(name),
+    )
+    if (unsupportedArgs.length > 0) return `a ${declaredType} queue cannot have ${unsupportedArgs.join(', ')}`
+    if (declaredType !== 'quorum' && declaredType !== 'stream') return undefined
+    if (durable === false) return `a ${declaredType} queue is always durable`
+    return auto_delete === true ? `a ${declaredType} queue cannot be auto-delete` : undefined
   },
-  normalise({vhost, name, type, durable = true, auto_delete = false, exclusive, arguments: more}) {
-    const {'x-queue-type': named, ...rest} = toMap(more)
-    return defined({
+  normalize({vhost, name, type, durable = true, auto_delete = false, exclusive, arguments: args}) {
+    const {'x-queue-type': declaredType, ...otherArgs} = toMap(args)
+    return omitUndefined({
       vhost: vhost ?? '',
       name: name ?? '',
-      type: named ?? type,
+      type: declaredType ?? type,
       durable,
       auto_delete,
-      arguments: rest,
-      // Only the broker says this, of queues that end with their connection.
+      arguments: otherArgs,
+      // Only the broker reports this field. An exclusive queue is deleted when its connection closes.
       exclusive: exclusive === true ? true : undefined,
     })
   },
-  /** RabbitMQ's import reads the type from the arguments, and ignores `type`. */
-  definition: ({exclusive: _, type, arguments: more, ...item}) => ({
+  /** RabbitMQ's import reads the type from the arguments and ignores `type`. */
+  toDefinition: ({exclusive: _, type, arguments: args, ...item}) => ({
     ...item,
     ...(type !== undefined && {type}),
-    arguments: {...toMap(more), ...(type !== undefined && {'x-queue-type': type})},
+    arguments: {...toMap(args), ...(type !== undefined && {'x-queue-type': type})},
   }),
   list: (client, vhosts) =>
-    listEach(vhosts, async (vhost) => {
-      const all = await queues.list(client, vhost, members)
-      return all.map((each) => queue.normalise({...(each as unknown as JsonObject), vhost}))
+    listAcrossVhosts(vhosts, async (vhost) => {
+      const liveQueues = await queues.list(client, vhost, queueFields)
+      return liveQueues.map((liveQueue) => queue.normalize({...(liveQueue as unknown as JsonObject), vhost}))
     }),
   async find(client, {vhost, name}) {
     try {
-      const found = await queues.get(client, String(vhost), String(name), members)
-      return queue.normalise({...(found as unknown as JsonObject), vhost: vhost ?? ''})
+      const liveQueue = await queues.get(client, String(vhost), String(name), queueFields)
+      return queue.normalize({...(liveQueue as unknown as JsonObject), vhost: vhost ?? ''})
     } catch (error) {
       if (error instanceof QueueNotFound) return undefined
       throw error
     }
   },
   isBuiltIn: ({name}) => String(name).startsWith('amq.'),
-  isSpared: ({name, exclusive, auto_delete, arguments: more}) =>
+  isExemptFromPrune: ({name, exclusive, auto_delete, arguments: args}) =>
     exclusive === true ||
     auto_delete === true ||
-    'x-expires' in toMap(more) ||
-    'x-internal-purpose' in toMap(more) ||
-    isOfPlugin(String(name)),
-  objection({type, arguments: own}, live, release) {
+    'x-expires' in toMap(args) ||
+    'x-internal-purpose' in toMap(args) ||
+    isPluginQueue(String(name)),
+  findObjection({type, arguments: args}, live, version) {
     if (live?.auto_delete === true)
       return 'an auto-delete queue ends with its last consumer and cannot be replaced: let its clients declare it again'
-    const refused = listRefusedArguments(String(type), toMap(own), release)
-    return refused.length > 0 ? `RabbitMQ ${release} refuses ${refused.join(', ')}` : undefined
+    const unsupportedArgs = listRejectedArguments(String(type), toMap(args), version)
+    return unsupportedArgs.length > 0 ? `RabbitMQ ${version} refuses ${unsupportedArgs.join(', ')}` : undefined
   },
-  isImported: true,
+  isImportable: true,
   create(client, item) {
-    const {durable, auto_delete, arguments: more} = (queue.definition as (item: JsonObject) => JsonObject)(item)
+    const {durable, auto_delete, arguments: args} = (queue.toDefinition as (item: JsonObject) => JsonObject)(item)
     return queues.declare(client, String(item.vhost), String(item.name), {
       durable,
       auto_delete,
-      arguments: more,
+      arguments: args,
     } as never)
   },
   remove: (client, {vhost, name}, isLossAllowed) =>

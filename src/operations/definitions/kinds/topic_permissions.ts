@@ -1,7 +1,7 @@
 import * as permissions from '../../../client/api/permissions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type Kind, listEach} from './kind.js'
+import {type Kind, listAcrossVhosts} from './kind.js'
 import {patternSchema} from './known_settings.js'
 
 const pattern = {...patternSchema, description: 'A regular expression for routing keys'}
@@ -25,9 +25,11 @@ export const topicPermission: Kind = {
       read: pattern,
     },
   },
-  normalise: ({vhost, user, exchange, write, read}) => ({vhost, user, exchange, write, read}) as JsonObject,
+  normalize: ({vhost, user, exchange, write, read}) => ({vhost, user, exchange, write, read}) as JsonObject,
   list: (client, vhosts) =>
-    listEach(vhosts, (vhost) => permissions.listTopicsInVhost(client, vhost)) as unknown as Promise<JsonObject[]>,
+    listAcrossVhosts(vhosts, (vhost) => permissions.listTopicsInVhost(client, vhost)) as unknown as Promise<
+      JsonObject[]
+    >,
   create: set,
   update: set,
   remove: (client, {vhost, user, exchange}) =>

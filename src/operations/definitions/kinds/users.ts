@@ -6,15 +6,15 @@ import * as users from '../../../client/api/users.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
-import {defined, toMap} from './values.js'
+import {omitUndefined, toMap} from './values.js'
 
-const hashes: Readonly<Record<string, string>> = {
+const hashAlgorithms: Readonly<Record<string, string>> = {
   rabbit_password_hashing_sha256: 'sha256',
   rabbit_password_hashing_sha512: 'sha512',
   rabbit_password_hashing_md5: 'md5',
 }
 
-/** Members that a file leaves out, such as the password, stay as they are. */
+/** Fields that a file omits, such as the password, are left unchanged. */
 export const user: Kind = {
   name: 'user',
   plural: 'users',
@@ -37,16 +37,16 @@ export const user: Kind = {
         format: 'rabbitmq-password-hash',
         description: 'As hash_password prints it; an empty one means no password',
       },
-      hashing_algorithm: {enum: Object.keys(hashes)},
+      hashing_algorithm: {enum: Object.keys(hashAlgorithms)},
       tags: {description: 'Such as administrator, monitoring, policymaker, management', $ref: '#/definitions/tags'},
       limits: {description: 'max-connections and max-channels', $ref: '#/definitions/limits'},
     },
   },
-  alternatives: ['password', 'password_hash'],
-  contradiction: ({password, password_hash: hash}) =>
+  mutuallyExclusiveFields: ['password', 'password_hash'],
+  findContradiction: ({password, password_hash: hash}) =>
     password !== undefined && hash !== undefined ? 'it has both a password and a password_hash' : undefined,
-  normalise: ({name, password, password_hash, hashing_algorithm, tags, limits}) =>
-    defined({
+  normalize: ({name, password, password_hash, hashing_algorithm, tags, limits}) =>
+    omitUndefined({
       name,
       password,
       password_hash,
@@ -55,55 +55,64 @@ export const user: Kind = {
       tags: tags === undefined ? undefined : session.parseTags(tags as string).toSorted(),
       limits: limits === undefined ? undefined : toMap(limits),
     }),
-  align({password, ...rest}, live) {
-    if (password === undefined) return rest
-    return isPassword(String(password), live) ? rest : {...rest, password}
+  align({password, ...desired}, live) {
+    if (password === undefined) return desired
+    return matchesStoredHash(String(password), live) ? desired : {...desired, password}
   },
   async list(client) {
-    const [all, limited] = await Promise.all([users.listWithHashes(client), limits.listForUsers(client)])
-    const known = new Map(limited.map(({user, limits}) => [user, limits]))
-    return all.map((each) => user.normalise({...each, limits: known.get(each.name) ?? {}}))
+    const [liveUsers, userLimits] = await Promise.all([users.listWithHashes(client), limits.listForUsers(client)])
+    const limitsByUser = new Map(userLimits.map(({user, limits}) => [user, limits]))
+    return liveUsers.map((liveUser) => user.normalize({...liveUser, limits: limitsByUser.get(liveUser.name) ?? {}}))
   },
-  isSpared: ({tags}) => Array.isArray(tags) && tags.includes('protected'),
+  isExemptFromPrune: ({tags}) => Array.isArray(tags) && tags.includes('protected'),
   async create(client, item) {
     const name = String(item.name)
-    await users.put(client, name, passwordOf({password_hash: '', ...item}), ((item.tags ?? []) as string[]).join(','))
+    await users.put(
+      client,
+      name,
+      toPasswordFields({password_hash: '', ...item}),
+      ((item.tags ?? []) as string[]).join(','),
+    )
     await putLimits(client, name, toMap(item.limits), {})
   },
   update,
   remove: (client, {name}) => users.remove(client, String(name)),
 }
 
-/** Whether a stored hash is that of a password: its first four bytes are the salt. */
-function isPassword(password: string, {password_hash, hashing_algorithm}: JsonObject): boolean {
-  const stored = Buffer.from(String(password_hash ?? ''), 'base64')
-  const algorithm = hashes[String(hashing_algorithm)]
-  if (!algorithm || stored.length <= 4) return false
-  const hash = createHash(algorithm).update(stored.subarray(0, 4)).update(password).digest()
-  return hash.length === stored.length - 4 && timingSafeEqual(hash, stored.subarray(4))
+/**
+ * Whether a password matches a user's stored hash, whose first four bytes are the salt.
+ *
+ * @see https://www.rabbitmq.com/docs/passwords
+ */
+function matchesStoredHash(password: string, {password_hash, hashing_algorithm}: JsonObject): boolean {
+  const storedHash = Buffer.from(String(password_hash ?? ''), 'base64')
+  const algorithm = hashAlgorithms[String(hashing_algorithm)]
+  if (!algorithm || storedHash.length <= 4) return false
+  const hash = createHash(algorithm).update(storedHash.subarray(0, 4)).update(password).digest()
+  return hash.length === storedHash.length - 4 && timingSafeEqual(hash, storedHash.subarray(4))
 }
 
-const passwordOf = ({password, password_hash, hashing_algorithm}: JsonObject) =>
-  (password === undefined ? defined({password_hash, hashing_algorithm}) : {password}) as users.Password
+const toPasswordFields = ({password, password_hash, hashing_algorithm}: JsonObject) =>
+  (password === undefined ? omitUndefined({password_hash, hashing_algorithm}) : {password}) as users.Password
 
-/** Writes only what differs. The limits go first: with a new password or new tags, the caller may lose its access. */
+/** Writes only what differs. Limits are written first, because a new password or new tags may lock the caller out. */
 async function update(client: HttpClient, item: JsonObject, live: JsonObject): Promise<void> {
   const name = String(item.name)
   const differs = (field: string) => item[field] !== undefined && canonical(item[field]) !== canonical(live[field])
   const hasNewPassword =
     item.password === undefined
       ? differs('password_hash') || differs('hashing_algorithm')
-      : !isPassword(String(item.password), live)
+      : !matchesStoredHash(String(item.password), live)
   const tags = item.tags as string[]
   if (differs('limits')) await putLimits(client, name, toMap(item.limits), toMap(live.limits))
-  if (hasNewPassword && differs('tags')) await users.put(client, name, passwordOf(item), tags.join(','))
-  else if (hasNewPassword) await users.setPassword(client, name, passwordOf(item))
+  if (hasNewPassword && differs('tags')) await users.put(client, name, toPasswordFields(item), tags.join(','))
+  else if (hasNewPassword) await users.setPassword(client, name, toPasswordFields(item))
   else if (differs('tags')) await users.setTags(client, name, tags)
 }
 
-async function putLimits(client: HttpClient, name: string, wanted: JsonObject, live: JsonObject): Promise<void> {
-  const differs = (limit: string) => canonical(wanted[limit]) !== canonical(live[limit])
-  for (const limit of Object.keys(live)) if (!(limit in wanted)) await limits.clearUser(client, name, limit)
-  const changed = Object.entries(wanted).filter(([limit]) => differs(limit))
-  if (changed.length > 0) await limits.setUser(client, name, Object.fromEntries<Json>(changed))
+async function putLimits(client: HttpClient, name: string, desired: JsonObject, live: JsonObject): Promise<void> {
+  const differs = (limit: string) => canonical(desired[limit]) !== canonical(live[limit])
+  for (const limit of Object.keys(live)) if (!(limit in desired)) await limits.clearForUser(client, name, limit)
+  const changedLimits = Object.entries(desired).filter(([limit]) => differs(limit))
+  if (changedLimits.length > 0) await limits.setForUser(client, name, Object.fromEntries<Json>(changedLimits))
 }

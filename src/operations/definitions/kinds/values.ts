@@ -1,7 +1,10 @@
 import {byBytes} from '../../../lib/byte_order.js'
 import {canonical, isObject, type Json, type JsonObject} from '../../../lib/json.js'
 
-/** `[["max-length", 3]]` as `{"max-length": 3}`: rabbitmqctl 3.x exports some maps as lists of pairs. */
+/**
+ * Converts `[["max-length", 3]]` to `{"max-length": 3}`, recursively: rabbitmqctl 3.x exports some maps as lists of
+ * pairs. Other values are returned unchanged.
+ */
 export function fromPairs(value: Json): Json {
   if (!Array.isArray(value) || value.length === 0) return value
   const isPair = (item: Json): item is [string, Json] =>
@@ -9,17 +12,20 @@ export function fromPairs(value: Json): Json {
   return value.every(isPair) ? Object.fromEntries(value.map(([name, item]) => [name, fromPairs(item)])) : value
 }
 
-/** A map, which some releases write as a list of pairs, and an empty one as an empty list. */
+/**
+ * Converts a value to a map, or to `{}` if it is not one. Some RabbitMQ versions serialize a map as a list of pairs,
+ * and an empty map as an empty list.
+ */
 export function toMap(value: Json | undefined): JsonObject {
   const map = fromPairs(value ?? {})
   return isObject(map) ? map : {}
 }
 
-/** An object without the members that are undefined. */
-export const defined = (members: Record<string, Json | undefined>): JsonObject =>
-  Object.fromEntries(Object.entries(members).filter((entry): entry is [string, Json] => entry[1] !== undefined))
+/** Returns a copy of an object without its `undefined` fields. */
+export const omitUndefined = (fields: Record<string, Json | undefined>): JsonObject =>
+  Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined))
 
-/** One member that differs. */
+/** A field whose live value (`from`) differs from its desired value (`to`). */
 export interface Difference {
   /** Such as `arguments.x-max-length`. */
   path: string
@@ -27,9 +33,11 @@ export interface Difference {
   to?: Json
 }
 
-/** What has to change in `live` to make it `wanted`. Members that `wanted` does not have may stay as they are. */
-export function compare(wanted: JsonObject, live: JsonObject): Difference[] {
-  return Object.entries(wanted).flatMap(([name, to]) => {
+/**
+ * Lists the fields of `live` that must change to match `desired`. Top-level fields that `desired` omits are ignored.
+ */
+export function compare(desired: JsonObject, live: JsonObject): Difference[] {
+  return Object.entries(desired).flatMap(([name, to]) => {
     const from = live[name]
     if (to === from || canonical(to) === canonical(from)) return []
     if (isObject(to) && isObject(from)) return compareMaps(name, to, from)
@@ -37,21 +45,22 @@ export function compare(wanted: JsonObject, live: JsonObject): Difference[] {
   })
 }
 
-/** Maps are wanted as a whole: what only `from` has is to go. */
+/** A nested map must match exactly: keys that only `from` has are to be removed. */
 function compareMaps(name: string, to: JsonObject, from: JsonObject): Difference[] {
-  const members = [...new Set([...Object.keys(from), ...Object.keys(to)])].sort(byBytes)
-  return members
-    .filter((member) => canonical(from[member]) !== canonical(to[member]))
-    .map((member) => ({
-      path: `${name}.${member}`,
-      ...(member in from && {from: from[member] as Json}),
-      ...(member in to && {to: to[member] as Json}),
+  const keys = [...new Set([...Object.keys(from), ...Object.keys(to)])].sort(byBytes)
+  return keys
+    .filter((key) => canonical(from[key]) !== canonical(to[key]))
+    .map((key) => ({
+      path: `${name}.${key}`,
+      ...(key in from && {from: from[key] as Json}),
+      ...(key in to && {to: to[key] as Json}),
     }))
 }
 
-/** A text, a list or a map with nothing in it. */
+/** Whether a value is an empty string, array or object. */
 export const isEmpty = (value: Json): boolean =>
   value === '' || (typeof value === 'object' && value !== null && Object.keys(value).length === 0)
 
-/** A value for people: a text without quotes, and anything else as JSON. */
-export const textOf = (value: Json): string => (typeof value === 'string' && value !== '' ? value : canonical(value))
+/** Formats a value for display: a non-empty string without quotes, anything else as JSON. */
+export const formatValue = (value: Json): string =>
+  typeof value === 'string' && value !== '' ? value : canonical(value)

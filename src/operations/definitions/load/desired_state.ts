@@ -2,51 +2,51 @@ import type {JsonObject} from '../../../lib/json.js'
 import type {Category, Kind} from '../kinds/kind.js'
 import type {Override} from './overrides.js'
 
-/** An object that a file lists. */
-export interface Listed {
+/** An object that is listed in a definitions file. */
+export interface DesiredItem {
   kind: Kind
   item: JsonObject
-  /** Whether a member, such as `value.src-uri`, comes from a reference, so that nobody may see it. */
-  isSecret: (member: string) => boolean
-  /** Whether it stands in an export, which may name what the broker has not exported. */
+  /** Whether a field, such as `value.src-uri`, comes from a reference and must be redacted. */
+  isSecret: (field: string) => boolean
+  /** Whether the item comes from an export, which may refer to objects that were not exported. */
   isExported: boolean
-  /** Such as `orders.yaml:12`. */
+  /** Resolves the source location, such as `orders.yaml:12`. */
   where: () => Promise<string>
   file: string
-  /** As the files spell it, for a later file that replaces members of it. */
+  /** The item before normalization. Override files are merged into it. */
   raw: JsonObject
-  /** How many files with --override were read before; 0 for all files without. */
+  /** The position of the item's file among the `--override` files, starting at 1; 0 for all base files. */
   layer: number
 }
 
-/** A list of the broker that files describe as a whole, such as the queues of one virtual host. */
-export interface Scope {
+/** A collection of objects that the files describe completely, such as the queues of one virtual host. */
+export interface ManagedScope {
   category: Category
-  /** Missing for users, virtual hosts and global parameters. */
+  /** Absent for users, virtual hosts and global parameters. */
   vhost?: string
-  /** The names that the file owns there; all if it does not say. */
+  /** The names that the file owns in this scope. Default: all names. */
   owns?: RegExp
 }
 
-/** What all files together say. */
-export interface Wanted {
-  /** The only cluster that may be touched. */
+/** The combined contents of all definitions files. */
+export interface DesiredState {
+  /** The name of the only cluster that may be changed. */
   cluster?: string
-  /** The release that an export comes from, such as `3.10.8`. */
-  release?: string
-  /** What `--prune` may look at. */
-  scopes: Scope[]
-  /** All virtual hosts that are compared, also where the files name an object only to delete it. */
+  /** The RabbitMQ version that an export comes from, such as `3.10.8`. */
+  version?: string
+  /** The scopes in which `--prune` may delete objects. */
+  scopes: ManagedScope[]
+  /** All virtual hosts to compare, including those in which the files only mark objects as absent. */
   vhosts: Set<string>
-  /** By the key of the object. */
-  listed: Map<string, Listed>
-  absent: Map<string, Listed>
-  /** What files with --override have changed. */
+  /** The objects that must exist, indexed by `keyOf`. */
+  present: Map<string, DesiredItem>
+  absent: Map<string, DesiredItem>
+  /** The changes made by `--override` files. */
   overrides: Override[]
-  /** What RabbitMQ makes itself, so that it is left alone. */
-  builtIn: Listed[]
-  /** What may be wrong, such as a reference that leads to nothing where only the files are checked. */
+  /** Listed objects that RabbitMQ creates itself. They are ignored. */
+  builtIn: DesiredItem[]
+  /** Warnings, such as an unresolved reference when the files are only being validated. */
   notes: string[]
-  /** The texts that came from references. */
+  /** The values of resolved references. */
   secrets: Set<string>
 }

@@ -6,36 +6,40 @@ import {NotText, readTextFile} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
 import type {Io} from '../../../output/io.js'
 
-/** The way to a value inside a document, such as `['queues', 3, 'name']`. */
-export type Path = readonly (string | number)[]
+/** The path to a value in a document, such as `['queues', 3, 'name']`. */
+export type DocumentPath = readonly (string | number)[]
 
-/** One document of a file; a YAML file may have several. */
-export interface Document {
-  /** The file's name, or `standard input`. */
+/** One document of a file. A YAML file may contain several. */
+export interface DefinitionsDocument {
+  /** The file name, or `standard input`. */
   file: string
   value: JsonObject
-  /** The line on which a value begins; nothing for JSON that is long or all on one line. */
-  lineOf: (path: Path) => Promise<number | undefined>
+  /** Finds the line on which a value starts; `undefined` for JSON that is very long or on a single line. */
+  lineOf: (path: DocumentPath) => Promise<number | undefined>
 }
 
 /**
- * An error in a file (65): where, and what to do about it.
- * @param place such as `12:5`, the line and the column
+ * Creates the error (65) for a problem in a file.
+ *
+ * @param position the line and column, such as `12:5`
  */
-const fileError = (file: string, place: string | undefined, message: string) =>
-  new ToolError(`${file}${place === undefined ? '' : `:${place}`}: ${message}`, 'dataError')
+const fileError = (file: string, position: string | undefined, message: string) =>
+  new ToolError(`${file}${position === undefined ? '' : `:${position}`}: ${message}`, 'dataError')
 
 /**
- * Reads files, folders of files and standard input (`-`).
- * @throws ToolError (65) that quotes nothing of a file, since it may hold secrets
+ * Reads and parses JSON and YAML files, directories of such files (recursively) and standard input (`-`).
+ *
+ * @throws ToolError (65) if a file is unreadable, empty or malformed. The message does not quote the file, which may
+ *   contain secrets.
  */
-export async function readDocuments(io: Io, paths: readonly string[]): Promise<Document[]> {
-  const documents: Document[] = []
-  for (const path of paths) for (const file of await filesIn(path)) documents.push(...(await readFileOf(io, file)))
+export async function readDocuments(io: Io, paths: readonly string[]): Promise<DefinitionsDocument[]> {
+  const documents: DefinitionsDocument[] = []
+  for (const path of paths)
+    for (const file of await listFiles(path)) documents.push(...(await readFileDocuments(io, file)))
   return documents
 }
 
-async function filesIn(path: string): Promise<string[]> {
+async function listFiles(path: string): Promise<string[]> {
   if (path === '-' || !(await stat(path).catch(() => undefined))?.isDirectory()) return [path]
   const entries = await readdir(path, {recursive: true}).catch(({code}: NodeJS.ErrnoException) => {
     throw fileError(path, undefined, `the folder cannot be read (${code}).`)
@@ -46,7 +50,7 @@ async function filesIn(path: string): Promise<string[]> {
   return names.map((name) => join(path, name))
 }
 
-async function readFileOf(io: Io, path: string): Promise<Document[]> {
+async function readFileDocuments(io: Io, path: string): Promise<DefinitionsDocument[]> {
   const file = path === '-' ? 'standard input' : path
   const text = await (path === '-' ? readStdinText(io) : readTextFile(path)).catch((error: NodeJS.ErrnoException) => {
     if (error instanceof NotText) throw error
@@ -63,80 +67,80 @@ async function readFileOf(io: Io, path: string): Promise<Document[]> {
   return documents
 }
 
-async function readJson(file: string, text: string): Promise<Document> {
+async function readJson(file: string, text: string): Promise<DefinitionsDocument> {
   if (isTooDeep(text)) throw fileError(file, undefined, 'the JSON is nested too deeply.')
   try {
-    // RabbitMQ writes no key twice, so that a large export is read in a tenth of the time.
-    const value = /"rabbit(mq)?_version"/.test(text) ? await parse(text) : await parseWritten(file, text)
-    return {file, value: asObject(file, value), lineOf: (path) => lineInJson(text, path)}
+    // RabbitMQ's exports have no duplicate keys. Skipping that check parses a large export ten times faster.
+    const value = /"rabbit(mq)?_version"/.test(text) ? await parse(text) : await parseJsonStrictly(file, text)
+    return {file, value: requireObject(file, value), lineOf: (path) => findLineInJson(text, path)}
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
-    const {place, reason} = await findMistake(text)
-    throw fileError(file, place, `${reason}.`)
+    const {place: position, reason} = await findMistake(text)
+    throw fileError(file, position, `${reason}.`)
   }
 }
 
-/** JSON that people write may have a key twice, of which JSON.parse would drop one. */
-async function parseWritten(file: string, text: string): Promise<unknown> {
+/** Rejects duplicate keys, which handwritten JSON may contain and `JSON.parse` would silently drop. */
+async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
   const lossless = await import('lossless-json')
   return lossless.parse(text, undefined, {
     parseNumber,
-    onDuplicateKey({key, position}) {
-      throw fileError(file, placeIn(text, position), `the key ${JSON.stringify(key)} is there twice.`)
+    onDuplicateKey({key, position: offset}) {
+      throw fileError(file, placeIn(text, offset), `the key ${JSON.stringify(key)} is there twice.`)
     },
   })
 }
 
-/** In characters: finding a line takes some three seconds for a million. */
-const longestToSearch = 300_000
+/** In characters. Finding a line takes about three seconds per million characters. */
+const maxSearchableLength = 300_000
 
-/** JSON is YAML too, whose parser knows the positions. */
-async function lineInJson(text: string, path: Path): Promise<number | undefined> {
-  if (text.length > longestToSearch || !text.trim().includes('\n')) return undefined
+/** JSON is valid YAML, and the YAML parser tracks positions. */
+async function findLineInJson(text: string, path: DocumentPath): Promise<number | undefined> {
+  if (text.length > maxSearchableLength || !text.trim().includes('\n')) return undefined
   const [document] = await readYaml('', text)
   return document?.lineOf(path)
 }
 
-async function readYaml(file: string, text: string): Promise<Document[]> {
+async function readYaml(file: string, text: string): Promise<DefinitionsDocument[]> {
   const {isMap, isNode, LineCounter, parseAllDocuments} = await import('yaml')
-  const lines = new LineCounter()
-  const parsed = parseAllDocuments(text, {
+  const lineCounter = new LineCounter()
+  const yamlDocuments = parseAllDocuments(text, {
     version: '1.2',
     merge: true,
     intAsBigInt: true,
     prettyErrors: false,
-    lineCounter: lines,
-    customTags: (tags) => [float, ...tags],
+    lineCounter,
+    customTags: (tags) => [floatTag, ...tags],
   })
-  if (!Array.isArray(parsed)) return []
-  const lineAt = (position: number) => lines.linePos(position).line
-  const placeAt = (position: number) => `${lineAt(position)}:${lines.linePos(position).col}`
-  return parsed
+  if (!Array.isArray(yamlDocuments)) return []
+  const lineAt = (offset: number) => lineCounter.linePos(offset).line
+  const formatPosition = (offset: number) => `${lineAt(offset)}:${lineCounter.linePos(offset).col}`
+  return yamlDocuments
     .filter(({contents, errors}) => contents !== null || errors.length > 0)
     .map((document) => {
       const [error] = document.errors
-      if (error) throw fileError(file, placeAt(error.pos[0]), reasonOf(error.code))
-      const value = withNumbers(toPlain(file, document))
-      const positionOf = (path: Path) => {
+      if (error) throw fileError(file, formatPosition(error.pos[0]), describeYamlError(error.code))
+      const value = narrowBigInts(toPlainValue(file, document))
+      const findOffset = (path: DocumentPath) => {
         const parent = document.getIn(path.slice(0, -1), true)
-        // A person looks for the line of the key; the value may begin below it.
+        // Report the line of the key, because the value may start on a later line.
         const pair = isMap(parent) && parent.items.find(({key}) => String(key) === path.at(-1))
         const node = pair ? pair.key : document.getIn(path, true)
         return isNode(node) ? node.range?.[0] : undefined
       }
-      const lineOf = async (path: Path) => {
+      const lineOf = async (path: DocumentPath) => {
         for (let length = path.length; length > 0; length--) {
-          const position = positionOf(path.slice(0, length))
-          if (position !== undefined) return lineAt(position)
+          const offset = findOffset(path.slice(0, length))
+          if (offset !== undefined) return lineAt(offset)
         }
         return undefined
       }
-      return {file, value: asObject(file, value), lineOf}
+      return {file, value: requireObject(file, value), lineOf}
     })
 }
 
-/** @throws ToolError (65) for an alias without an anchor, or one that repeats itself */
-function toPlain(file: string, document: {toJS: (options: {maxAliasCount: number}) => unknown}): unknown {
+/** @throws ToolError (65) for an alias that has no anchor or expands excessively */
+function toPlainValue(file: string, document: {toJS: (options: {maxAliasCount: number}) => unknown}): unknown {
   try {
     return document.toJS({maxAliasCount: 1000})
   } catch {
@@ -144,28 +148,28 @@ function toPlain(file: string, document: {toJS: (options: {maxAliasCount: number
   }
 }
 
-const float = {
+const floatTag = {
   tag: 'tag:yaml.org,2002:float',
   default: true,
   test: /^[-+]?(?:\d+\.\d*|\.\d+|\d+(?:\.\d*)?[eE][-+]?\d+)$/,
   resolve: (text: string) => parseNumber(text),
 } as const
 
-/** The parser's own message would quote the file. */
-const reasonOf = (code: string) =>
+/** The parser's message cannot be used, because it quotes the file. */
+const describeYamlError = (code: string) =>
   code === 'DUPLICATE_KEY'
     ? 'a key is there twice.'
     : `the YAML is broken here (${code.toLowerCase().replaceAll('_', ' ')}).`
 
-/** Whole numbers come as bigints, so that none loses a digit; most of them fit into a number. */
-function withNumbers(value: unknown): unknown {
+/** Integers are parsed as bigints to preserve precision. Converts those in the safe range back to numbers. */
+function narrowBigInts(value: unknown): unknown {
   if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value
-  if (Array.isArray(value)) return value.map(withNumbers)
+  if (Array.isArray(value)) return value.map(narrowBigInts)
   if (!isObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, withNumbers(item)]))
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, narrowBigInts(item)]))
 }
 
-function asObject(file: string, value: unknown): JsonObject {
+function requireObject(file: string, value: unknown): JsonObject {
   if (isObject(value)) return value
   throw fileError(file, undefined, 'the file has no definitions: a member such as "queues" is expected at its top.')
 }

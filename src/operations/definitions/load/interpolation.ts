@@ -1,98 +1,100 @@
 import {dirname, resolve} from 'node:path'
 import {isObject, type Json, parseNumber} from '../../../lib/json.js'
 import {readTextFileSync} from '../../../output/input.js'
-import type {Path} from './documents.js'
+import type {DocumentPath} from './documents.js'
 
-/** A reference that was not replaced. */
-export interface Unresolved {
-  path: Path
+export interface UnresolvedReference {
+  path: DocumentPath
   /** Such as `the variable MAX is not set`. */
   message: string
-  /** Whether the text is wrong in itself, whatever the environment holds. */
-  isMistake: boolean
+  /** Whether the reference is malformed, regardless of the environment. */
+  isSyntaxError: boolean
 }
 
-/** A reference that was replaced. */
-export interface Replaced {
-  path: Path
-  /** The text that it stands for, as it was before it was encoded for a URI. */
+export interface ResolvedReference {
+  path: DocumentPath
+  /** The resolved value, before percent-encoding for a URI. */
   text: string
-  /** As it is written in the file, such as `${env:MAX}`. */
+  /** The reference as written in the file, such as `${env:MAX}`. */
   reference: string
 }
 
-export interface Replacement {
+export interface InterpolationResult {
   value: Json
-  replaced: Replaced[]
-  unresolved: Unresolved[]
+  replaced: ResolvedReference[]
+  unresolved: UnresolvedReference[]
 }
 
-const oneReference = /^\$\{[^{}]*\}$/
-const reference = /\$\$\{|\$\{([^{}]*)(\}?)/g
+const singleReferencePattern = /^\$\{[^{}]*\}$/
+const referencePattern = /\$\$\{|\$\{([^{}]*)(\}?)/g
 
 /**
- * Replaces `${env:NAME}` and `${file:PATH}` in the strings of a value; `$${` becomes `${`. A value never brings structure along,
- * and in a URI it is percent-encoded. A string that is one reference becomes a number or a boolean if the value reads like one.
+ * Replaces `${env:NAME}` and `${file:PATH}` in all strings of a value; `$${` yields a literal `${`. Resolved values are
+ * always scalars, and are percent-encoded inside a URI. A string that consists of a single reference becomes a number
+ * or a boolean if its value looks like one. References that cannot be resolved are left in place and listed in
+ * `unresolved`.
  *
- * @param file the definitions file, from whose folder on relative paths are read
- * @param isText whether a string is wanted at a path, also where the value reads like a number
+ * @param file the definitions file; relative paths are resolved against its directory
+ * @param expectsString whether the value at a path must remain a string even if it looks like a number
  */
-export function replaceReferences(
+export function interpolate(
   env: NodeJS.ProcessEnv,
   value: Json,
   file: string,
-  isText: (path: Path) => boolean,
-): Replacement {
-  const replaced: Replaced[] = []
-  const unresolved: Unresolved[] = []
-  return {value: replaceIn(value, []), replaced, unresolved}
+  expectsString: (path: DocumentPath) => boolean,
+): InterpolationResult {
+  const replaced: ResolvedReference[] = []
+  const unresolved: UnresolvedReference[] = []
+  return {value: interpolateValue(value, []), replaced, unresolved}
 
-  function replaceIn(value: Json, path: Path): Json {
+  function interpolateValue(value: Json, path: DocumentPath): Json {
     if (typeof value === 'string') {
       if (!value.includes('${')) return value
-      const text = replaceInText(value, path)
-      return oneReference.test(value) && !isText(path) ? typed(text) : text
+      const text = interpolateString(value, path)
+      return singleReferencePattern.test(value) && !expectsString(path) ? parseScalar(text) : text
     }
-    if (Array.isArray(value)) return value.map((item, at) => replaceIn(item, [...path, at]))
+    if (Array.isArray(value)) return value.map((item, index) => interpolateValue(item, [...path, index]))
     if (!isObject(value)) return value
-    return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, replaceIn(item, [...path, name])]))
+    return Object.fromEntries(
+      Object.entries(value).map(([name, item]) => [name, interpolateValue(item, [...path, name])]),
+    )
   }
 
-  function replaceInText(text: string, path: Path): string {
+  function interpolateString(text: string, path: DocumentPath): string {
     const isUri = /^[a-z][a-z0-9+.-]*:\/\//i.test(text)
-    return text.replace(reference, (found, name: string | undefined, end: string) => {
+    return text.replace(referencePattern, (match, name: string | undefined, closingBrace: string) => {
       if (name === undefined) return '${'
       try {
-        const value = lookUp(env, end && name, file)
-        replaced.push({path, text: value, reference: found})
+        const value = resolveReference(env, closingBrace && name, file)
+        replaced.push({path, text: value, reference: match})
         return isUri ? encodeURIComponent(value) : value
       } catch (error) {
-        unresolved.push({path, message: (error as Error).message, isMistake: error instanceof SyntaxError})
-        return found
+        unresolved.push({path, message: (error as Error).message, isSyntaxError: error instanceof SyntaxError})
+        return match
       }
     })
   }
 }
 
-/** @throws SyntaxError for a text that is no reference; Error for one that leads to nothing */
-function lookUp(env: NodeJS.ProcessEnv, name: string, file: string): string {
-  const [, source, where = ''] = /^(env|file):(.+)$/s.exec(name) ?? []
+/** @throws SyntaxError if the reference is malformed; Error if it cannot be resolved */
+function resolveReference(env: NodeJS.ProcessEnv, name: string, file: string): string {
+  const [, source, target = ''] = /^(env|file):(.+)$/s.exec(name) ?? []
   if (!source) throw new SyntaxError('write ${env:NAME} or ${file:PATH} for a reference, and $${ for a plain ${')
   if (source === 'env') {
-    const value = env[where]
-    // CI systems make a secret that is missing an empty variable.
-    if (!value) throw new Error(`the variable ${where} is ${value === undefined ? 'not set' : 'empty'}`)
+    const value = env[target]
+    // CI systems expose a missing secret as an empty variable.
+    if (!value) throw new Error(`the variable ${target} is ${value === undefined ? 'not set' : 'empty'}`)
     return value
   }
   try {
-    return readTextFileSync(resolve(dirname(file), where)).replace(/\r?\n$/, '')
+    return readTextFileSync(resolve(dirname(file), target)).replace(/\r?\n$/, '')
   } catch (error) {
-    throw new Error(`the file ${where} cannot be read (${(error as NodeJS.ErrnoException).code})`)
+    throw new Error(`the file ${target} cannot be read (${(error as NodeJS.ErrnoException).code})`)
   }
 }
 
-/** A word as YAML reads it, but never more than a word; `007` stays text. */
-function typed(text: string): Json {
+/** Parses a boolean or a number like YAML, but never a collection. `007` remains a string. */
+function parseScalar(text: string): Json {
   if (text === 'true' || text === 'false') return text === 'true'
   return /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(text) ? parseNumber(text) : text
 }

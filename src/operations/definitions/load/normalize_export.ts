@@ -1,18 +1,18 @@
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 
-/** An export without the oddities of some releases. */
-export function withoutOddities(document: JsonObject): JsonObject {
-  const hasOldHashes = /^3\.[0-5]\b/.test(String(document.rabbit_version))
-  const repairs: Partial<Record<string, (item: JsonObject) => JsonObject>> = {
-    // Up to 3.5 RabbitMQ knew only one kind of hash, and exports do not name it.
-    users: (user) => (hasOldHashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...user} : user),
-    // 3.10 exports `undefined` if it has imported the exchange without this member.
+/** Returns a copy of a definitions export with version-specific quirks corrected. */
+export function normalizeExport(document: JsonObject): JsonObject {
+  const hasMd5Hashes = /^3\.[0-5]\b/.test(String(document.rabbit_version))
+  const normalizers: Partial<Record<string, (item: JsonObject) => JsonObject>> = {
+    // Up to 3.5, RabbitMQ supported only MD5 hashes, and exports do not name the algorithm.
+    users: (user) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...user} : user),
+    // RabbitMQ 3.10 exports the string `undefined` if the exchange was imported without this field.
     exchanges: (exchange) => (exchange.auto_delete === 'undefined' ? {...exchange, auto_delete: false} : exchange),
   }
-  const repaired = Object.entries(document).map(([name, items]): [string, Json] => {
-    const repair = repairs[name]
-    if (!repair || !Array.isArray(items)) return [name, items]
-    return [name, items.map((item) => (isObject(item) ? repair(item) : item))]
+  const entries = Object.entries(document).map(([name, items]): [string, Json] => {
+    const normalize = normalizers[name]
+    if (!normalize || !Array.isArray(items)) return [name, items]
+    return [name, items.map((item) => (isObject(item) ? normalize(item) : item))]
   })
-  return Object.fromEntries(repaired)
+  return Object.fromEntries(entries)
 }

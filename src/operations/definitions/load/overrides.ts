@@ -1,40 +1,45 @@
-/** How a file that is named with --override changes what other files say. */
+/** Merges `--override` files into the objects of earlier files. */
 
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
 import type {Kind} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
-import {nameIn} from './naming.js'
+import {describeItem} from './naming.js'
 
-/** An object of other files of which a later file replaces members. */
+/** The changes that an override file makes to one object of an earlier file. */
 export interface Override {
-  /** The later file. */
+  /** The override file. */
   file: string
-  listed: {kind: Kind; item: JsonObject}
-  /** Such as `definition.max-length`, or `absent` if the file wants it to be. */
-  members: string[]
+  target: {kind: Kind; item: JsonObject}
+  /** The changed fields, such as `definition.max-length`, or `absent` if the file marks the object as absent. */
+  fields: string[]
 }
 
-/** Changes a value as a JSON Merge Patch does (RFC 7396): maps are merged, `null` removes a member, all else is replaced. */
-export function merge(value: Json | undefined, patch: JsonObject): JsonObject {
-  const merged: Record<string, Json> = isObject(value) ? {...value} : {}
-  for (const [name, member] of Object.entries(patch)) {
-    if (member === null) delete merged[name]
-    else merged[name] = isObject(member) ? merge(merged[name], member) : member
+/**
+ * Applies a JSON Merge Patch (RFC 7396): objects are merged, `null` removes a field, and any other value replaces it.
+ */
+export function mergePatch(value: Json | undefined, patch: JsonObject): JsonObject {
+  const result: Record<string, Json> = isObject(value) ? {...value} : {}
+  for (const [name, patchValue] of Object.entries(patch)) {
+    if (patchValue === null) delete result[name]
+    else result[name] = isObject(patchValue) ? mergePatch(result[name], patchValue) : patchValue
   }
-  return merged
+  return result
 }
 
-/** The members in which two versions of an object differ. */
-export const changedMembers = (now: JsonObject, before: JsonObject): string[] => [
-  ...compare(now, before).map(({path}) => path),
-  ...Object.keys(before).filter((name) => !(name in now)),
+/** Lists the paths of the fields that differ between two versions of an object. */
+export const listChangedFields = (after: JsonObject, before: JsonObject): string[] => [
+  ...compare(after, before).map(({path}) => path),
+  ...Object.keys(before).filter((name) => !(name in after)),
 ]
 
-/** One line for each file, such as `production.yaml overrides policy "ttl" (definition.max-length).` */
-export const overrideLines = (all: readonly Override[]): string[] =>
-  [...groupBy(all, ({file}) => file)].map(([file, own]) => {
-    const named = own.slice(0, 10).map(({listed, members}) => `${nameIn(listed)} (${members.join(', ')})`)
-    const more = own.length > named.length ? [`${own.length - named.length} more`] : []
-    return `${file} overrides ${[...named, ...more].join(', ')}.`
+/** Formats one line per override file, such as `production.yaml overrides policy "ttl" (definition.max-length).` */
+export const formatOverrides = (overrides: readonly Override[]): string[] =>
+  [...groupBy(overrides, ({file}) => file)].map(([file, fileOverrides]) => {
+    const descriptions = fileOverrides
+      .slice(0, 10)
+      .map(({target, fields}) => `${describeItem(target)} (${fields.join(', ')})`)
+    const remainder =
+      fileOverrides.length > descriptions.length ? [`${fileOverrides.length - descriptions.length} more`] : []
+    return `${file} overrides ${[...descriptions, ...remainder].join(', ')}.`
   })

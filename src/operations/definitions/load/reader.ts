@@ -3,57 +3,66 @@ import {canonical, type JsonObject} from '../../../lib/json.js'
 import type {Context} from '../../../output/context.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
-import type {Listed, Wanted} from './desired_state.js'
-import {type Document, type Path, readDocuments} from './documents.js'
-import {replaceReferences} from './interpolation.js'
-import {describeMember, nameIn, placeOf, quoted} from './naming.js'
-import {withoutOddities} from './normalize_export.js'
-import {changedMembers, merge} from './overrides.js'
-import {isText, violationsOf} from './schema.js'
-import {findSecrets, hideSecretsOf, Secrets} from './secrets.js'
+import type {DesiredItem, DesiredState} from './desired_state.js'
+import {type DefinitionsDocument, type DocumentPath, readDocuments} from './documents.js'
+import {interpolate} from './interpolation.js'
+import {describeField, describeItem, formatLocation, quote} from './naming.js'
+import {normalizeExport} from './normalize_export.js'
+import {listChangedFields, mergePatch} from './overrides.js'
+import {expectsString, findSchemaViolations} from './schema.js'
+import {findSecrets, registerSecrets, SecretFields} from './secrets.js'
 import {findTypos} from './typos.js'
 
-export interface ReadOptions {
+export interface LoadOptions {
   /** For standard input, `${env:NAME}`, and the redactor that learns the secrets. */
   context: Pick<Context, 'io' | 'env'>
-  /** The virtual host of --vhost, which counts more than that of a file. */
+  /** The value of `--vhost`, which takes precedence over the virtual host of a file. */
   vhost?: string | undefined
-  /** Where neither names one. */
+  /** The virtual host to use if neither the flag nor the file names one. */
   defaultVhost: string
-  /** Files whose objects replace members of those that other files list, the last one last. */
+  /** Files that override fields of the objects in the other files. Later files take precedence. */
   overrides?: readonly string[] | undefined
-  /** Whether references may lead to nothing. */
-  isCheck?: boolean
+  /** Whether the files are only validated. Unresolved references are then warnings instead of errors. */
+  isValidationOnly?: boolean
 }
 
 /**
- * Reads definitions files as one wanted state.
- * @throws ToolError (65) with everything that is wrong in the files, each with its place
+ * Loads definitions files and merges them into one desired state.
+ *
+ * @throws ToolError (65) that lists the problems in the files, each with its location
  */
-export const readWanted = async (paths: readonly string[], options: ReadOptions): Promise<Wanted> =>
-  collect(await readDocuments(options.context.io, paths), options)
+export const loadDesiredState = async (paths: readonly string[], options: LoadOptions): Promise<DesiredState> =>
+  buildDesiredState(await readDocuments(options.context.io, paths), options)
 
-/** The same for definitions that come from no file. @param name what messages call them */
-export const toWanted = (name: string, definitions: JsonObject, options: ReadOptions): Promise<Wanted> =>
-  collect([{file: name, value: definitions, lineOf: async () => undefined}], options)
+/**
+ * Like `loadDesiredState`, for definitions that are already in memory.
+ *
+ * @param name the name to show in messages instead of a file name
+ * @throws ToolError (65) if the definitions are invalid
+ */
+export const toDesiredState = (name: string, definitions: JsonObject, options: LoadOptions): Promise<DesiredState> =>
+  buildDesiredState([{file: name, value: definitions, lineOf: async () => undefined}], options)
 
-async function collect(documents: readonly Document[], options: ReadOptions): Promise<Wanted> {
+async function buildDesiredState(
+  documents: readonly DefinitionsDocument[],
+  options: LoadOptions,
+): Promise<DesiredState> {
   const {overrides = []} = options
-  const reader = new Reader(options, [...documents.map(({file}) => file), ...overrides])
-  for (const document of documents) await reader.add(document)
+  const builder = new DesiredStateBuilder(options, [...documents.map(({file}) => file), ...overrides])
+  for (const document of documents) await builder.add(document)
   for (const path of overrides) {
-    reader.beginLayer()
-    for (const document of await readDocuments(options.context.io, [path])) await reader.add(document)
+    builder.beginLayer()
+    for (const document of await readDocuments(options.context.io, [path])) await builder.add(document)
   }
-  return reader.finish()
+  return builder.build()
 }
 
-/** Collects what documents say, and everything that is wrong in them. */
-class Reader {
-  readonly #wanted: Wanted = {
+/** Accumulates the contents of documents and the problems found in them. */
+class DesiredStateBuilder {
+  readonly #desired: DesiredState = {
     scopes: [],
     vhosts: new Set(),
-    listed: new Map(),
+    present: new Map(),
     absent: new Map(),
     overrides: [],
     builtIn: [],
@@ -61,70 +70,71 @@ class Reader {
     secrets: new Set(),
   }
   readonly #problems: string[] = []
-  /** So that each scope is listed once. */
-  readonly #claimed = new Set<string>()
-  /** The settings of a file hold for all documents that follow in it. */
-  #settings: Settings = {}
+  /** Deduplicates scopes. */
+  readonly #scopeKeys = new Set<string>()
+  /** The settings of a document also apply to the following documents of the same file. */
+  #settings: FileSettings = {}
   #file = ''
   #layer = 0
-  /** What all files with items that name no virtual host have in common. It also holds for files that override them. */
-  #common: Settings | undefined
-  readonly #options: ReadOptions
+  /** The settings shared by all base files that have items without a virtual host. Override files inherit them. */
+  #commonSettings: FileSettings | undefined
+  readonly #options: LoadOptions
   readonly #fileNames: readonly string[]
 
-  constructor(options: ReadOptions, fileNames: readonly string[]) {
+  constructor(options: LoadOptions, fileNames: readonly string[]) {
     this.#options = options
     this.#fileNames = fileNames
   }
 
-  /** What is added from now on overrides what was added before. */
+  /** Documents added after this call override the earlier ones. */
   beginLayer(): void {
     this.#layer++
   }
 
-  async add(document: Document): Promise<void> {
+  async add(document: DefinitionsDocument): Promise<void> {
     const {io, env} = this.#options.context
-    const release = document.value.rabbitmq_version ?? document.value.rabbit_version
-    const isExport = release !== undefined
-    if (isExport) this.#wanted.release = String(release)
+    const version = document.value.rabbitmq_version ?? document.value.rabbit_version
+    const isExport = version !== undefined
+    if (isExport) this.#desired.version = String(version)
     const {value, replaced, unresolved} = isExport
-      ? {value: withoutOddities(document.value), replaced: [], unresolved: []}
-      : replaceReferences(env, document.value, document.file, isText)
-    hideSecretsOf(io.redactor, value as JsonObject, replaced, this.#fileNames)
-    for (const {path, message, isMistake} of unresolved) {
+      ? {value: normalizeExport(document.value), replaced: [], unresolved: []}
+      : interpolate(env, document.value, document.file, expectsString)
+    registerSecrets(io.redactor, value as JsonObject, replaced, this.#fileNames)
+    for (const {path, message, isSyntaxError} of unresolved) {
       const hint = path[0] === 'users' ? '. Set it, or leave the password out to keep the one that the user has' : ''
-      if (isMistake) await this.#complain(document, path, message)
-      else if (!this.#options.isCheck) await this.#complain(document, path, `${message}${hint}`)
-      else this.#wanted.notes.push(`${await placeOf(document, path)}: ${message}`)
+      if (isSyntaxError) await this.#addProblem(document, path, message)
+      else if (!this.#options.isValidationOnly) await this.#addProblem(document, path, `${message}${hint}`)
+      else this.#desired.notes.push(`${await formatLocation(document, path)}: ${message}`)
     }
-    if (isExport) await this.#expectNoReferences(document)
-    const isOpen = (path: Path) => unresolved.some((each) => each.path.join('\0') === path.join('\0'))
+    if (isExport) await this.#rejectReferences(document)
+    const isUnresolved = (path: DocumentPath) =>
+      unresolved.some((reference) => reference.path.join('\0') === path.join('\0'))
     const definitions = value as JsonObject
-    const allowed = isExport ? 'unknown' : this.#layer > 0 ? 'incomplete' : undefined
-    const violations = violationsOf(definitions, allowed).filter(({path}) => !isOpen(path))
+    const tolerance = isExport ? 'unknown' : this.#layer > 0 ? 'incomplete' : undefined
+    const violations = findSchemaViolations(definitions, tolerance).filter(({path}) => !isUnresolved(path))
     for (const {path, message} of violations)
-      await this.#complain(document, path, `${describeMember(definitions, path)} ${message}`)
+      await this.#addProblem(document, path, `${describeField(definitions, path)} ${message}`)
     if (violations.length > 0) return
     const {named, owns} = await this.#readSettings(document, definitions, isExport)
     const vhost = named ?? this.#options.defaultVhost
-    for (const {text} of replaced) this.#wanted.secrets.add(text)
-    const places = new Secrets(definitions, replaced)
-    const {absent = {}} = (definitions.rmqctl as Settings | undefined) ?? {}
+    for (const {text} of replaced) this.#desired.secrets.add(text)
+    const secretFields = new SecretFields(definitions, replaced)
+    const {absent = {}} = (definitions.rmqctl as FileSettings | undefined) ?? {}
     for (const category of categories) {
       const items = definitions[category] as JsonObject[] | undefined
-      // An export has empty lists for what was not exported.
-      if (items?.length === 0 && !isExport) this.#claim(category, named, owns)
-      for (const [at, item] of (items ?? []).entries()) {
-        const path = [category, at]
-        await this.#list(this.#wanted.listed, document, path, category, withVhost(category, item, vhost), {
+      // An export has empty lists for categories that were not exported.
+      if (items?.length === 0 && !isExport) this.#addScope(category, named, owns)
+      for (const [index, item] of (items ?? []).entries()) {
+        const path = [category, index]
+        await this.#addItem(this.#desired.present, document, path, category, withVhost(category, item, vhost), {
           isExported: isExport,
-          isSecret: places.of(path),
+          isSecret: secretFields.createPredicate(path),
           owns,
         })
       }
-      for (const [at, item] of (absent[category] ?? []).entries()) {
-        const path = ['rmqctl', 'absent', category, at]
-        await this.#list(this.#wanted.absent, document, path, category, withVhost(category, item, vhost), {
+      for (const [index, item] of (absent[category] ?? []).entries()) {
+        const path = ['rmqctl', 'absent', category, index]
+        await this.#addItem(this.#desired.absent, document, path, category, withVhost(category, item, vhost), {
           isExported: false,
           isSecret: () => false,
           owns,
@@ -133,181 +143,213 @@ class Reader {
     }
   }
 
-  /** @returns the virtual host that the document is for, if it says so, and the names that it owns */
-  async #readSettings(document: Document, definitions: JsonObject, isExport: boolean) {
-    const former = this.#layer > 0 ? this.#common : {}
+  /** @returns the document's virtual host (`named`), if one is specified, and the pattern of the names that it owns */
+  async #readSettings(document: DefinitionsDocument, definitions: JsonObject, isExport: boolean) {
+    const inheritedSettings = this.#layer > 0 ? this.#commonSettings : {}
     this.#settings = {
-      ...(document.file === this.#file ? this.#settings : former),
-      ...(definitions.rmqctl as Settings | undefined),
+      ...(document.file === this.#file ? this.#settings : inheritedSettings),
+      ...(definitions.rmqctl as FileSettings | undefined),
     }
     this.#file = document.file
-    const isForOne = categories.some((category) => lacksVhost(category, definitions[category]))
-    if (this.#layer === 0 && isForOne) this.#common = inCommon(this.#settings, this.#common)
-    const {cluster, vhost: own} = this.#settings
-    const wanted = this.#wanted
-    if (this.#layer === 0 && cluster !== undefined && wanted.cluster !== undefined && cluster !== wanted.cluster)
-      await this.#complain(document, ['rmqctl', 'cluster'], `another file is for the cluster ${quoted(wanted.cluster)}`)
-    if (cluster !== undefined) wanted.cluster = cluster
-    const named = this.#options.vhost ?? own
-    // What was exported from one virtual host would else end up in another one.
-    if (isExport && isForOne && named === undefined && !this.#options.isCheck)
-      await this.#complain(document, [], 'this is an export of one virtual host: name the one to compare with --vhost')
+    const isSingleVhost = categories.some((category) => lacksVhost(category, definitions[category]))
+    if (this.#layer === 0 && isSingleVhost)
+      this.#commonSettings = intersectSettings(this.#settings, this.#commonSettings)
+    const {cluster, vhost: fromFile} = this.#settings
+    const desired = this.#desired
+    if (this.#layer === 0 && cluster !== undefined && desired.cluster !== undefined && cluster !== desired.cluster)
+      await this.#addProblem(
+        document,
+        ['rmqctl', 'cluster'],
+        `another file is for the cluster ${quote(desired.cluster)}`,
+      )
+    if (cluster !== undefined) desired.cluster = cluster
+    const named = this.#options.vhost ?? fromFile
+    // Otherwise, an export of one virtual host could be applied to a different one.
+    if (isExport && isSingleVhost && named === undefined && !this.#options.isValidationOnly)
+      await this.#addProblem(
+        document,
+        [],
+        'this is an export of one virtual host: name the one to compare with --vhost',
+      )
     return {named, owns: await this.#readOwns(document)}
   }
 
-  /** People add references to an export, where they would become the password itself. */
-  async #expectNoReferences(document: Document): Promise<void> {
+  /** Exports are not interpolated, so a reference that a user added to one would become the literal password. */
+  async #rejectReferences(document: DefinitionsDocument): Promise<void> {
     for (const {path, text} of findSecrets(document.value))
       if (/\$\{(?:env|file):/.test(text))
-        await this.#complain(
+        await this.#addProblem(
           document,
           path,
-          `${describeMember(document.value, path)} has a reference, but in an export nothing is replaced. Delete rabbit_version and rabbitmq_version from the file to use references`,
+          `${describeField(document.value, path)} has a reference, but in an export nothing is replaced. Delete rabbit_version and rabbitmq_version from the file to use references`,
         )
   }
 
-  async #readOwns(document: Document): Promise<RegExp | undefined> {
+  async #readOwns(document: DefinitionsDocument): Promise<RegExp | undefined> {
     const pattern = this.#settings.owns?.name
     try {
       return pattern === undefined ? undefined : new RegExp(pattern, 'u')
     } catch {
       const path = ['rmqctl', 'owns', 'name']
-      await this.#complain(document, path, `${quoted(pattern ?? '')} is not a regular expression`)
+      await this.#addProblem(document, path, `${quote(pattern ?? '')} is not a regular expression`)
       return undefined
     }
   }
 
-  /** Notes that a file lists all objects of a category: in a virtual host, unless they are in none. */
-  #claim(category: Category, vhost: string | undefined, owns: RegExp | undefined): void {
-    const isOutside = outsideVhosts.includes(category)
-    if (!isOutside && vhost === undefined) return
-    const key = JSON.stringify([category, isOutside ? null : vhost, owns?.source ?? null])
-    if (this.#claimed.has(key)) return
-    this.#claimed.add(key)
-    if (!isOutside) this.#wanted.vhosts.add(String(vhost))
-    const place = isOutside ? {} : {vhost: String(vhost)}
-    this.#wanted.scopes.push({category, ...place, ...(owns && {owns})})
+  /** Records that a file lists all objects of a category, per virtual host unless the category is cluster-wide. */
+  #addScope(category: Category, vhost: string | undefined, owns: RegExp | undefined): void {
+    const isClusterWide = clusterWideCategories.includes(category)
+    if (!isClusterWide && vhost === undefined) return
+    const key = JSON.stringify([category, isClusterWide ? null : vhost, owns?.source ?? null])
+    if (this.#scopeKeys.has(key)) return
+    this.#scopeKeys.add(key)
+    if (!isClusterWide) this.#desired.vhosts.add(String(vhost))
+    const location = isClusterWide ? {} : {vhost: String(vhost)}
+    this.#desired.scopes.push({category, ...location, ...(owns && {owns})})
   }
 
-  async #list(
-    all: Map<string, Listed>,
-    document: Document,
-    path: Path,
+  async #addItem(
+    items: Map<string, DesiredItem>,
+    document: DefinitionsDocument,
+    path: DocumentPath,
     category: Category,
     raw: JsonObject,
-    {owns, ...more}: Pick<Listed, 'isExported' | 'isSecret'> & {owns: RegExp | undefined},
+    {owns, ...provenance}: Pick<DesiredItem, 'isExported' | 'isSecret'> & {owns: RegExp | undefined},
   ): Promise<void> {
-    const wanted = this.#wanted
+    const desired = this.#desired
     const layer = this.#layer
     const kind = kindOf(category, raw)
-    const own = layer > 0 ? merge({}, raw) : raw
-    const where = () => placeOf(document, path)
-    const single = {kind, item: kind.normalise(own), raw: own, where, file: document.file, layer, ...more}
-    const missing = kind.identity.find((member) => single.item[member] === undefined)
-    if (missing) return this.#complain(document, path, `${kind.name} has no ${missing}`)
-    const key = keyOf(kind, single.item)
-    const other = all.get(key)
-    const isOverriding = other !== undefined && other.layer < layer
-    const listed = isOverriding ? overridden(other, single, raw) : single
-    const {item} = listed
-    const objection =
-      (all === wanted.listed ? lackIn(listed) : undefined) ?? kind.contradiction?.(listed.raw, listed.isExported)
-    if (objection) return this.#complain(document, path, `${nameIn(listed)}: ${objection}`)
-    const mentioned = isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
-    if (mentioned !== undefined) wanted.vhosts.add(String(mentioned))
-    // What is only to be deleted does not say what else there shall be.
-    if (all === wanted.listed) this.#claim(category, isInVhost(kind) ? String(item.vhost) : undefined, owns)
+    const fromFile = layer > 0 ? mergePatch({}, raw) : raw
+    const where = () => formatLocation(document, path)
+    const newItem = {
+      kind,
+      item: kind.normalize(fromFile),
+      raw: fromFile,
+      where,
+      file: document.file,
+      layer,
+      ...provenance,
+    }
+    const missingField = kind.identity.find((field) => newItem.item[field] === undefined)
+    if (missingField) return this.#addProblem(document, path, `${kind.name} has no ${missingField}`)
+    const key = keyOf(kind, newItem.item)
+    const existingItem = items.get(key)
+    const isOverriding = existingItem !== undefined && existingItem.layer < layer
+    const desiredItem = isOverriding ? applyOverride(existingItem, newItem, raw) : newItem
+    const {item} = desiredItem
+    const problem =
+      (items === desired.present ? describeMissingField(desiredItem) : undefined) ??
+      kind.findContradiction?.(desiredItem.raw, desiredItem.isExported)
+    if (problem) return this.#addProblem(document, path, `${describeItem(desiredItem)}: ${problem}`)
+    const vhostName = isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
+    if (vhostName !== undefined) desired.vhosts.add(String(vhostName))
+    // Marking an object as absent does not make the file authoritative for its category.
+    if (items === desired.present) this.#addScope(category, isInVhost(kind) ? String(item.vhost) : undefined, owns)
     if (owns && isTopology(kind) && !owns.test(nameOf(item)))
-      await this.#complain(document, path, `${nameIn(listed)} is not one of the names that rmqctl.owns allows`)
+      await this.#addProblem(
+        document,
+        path,
+        `${describeItem(desiredItem)} is not one of the names that rmqctl.owns allows`,
+      )
     if (kind.isBuiltIn?.(item)) {
-      wanted.builtIn.push(listed)
+      desired.builtIn.push(desiredItem)
       return
     }
-    if (!listed.isExported)
-      for (const typo of findTypos(kind, item)) wanted.notes.push(`${await where()}: ${nameIn(listed)}: ${typo}`)
-    if (isOverriding) this.#noteOverride(listed, changedMembers(item, other.item))
-    else if (other && canonical(other.item) !== canonical(item)) {
-      const hint = other.file === document.file ? '' : '. To replace them, name the later file with --override'
-      const place = await other.where()
-      await this.#complain(document, path, `${nameIn(listed)} is also in ${place}, with other members${hint}`)
+    if (!desiredItem.isExported)
+      for (const typo of findTypos(kind, item))
+        desired.notes.push(`${await where()}: ${describeItem(desiredItem)}: ${typo}`)
+    if (isOverriding) this.#recordOverride(desiredItem, listChangedFields(item, existingItem.item))
+    else if (existingItem && canonical(existingItem.item) !== canonical(item)) {
+      const hint = existingItem.file === document.file ? '' : '. To replace them, name the later file with --override'
+      const location = await existingItem.where()
+      await this.#addProblem(
+        document,
+        path,
+        `${describeItem(desiredItem)} is also in ${location}, with other members${hint}`,
+      )
     }
-    all.set(key, listed)
-    // The last file decides whether there shall be such an object.
-    const opposite = all === wanted.listed ? wanted.absent : wanted.listed
-    if ((opposite.get(key)?.layer ?? layer) === layer) return
-    opposite.delete(key)
-    this.#noteOverride(listed, [all === wanted.absent ? 'absent' : 'no longer absent'])
+    items.set(key, desiredItem)
+    // The last file decides whether the object is present or absent.
+    const oppositeItems = items === desired.present ? desired.absent : desired.present
+    if ((oppositeItems.get(key)?.layer ?? layer) === layer) return
+    oppositeItems.delete(key)
+    this.#recordOverride(desiredItem, [items === desired.absent ? 'absent' : 'no longer absent'])
   }
 
-  #noteOverride(listed: Listed, members: string[]): void {
-    if (members.length > 0) this.#wanted.overrides.push({file: listed.file, listed, members})
+  #recordOverride(desiredItem: DesiredItem, fields: string[]): void {
+    if (fields.length > 0) this.#desired.overrides.push({file: desiredItem.file, target: desiredItem, fields})
   }
 
-  /** @throws ToolError (65) */
-  async finish(): Promise<Wanted> {
-    const {absent, listed} = this.#wanted
-    for (const [key, each] of absent) {
-      const other = listed.get(key)
-      if (other)
+  /** @throws ToolError (65) if any document had a problem */
+  async build(): Promise<DesiredState> {
+    const {absent, present} = this.#desired
+    for (const [key, absentItem] of absent) {
+      const presentItem = present.get(key)
+      if (presentItem)
         this.#problems.push(
-          `${await each.where()}: ${nameIn(each)} is to be absent, but ${await other.where()} lists it.`,
+          `${await absentItem.where()}: ${describeItem(absentItem)} is to be absent, but ${await presentItem.where()} lists it.`,
         )
     }
-    const [first, ...more] = this.#problems
-    if (first === undefined) return this.#wanted
-    const shown = more.slice(0, 19)
-    const rest = more.length > shown.length ? [`and ${more.length - shown.length} more.`] : []
-    const layout = more.length > 0 ? 'block' : 'inline'
-    throw new ToolError([first, ...shown, ...rest].join('\n'), 'dataError', {layout})
+    const [firstProblem, ...otherProblems] = this.#problems
+    if (firstProblem === undefined) return this.#desired
+    const shownProblems = otherProblems.slice(0, 19)
+    const remainder =
+      otherProblems.length > shownProblems.length ? [`and ${otherProblems.length - shownProblems.length} more.`] : []
+    const layout = otherProblems.length > 0 ? 'block' : 'inline'
+    throw new ToolError([firstProblem, ...shownProblems, ...remainder].join('\n'), 'dataError', {layout})
   }
 
-  async #complain(document: Document, path: Path, message: string): Promise<void> {
-    this.#problems.push(`${await placeOf(document, path)}: ${message}.`)
+  async #addProblem(document: DefinitionsDocument, path: DocumentPath, message: string): Promise<void> {
+    this.#problems.push(`${await formatLocation(document, path)}: ${message}.`)
   }
 }
 
-interface Settings {
+interface FileSettings {
   cluster?: string
   vhost?: string | undefined
   owns?: {name: string} | undefined
   absent?: Partial<Record<Category, JsonObject[]>>
 }
 
-/** An object of earlier files with the members that a later one replaces. */
-function overridden(before: Listed, listed: Listed, patch: JsonObject): Listed {
-  const {alternatives = []} = listed.kind
-  const isReplaced = (name: string) => alternatives.includes(name) && alternatives.some((each) => each in listed.raw)
-  const kept = Object.entries(before.raw).filter(([name]) => !isReplaced(name))
-  const raw = merge(Object.fromEntries(kept), patch)
+/** Merges the fields of an override into an object from earlier files. */
+function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, patch: JsonObject): DesiredItem {
+  const {mutuallyExclusiveFields = []} = desiredItem.kind
+  const isReplaced = (name: string) =>
+    mutuallyExclusiveFields.includes(name) && mutuallyExclusiveFields.some((field) => field in desiredItem.raw)
+  const keptEntries = Object.entries(baseItem.raw).filter(([name]) => !isReplaced(name))
+  const raw = mergePatch(Object.fromEntries(keptEntries), patch)
   return {
-    ...listed,
+    ...desiredItem,
     raw,
-    item: listed.kind.normalise(raw),
-    isExported: listed.isExported || before.isExported,
-    isSecret: (member) => listed.isSecret(member) || before.isSecret(member),
+    item: desiredItem.kind.normalize(raw),
+    isExported: desiredItem.isExported || baseItem.isExported,
+    isSecret: (field) => desiredItem.isSecret(field) || baseItem.isSecret(field),
   }
 }
 
-/** What is missing in an object that a file with --override lists, if all files together do not say it. */
-function lackIn({kind, item, raw, layer}: Listed): string | undefined {
-  const lacking = layer > 0 && (kind.schema.required as string[]).find((member) => !(member in raw))
-  if (!lacking) return undefined
-  const where = isInVhost(kind) ? ` in vhost ${quoted(String(item.vhost))}` : ''
-  return `it has no ${lacking}, and no file before lists it${where}`
+/**
+ * Describes a required field that an object of an override file still lacks after merging; `undefined` if there is
+ * none.
+ */
+function describeMissingField({kind, item, raw, layer}: DesiredItem): string | undefined {
+  const missingField = layer > 0 && (kind.schema.required as string[]).find((field) => !(field in raw))
+  if (!missingField) return undefined
+  const vhostClause = isInVhost(kind) ? ` in vhost ${quote(String(item.vhost))}` : ''
+  return `it has no ${missingField}, and no file before lists it${vhostClause}`
 }
 
-/** The virtual host and the names that all files are for. */
-const inCommon = ({vhost, owns}: Settings, common: Settings = {vhost, owns}): Settings =>
-  vhost === common.vhost && owns?.name === common.owns?.name ? common : {}
+/** Returns the `vhost` and `owns` settings if all files agree on them, otherwise `{}`. */
+const intersectSettings = ({vhost, owns}: FileSettings, commonSettings: FileSettings = {vhost, owns}): FileSettings =>
+  vhost === commonSettings.vhost && owns?.name === commonSettings.owns?.name ? commonSettings : {}
 
-/** Only queues, exchanges and their bindings have to carry the names that the files own. */
+/** Only the names of queues, exchanges and bindings must match `rmqctl.owns`. */
 const isTopology = ({category}: Kind) => ['queues', 'exchanges', 'bindings'].includes(category)
 
 const lacksVhost = (category: Category, items: unknown) =>
-  !outsideVhosts.includes(category) &&
+  !clusterWideCategories.includes(category) &&
   (items as JsonObject[] | undefined)?.some(({vhost}) => vhost === undefined) === true
 
-const outsideVhosts: readonly Category[] = ['users', 'vhosts', 'global_parameters']
+const clusterWideCategories: readonly Category[] = ['users', 'vhosts', 'global_parameters']
 
 const withVhost = (category: Category, item: JsonObject, vhost: string): JsonObject =>
-  outsideVhosts.includes(category) || item.vhost !== undefined ? item : {...item, vhost}
+  clusterWideCategories.includes(category) || item.vhost !== undefined ? item : {...item, vhost}

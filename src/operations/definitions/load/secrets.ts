@@ -4,15 +4,15 @@ import type {Redactor} from '../../../output/redactor.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories} from '../kinds/kind.js'
 import {exchangeTypes, queueTypes, userTags} from '../kinds/known_settings.js'
-import type {Path} from './documents.js'
-import type {Replaced} from './interpolation.js'
+import type {DocumentPath} from './documents.js'
+import type {ResolvedReference} from './interpolation.js'
 
-/** The values that came from references. */
-export class Secrets {
-  readonly #paths = new Map<string, Path[]>()
+/** Tracks which fields of a document came from references. */
+export class SecretFields {
+  readonly #paths = new Map<string, DocumentPath[]>()
   readonly #document: JsonObject
 
-  constructor(document: JsonObject, replaced: readonly Replaced[]) {
+  constructor(document: JsonObject, replaced: readonly ResolvedReference[]) {
     this.#document = document
     for (const {path} of replaced) {
       const key = path.slice(0, 2).join('\0')
@@ -20,86 +20,96 @@ export class Secrets {
     }
   }
 
-  /** Whether a member of the normal form of an item holds such a value: the item is made once more, with marks in their place. */
-  of(path: Path): (member: string) => boolean {
-    const inside = this.#paths.size > 0 && this.#paths.get(path.join('\0'))
-    if (!inside) return isNoSecret
+  /**
+   * Returns a predicate that tells whether a field of the normalized item at `path` came from a reference. The item is
+   * normalized again with sentinels in place of those values, to see where they end up.
+   */
+  createPredicate(path: DocumentPath): (field: string) => boolean {
+    const secretPaths = this.#paths.size > 0 && this.#paths.get(path.join('\0'))
+    if (!secretPaths) return isNeverSecret
     const [category] = path as [Category]
-    const raw = inside.reduce(
-      (item, each) => withValueAt(item, each, mark),
+    const raw = secretPaths.reduce(
+      (item, secretPath) => withValueAt(item, secretPath, sentinel),
       valueAt(this.#document, path) as JsonObject,
     )
-    const marked = kindOf(category, raw).normalise(raw)
-    return (member) => {
-      const [name = '', ...rest] = member.split('.')
-      const whole = marked[name]
-      const part = rest.length > 0 && isObject(whole) ? whole[rest.join('.')] : whole
-      return canonical(part).includes(mark)
+    const markedItem = kindOf(category, raw).normalize(raw)
+    return (field) => {
+      const [name = '', ...subpath] = field.split('.')
+      const fieldValue = markedItem[name]
+      const value = subpath.length > 0 && isObject(fieldValue) ? fieldValue[subpath.join('.')] : fieldValue
+      return canonical(value).includes(sentinel)
     }
   }
 }
 
-const isNoSecret = () => false
+const isNeverSecret = () => false
 
-/** Plans are full of these words. Only where a secret stands are they hidden too. */
-const words = new Set([...queueTypes, ...exchangeTypes, ...userTags])
+/** These values appear throughout plans, so they are redacted only if they occur in a field that holds secrets. */
+const keywords = new Set([...queueTypes, ...exchangeTypes, ...userTags])
 
 /**
- * Redacts from the output of this command what came from references, and what stands where secrets are.
- * @param fileNames names of files, which everybody sees: `staging` is no secret if a file is called `staging.yaml`
+ * Registers the values of references and of fields that hold secrets with the command's redactor.
+ *
+ * @param fileNames the file names, which are public: `staging` is not a secret if a file is named `staging.yaml`
  */
-export function hideSecretsOf(
+export function registerSecrets(
   redactor: Redactor,
   document: JsonObject,
-  replaced: readonly Replaced[],
+  replaced: readonly ResolvedReference[],
   fileNames: readonly string[],
 ): void {
-  // A number that came from a reference is a setting, which plans hide. In JSON it could not be replaced by a text.
-  const isPublic = (text: string) => words.has(text) || fileNames.some((name) => name.includes(text))
-  const texts = replaced.filter(({path, text}) => typeof valueAt(document, path) === 'string' && !isPublic(text))
-  const found = findSecrets(document).map(({path, text}) => ({path, text, reference: undefined}))
-  for (const {path, text, reference} of [...texts, ...found]) {
+  // A number from a reference is a setting, which plans omit. In JSON output it could not be replaced with a string.
+  const isPublic = (text: string) => keywords.has(text) || fileNames.some((name) => name.includes(text))
+  const interpolatedSecrets = replaced.filter(
+    ({path, text}) => typeof valueAt(document, path) === 'string' && !isPublic(text),
+  )
+  const detectedSecrets = findSecrets(document).map(({path, text}) => ({path, text, reference: undefined}))
+  for (const {path, text, reference} of [...interpolatedSecrets, ...detectedSecrets]) {
     const owner = valueAt(document, path.slice(0, 2))
-    // A name is no secret, even if it is also the password.
+    // An object's name is not a secret, even if it equals the password.
     if (!isObject(owner) || owner.name !== text) redactor.add(text, reference)
   }
 }
 
-/** Finds passwords, hashes and the like in a document, also within URIs. */
-export function findSecrets(document: JsonObject): {path: Path; text: string}[] {
-  const found: {path: Path; text: string}[] = []
-  const search = (value: Json | undefined, path: Path): void => {
-    if (Array.isArray(value)) for (const [at, item] of value.entries()) search(item, [...path, at])
-    else if (isObject(value)) for (const [name, item] of Object.entries(value)) search(item, [...path, name])
+/** Finds passwords, hashes and similar secrets in a document, including those inside URIs. */
+export function findSecrets(document: JsonObject): {path: DocumentPath; text: string}[] {
+  const secrets: {path: DocumentPath; text: string}[] = []
+  const visit = (value: Json | undefined, path: DocumentPath): void => {
+    if (Array.isArray(value)) for (const [index, item] of value.entries()) visit(item, [...path, index])
+    else if (isObject(value)) for (const [name, item] of Object.entries(value)) visit(item, [...path, name])
     else if (typeof value === 'string')
-      withoutSecrets(value, meaningOf(document, path), (name, secret) => {
-        found.push({path, text: name === login ? secret.replace(/^[^:]*:?/, '') : secret})
+      withoutSecrets(value, findFieldName(document, path), (name, secret) => {
+        secrets.push({path, text: name === login ? secret.replace(/^[^:]*:?/, '') : secret})
         return ''
       })
   }
-  for (const category of categories.filter(holdsSecrets)) search(document[category], [category])
-  return found
+  for (const category of categories.filter(mayContainSecrets)) visit(document[category], [category])
+  return secrets
 }
 
-/** Whether objects of a category may have passwords, tokens and URIs with logins. */
-export const holdsSecrets = (category: Category): boolean =>
+/** Whether objects of a category can contain passwords, tokens or URIs with credentials. */
+export const mayContainSecrets = (category: Category): boolean =>
   category === 'users' || category === 'parameters' || category === 'global_parameters'
 
-/** The member that a text belongs to. The value of a parameter is what its name says. */
-function meaningOf(document: JsonObject, path: Path): string {
-  const member = String(path.findLast((part) => typeof part === 'string'))
-  return member === 'value' ? String((valueAt(document, path.slice(0, 2)) as JsonObject).name) : member
+/**
+ * Returns the name of the field that contains the value at a path. For the `value` of a parameter, that is the
+ * parameter's name.
+ */
+function findFieldName(document: JsonObject, path: DocumentPath): string {
+  const field = String(path.findLast((segment) => typeof segment === 'string'))
+  return field === 'value' ? String((valueAt(document, path.slice(0, 2)) as JsonObject).name) : field
 }
 
-/** Survives every normal form, and is in no real value. */
-const mark = '\ufffe'
+/** Survives normalization and never occurs in a real value. */
+const sentinel = '\ufffe'
 
-export const valueAt = (value: unknown, path: Path): unknown =>
-  path.reduce<unknown>((at, part) => (at as Record<string | number, unknown>)[part], value)
+/** Returns the value at a path. Every parent along the path must exist. */
+export const valueAt = (value: unknown, path: DocumentPath): unknown =>
+  path.reduce<unknown>((parent, segment) => (parent as Record<string | number, unknown>)[segment], value)
 
-function withValueAt(value: unknown, [first, ...rest]: Path, replacement: string): JsonObject {
-  if (first === undefined) return replacement as never
+function withValueAt(value: unknown, [segment, ...remainingPath]: DocumentPath, replacement: string): JsonObject {
+  if (segment === undefined) return replacement as never
   const copy = (Array.isArray(value) ? [...value] : {...(value as object)}) as Record<string | number, unknown>
-  copy[first] = withValueAt(copy[first], rest, replacement)
+  copy[segment] = withValueAt(copy[segment], remainingPath, replacement)
   return copy as never
 }

@@ -5,21 +5,24 @@ import type {Kind} from '../kinds/kind.js'
 import {exchangeTypes, policySettings, queueArguments, queueTypes, userTags} from '../kinds/known_settings.js'
 
 /**
- * Words that are nearly those that RabbitMQ knows, such as `max-lenght`. Plugins add words of their own, so that these are no
- * mistakes for certain.
+ * Finds values that closely resemble ones that RabbitMQ knows, such as `max-lenght`, and returns a clause for each.
+ * Plugins add their own values, so these are warnings, not errors.
  */
 export function findTypos({name}: Kind, item: JsonObject): string[] {
-  const near = (words: readonly unknown[], known: readonly string[]) =>
-    words.flatMap((word) => {
-      const isNear = (each: string) =>
-        distance(each, String(word)) <= 2 || (each === 'administrator' && word === 'admin')
-      const meant = known.includes(String(word)) ? undefined : known.find(isNear)
-      return meant ? [`${word} looks like ${meant}`] : []
+  const findNearMatches = (values: readonly unknown[], knownValues: readonly string[]) =>
+    values.flatMap((value) => {
+      const isSimilar = (candidate: string) =>
+        distance(candidate, String(value)) <= 2 || (candidate === 'administrator' && value === 'admin')
+      const suggestion = knownValues.includes(String(value)) ? undefined : knownValues.find(isSimilar)
+      return suggestion ? [`${value} looks like ${suggestion}`] : []
     })
   const keys = (value: unknown) => (isObject(value) ? Object.keys(value) : [])
   if (name === 'queue')
-    return [...near([item.type ?? 'classic'], queueTypes), ...near(keys(item.arguments), keys(queueArguments))]
-  if (name === 'exchange') return near([item.type], exchangeTypes)
-  if (name === 'user') return near((item.tags as string[] | undefined) ?? [], userTags)
-  return name.endsWith('policy') ? near(keys(item.definition), keys(policySettings)) : []
+    return [
+      ...findNearMatches([item.type ?? 'classic'], queueTypes),
+      ...findNearMatches(keys(item.arguments), keys(queueArguments)),
+    ]
+  if (name === 'exchange') return findNearMatches([item.type], exchangeTypes)
+  if (name === 'user') return findNearMatches((item.tags as string[] | undefined) ?? [], userTags)
+  return name.endsWith('policy') ? findNearMatches(keys(item.definition), keys(policySettings)) : []
 }

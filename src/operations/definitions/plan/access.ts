@@ -4,70 +4,78 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {shellWord} from '../../../lib/shell_quote.js'
 import {binding, exchange, permission, queue} from '../kinds/index.js'
-import type {Access} from '../kinds/kind.js'
+import type {AccessLevel} from '../kinds/kind.js'
 import type {Change} from './plan.js'
 
-/** The tags that let a user make changes, for each kind of access. */
-const tagsFor: Readonly<Record<Access, readonly string[]>> = {
+/** The user tags that grant each access level. */
+const tagsByAccessLevel: Readonly<Record<AccessLevel, readonly string[]>> = {
   administrator: ['administrator'],
   policymaker: ['administrator', 'policymaker'],
   management: ['administrator', 'policymaker', 'monitoring', 'management'],
 }
 
 /**
- * Checks before the first change what the user may do. Of others than administrators the API does not tell which names they
- * may configure.
+ * Checks, before the first change, that the current user may apply all changes. Resource permissions are checked only
+ * for administrators, because the API does not reveal them to other users.
  *
- * @throws ToolError (77) that says what is missing
+ * @throws ToolError (77) that names the missing tag or permission
+ * @see https://www.rabbitmq.com/docs/management#permissions
  */
-export async function expectAccess(client: HttpClient, changes: readonly Change[]): Promise<void> {
+export async function assertAccess(client: HttpClient, changes: readonly Change[]): Promise<void> {
   const caller = await session.whoami(client)
-  const own = session.parseTags(caller.tags)
-  const refused = changes.find((change) => !tagsFor[accessFor(change)].some((tag) => own.includes(tag)))
-  if (refused) {
-    const {plural} = refused.kind
-    const access = accessFor(refused)
+  const callerTags = session.parseTags(caller.tags)
+  const changeWithoutTag = changes.find(
+    (change) => !tagsByAccessLevel[requiredAccessLevel(change)].some((tag) => callerTags.includes(tag)),
+  )
+  if (changeWithoutTag) {
+    const {plural} = changeWithoutTag.kind
+    const access = requiredAccessLevel(changeWithoutTag)
     throw new ToolError(
       `user '${caller.name}' needs the tag ${access} to change ${plural}: nothing was changed.`,
       'noPermission',
     )
   }
   if (!session.isAdministrator(caller)) return
-  const granted = changes.filter(
+  const plannedGrants = changes.filter(
     ({kind, action, item}) => kind === permission && action !== 'delete' && item.user === caller.name,
   )
   const grants = [
-    ...granted.map(({item}) => item as unknown as permissions.Grant),
-    ...(changes.some(deletesLikeClient) ? await permissions.listForUser(client, caller.name) : []),
+    ...plannedGrants.map(({item}) => item as unknown as permissions.Grant),
+    ...(changes.some(requiresVhostPermission) ? await permissions.listForUser(client, caller.name) : []),
   ]
-  const closed = changes.find((change) => deletesLikeClient(change) && !isPermitted(change, grants))
-  if (!closed) return
-  const [where, who] = [String(closed.item.vhost), caller.name].map(shellWord)
+  const changeWithoutPermission = changes.find(
+    (change) => requiresVhostPermission(change) && !isPermitted(change, grants),
+  )
+  if (!changeWithoutPermission) return
+  const [quotedVhost, quotedUser] = [String(changeWithoutPermission.item.vhost), caller.name].map(shellWord)
   throw new ToolError(
-    `to delete queues, exchanges and bindings, even an administrator needs permissions in their virtual host: set_permissions -p ${where} ${who} '.*' '.*' '.*'. Nothing was changed.`,
+    `to delete queues, exchanges and bindings, even an administrator needs permissions in their virtual host: set_permissions -p ${quotedVhost} ${quotedUser} '.*' '.*' '.*'. Nothing was changed.`,
     'noPermission',
   )
 }
 
-/** A replaced queue needs a shovel, and a replaced exchange the permissions of others. Only administrators can keep users out. */
-function accessFor({kind, action, keepOut = []}: Change): Access {
+/**
+ * Replacing a queue requires a shovel, and replacing an exchange changes other users' permissions. Only administrators
+ * can block users.
+ */
+function requiredAccessLevel({kind, action, blockedUsers = []}: Change): AccessLevel {
   if (action !== 'replace') return kind.access
-  return kind === exchange || keepOut.length > 0 ? 'administrator' : 'policymaker'
+  return kind === exchange || blockedUsers.length > 0 ? 'administrator' : 'policymaker'
 }
 
-/** The API deletes these as a client would, so that even an administrator needs permission. */
-const deletesLikeClient = ({kind, action}: Change) =>
+/** The API deletes queues, exchanges and bindings as a client would, so even an administrator needs permissions. */
+const requiresVhostPermission = ({kind, action}: Change) =>
   (action === 'delete' || action === 'replace') && [queue, exchange, binding].includes(kind)
 
 function isPermitted({kind, item}: Change, grants: readonly permissions.Grant[]): boolean {
   const grant = grants.find(({vhost}) => vhost === item.vhost)
   if (!grant) return false
-  if (kind !== binding) return matches(grant.configure, item.name)
-  return matches(grant.write, item.destination) && matches(grant.read, item.source)
+  if (kind !== binding) return matchesPermission(grant.configure, item.name)
+  return matchesPermission(grant.write, item.destination) && matchesPermission(grant.read, item.source)
 }
 
-/** An empty pattern denies everything. Of patterns that only Erlang knows the broker has the last word. */
-function matches(pattern: string, name: unknown): boolean {
+/** An empty pattern denies everything. A pattern that only Erlang can compile is left for the broker to check. */
+function matchesPermission(pattern: string, name: unknown): boolean {
   try {
     return pattern !== '' && new RegExp(pattern, 'u').test(String(name))
   } catch {

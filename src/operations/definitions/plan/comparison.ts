@@ -4,87 +4,99 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ConfigError} from '../../../lib/errors.js'
 import {kinds} from '../kinds/index.js'
 import type {Difference} from '../kinds/values.js'
-import type {Wanted} from '../load/desired_state.js'
-import {type ReadOptions, readWanted} from '../load/reader.js'
+import type {DesiredState} from '../load/desired_state.js'
+import {type LoadOptions, loadDesiredState} from '../load/reader.js'
 import {addEffects} from './effects.js'
-import {readLive} from './live_state.js'
-import {Only} from './only.js'
-import {type Change, makePlan, type Plan} from './plan.js'
+import {fetchLiveState} from './live_state.js'
+import {ItemFilter} from './only.js'
+import {type Change, createPlan, type Plan} from './plan.js'
 
-export interface Reach {
+export interface ComparisonOptions {
   prune?: boolean
   pruneUsers?: boolean
   pruneVhosts?: boolean
-  /** Parts such as `queues` or `queues/^billing\.`; all where there are none. */
+  /** Selectors such as `queues` or `queues/^billing\.`. Default: all objects. */
   only?: readonly string[] | undefined
-  /** Which changes to leave out. */
-  leaves?: (change: Change) => boolean
+  /** Whether to exclude a change from the plan. */
+  isExcluded?: (change: Change) => boolean
 }
 
-/** What files want, beside what a broker has. */
+/** The result of comparing the desired state with the live state of a broker. */
 export class Comparison {
   private constructor(
     readonly cluster: string,
     readonly plan: Plan,
-    /** The texts that came from references, which no message may show. */
+    /** The values of resolved references, which must not appear in any message. */
     readonly secrets: ReadonlySet<string>,
-    /** What may be wrong in the files. */
+    /** Warnings about the files. */
     readonly notes: readonly string[],
-    /** Compares once more, to see what changes have come to. */
-    readonly repeat: (client: HttpClient) => Promise<Plan>,
-    /** The changes that are left out. */
-    readonly left: readonly Change[],
+    /** Plans again against the current live state, to verify the applied changes. */
+    readonly replan: (planClient: HttpClient) => Promise<Plan>,
+    /** The changes that `isExcluded` removed from the plan. */
+    readonly excludedChanges: readonly Change[],
     /** The virtual hosts that the files describe. */
     readonly vhosts: ReadonlySet<string>,
   ) {}
 
   /**
-   * Reads the files first, so that nothing is asked of a broker when they are wrong.
-   * @throws ToolError (65) for the files; ConfigError (78) for files of another cluster
+   * Loads definitions files and compares them with the broker. No request is sent if the files are invalid.
+   *
+   * @throws ToolError (64) for an invalid `--only`, (65) for invalid files; ConfigError (78) if the files are for
+   *   another cluster
    */
-  static async make(
-    client: HttpClient,
+  static async fromFiles(
+    planClient: HttpClient,
     files: readonly string[],
-    options: ReadOptions,
-    reach: Reach,
+    loadOptions: LoadOptions,
+    options: ComparisonOptions,
   ): Promise<Comparison> {
-    const only = new Only(reach.only)
-    return Comparison.of(client, await readWanted(files, options), reach, only)
+    const filter = new ItemFilter(options.only)
+    return Comparison.fromDesiredState(planClient, await loadDesiredState(files, loadOptions), options, filter)
   }
 
-  /** @throws ConfigError (78) for files of another cluster */
-  static async of(
-    client: HttpClient,
-    wanted: Wanted,
-    reach: Reach = {},
-    only = new Only(undefined),
+  /**
+   * @throws ToolError (65) if an object depends on a missing one; ConfigError (78) if the files are for another cluster
+   */
+  static async fromDesiredState(
+    planClient: HttpClient,
+    desired: DesiredState,
+    options: ComparisonOptions = {},
+    filter = new ItemFilter(undefined),
   ): Promise<Comparison> {
-    const cluster = await overview.clusterName(client)
-    if (wanted.cluster !== undefined && wanted.cluster !== cluster)
+    const cluster = await overview.getClusterName(planClient)
+    if (desired.cluster !== undefined && desired.cluster !== cluster)
       throw new ConfigError(
-        `the files are for the cluster ${JSON.stringify(wanted.cluster)}, and this is ${JSON.stringify(cluster)}.`,
+        `the files are for the cluster ${JSON.stringify(desired.cluster)}, and this is ${JSON.stringify(cluster)}.`,
       )
-    const repeat = (client: HttpClient) => planFor(client, wanted, reach, only)
-    const plan = await repeat(client)
-    const {leaves = () => false} = reach
-    const left = plan.changes.filter(leaves)
-    plan.changes = plan.changes.filter((change) => !leaves(change))
-    await addEffects(client, plan)
-    // A policy of the broker may have its limit from a reference too.
-    const isShown = ({from, to}: Difference) => ![from, to].some((value) => wanted.secrets.has(String(value)))
+    const replan = (planClient: HttpClient) => fetchPlan(planClient, desired, options, filter)
+    const plan = await replan(planClient)
+    const {isExcluded = () => false} = options
+    const excludedChanges = plan.changes.filter(isExcluded)
+    plan.changes = plan.changes.filter((change) => !isExcluded(change))
+    await addEffects(planClient, plan)
+    // The limit in a live policy may also have come from a reference.
+    const isPublic = ({from, to}: Difference) => ![from, to].some((value) => desired.secrets.has(String(value)))
     for (const loss of plan.losses)
-      loss.fields = loss.fields.map((field) => (isShown(field) ? field : {path: field.path}))
-    return new Comparison(cluster, plan, wanted.secrets, wanted.notes, repeat, left, wanted.vhosts)
+      loss.fields = loss.fields.map((field) => (isPublic(field) ? field : {path: field.path}))
+    return new Comparison(cluster, plan, desired.secrets, desired.notes, replan, excludedChanges, desired.vhosts)
   }
 }
 
-async function planFor(client: HttpClient, wanted: Wanted, reach: Reach, only: Only): Promise<Plan> {
+async function fetchPlan(
+  planClient: HttpClient,
+  desired: DesiredState,
+  options: ComparisonOptions,
+  filter: ItemFilter,
+): Promise<Plan> {
   const categories = new Set([
-    ...wanted.scopes.map(({category}) => category),
-    ...[...wanted.absent.values()].map(({kind}) => kind.category),
+    ...desired.scopes.map(({category}) => category),
+    ...[...desired.absent.values()].map(({kind}) => kind.category),
   ])
-  const compared = kinds.filter((kind) => categories.has(kind.category) && only.hasKind(kind))
-  const live = await readLive(client, compared, wanted.vhosts)
-  const [{name: login}, {rabbitmq_version: release}] = await Promise.all([session.whoami(client), overview.get(client)])
-  return makePlan(wanted, live, {...reach, login, release, isChosen: only.has})
+  const comparedKinds = kinds.filter((kind) => categories.has(kind.category) && filter.matchesKind(kind))
+  const live = await fetchLiveState(planClient, comparedKinds, desired.vhosts)
+  const [{name: username}, {rabbitmq_version: version}] = await Promise.all([
+    session.whoami(planClient),
+    overview.get(planClient),
+  ])
+  return createPlan(desired, live, {...options, username, version, isSelected: filter.matches})
 }

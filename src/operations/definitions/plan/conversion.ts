@@ -1,4 +1,8 @@
-import {effectivePolicy, findForeignSettings, type PolicyRules} from '../../../client/api/effective_policy.js'
+import {
+  findUnsupportedSettings,
+  type PolicyRules,
+  resolveEffectivePolicy,
+} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {classicArguments} from '../../../client/api/queue_arguments.js'
@@ -7,205 +11,241 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
 import {groupBy, listed} from '../../../lib/text.js'
-import {clientText} from '../../diagnostics/text.js'
+import {formatApplication} from '../../diagnostics/text.js'
 import {isTemporary} from '../../messages/move/temporary.js'
 import {operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
-import {definitionOf} from '../kinds/kind.js'
-import {isOfPlugin} from '../kinds/queues.js'
-import {quoted} from '../load/naming.js'
-import {Consumers} from './incompatible_consumers.js'
+import {toDefinition} from '../kinds/kind.js'
+import {isPluginQueue} from '../kinds/queues.js'
+import {quote} from '../load/naming.js'
+import {ConsumerCompatibility} from './incompatible_consumers.js'
 
-/** From this release on, the default queue type of a virtual host can change. */
-const canChangeDefault = '3.11.17'
+/** The first RabbitMQ version that can change the default queue type of a virtual host. */
+const mutableDefaultTypeVersion = '3.11.17'
 
-export interface Chosen {
+export interface ConversionOptions {
   vhosts: readonly string[]
-  /** The names of queues; all if it is empty. */
+  /** The names of the queues to convert; empty for all queues. */
   names: readonly string[]
   isMatch: (name: string) => boolean
-  /** Whether to convert also queues that their consumers could not use any more. */
+  /** Whether to convert a queue even if its consumers are incompatible with quorum queues. */
   ignoresClients: boolean
 }
 
-/** What a broker is to have, as definitions, and what people should know about it, as sentences without full stops. */
-export interface Conversion {
+/** The desired state as definitions, and notes for the user as sentences without a final period. */
+export interface QuorumConversion {
   definitions: JsonObject
   notes: string[]
 }
 
 /**
- * Makes definitions in which classic queues are quorum queues. Policies that quorum queues would ignore get a partner for them, and
- * the virtual host gets quorum as its default type if no other classic queue needs the old one.
+ * Builds definitions that turn classic queues into quorum queues. A policy that would not apply to quorum queues gets a
+ * copy that does. The default queue type of a virtual host becomes `quorum` unless a remaining classic queue needs the
+ * old default.
  *
- * @throws ToolError (65) for a name that is not there or cannot be converted, (2) for one whose consumers could not go on
+ * @throws ToolError (65) if a named queue does not exist or cannot be converted, (2) if its consumers are incompatible
  */
-export async function toQuorumQueues(client: HttpClient, chosen: Chosen): Promise<Conversion> {
-  const [{rabbitmq_version: release}, all] = await Promise.all([overview.get(client), vhost.list(client, [])])
-  const parts: Part[] = []
-  for (const name of chosen.vhosts) {
-    const defaultType = String(all.find((each) => each.name === name)?.default_queue_type ?? 'classic')
-    parts.push(await convertIn(client, {name, defaultType, release}, chosen))
+export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
+  const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
+  const conversions: VhostConversion[] = []
+  for (const name of options.vhosts) {
+    const defaultType = String(liveVhosts.find((item) => item.name === name)?.default_queue_type ?? 'classic')
+    conversions.push(await planVhostConversion(client, {name, defaultType, version}, options))
   }
   return {
     definitions: {
-      // As in an export, no text is a reference to another one.
-      rabbitmq_version: release,
-      vhosts: parts.flatMap(({vhosts}) => vhosts),
-      policies: parts.flatMap(({policies}) => policies),
-      queues: parts.flatMap(({queues}) => queues),
+      // Marks the definitions as an export, so that they are not interpolated.
+      rabbitmq_version: version,
+      vhosts: conversions.flatMap(({vhosts}) => vhosts),
+      policies: conversions.flatMap(({policies}) => policies),
+      queues: conversions.flatMap(({queues}) => queues),
     },
-    notes: [...new Set(parts.flatMap(({notes}) => notes))],
+    notes: [...new Set(conversions.flatMap(({notes}) => notes))],
   }
 }
 
-interface Home {
+interface VhostInfo {
   name: string
   defaultType: string
-  release: string
+  version: string
 }
 
-interface Part {
+interface VhostConversion {
   vhosts: JsonObject[]
   policies: JsonObject[]
   queues: JsonObject[]
   notes: string[]
 }
 
-async function convertIn(client: HttpClient, home: Home, chosen: Chosen): Promise<Part> {
-  const {name, release, defaultType: before} = home
-  const [all, policies, operatorPolicies, consumers] = await Promise.all([
+async function planVhostConversion(
+  client: HttpClient,
+  vhostInfo: VhostInfo,
+  options: ConversionOptions,
+): Promise<VhostConversion> {
+  const {name, version, defaultType: before} = vhostInfo
+  const [liveQueues, policies, operatorPolicies, consumers] = await Promise.all([
     queue.list(client, [name]),
     policy.list(client, [name]),
     operatorPolicy.list(client, [name]),
-    Consumers.read(client, name, release),
+    ConsumerCompatibility.fetch(client, name, version),
   ])
-  const isChosen = choose(all, name, chosen)
-  const classic = all.filter((item) => item.type === 'classic' && !isTemporary(String(item.name)))
-  const able = classic.filter((item) => whyClassic(item) === undefined)
-  const refusalIn = (after: string) => (item: JsonObject) =>
-    chosen.ignoresClients ? undefined : consumers.whyRefused(item, {before, after})
-  // With a default type for quorum queues, clients could not declare the classic ones that stay.
-  const canAll = able.every((item) => isChosen(item) && !refusalIn('quorum')(item))
-  const after = canAll && isAtLeast(release, canChangeDefault) ? 'quorum' : before
-  const whyRefused = refusalIn(after)
-  const converted = able.filter((item) => isChosen(item) && whyRefused(item) === undefined)
-  const refusals = able.filter(isChosen).flatMap((item) => {
-    const clients = consumers.of(item).map(clientText).join(', ')
-    const reason = whyRefused(item)
-    return reason === undefined ? [] : [`${quoted(String(item.name))} stays classic: ${clients} ${reason}`]
+  const isSelected = createQueueSelector(liveQueues, name, options)
+  const classicQueues = liveQueues.filter((item) => item.type === 'classic' && !isTemporary(String(item.name)))
+  const convertibleQueues = classicQueues.filter((item) => findConversionBlocker(item) === undefined)
+  const createIncompatibilityCheck = (after: string) => (item: JsonObject) =>
+    options.ignoresClients ? undefined : consumers.findIncompatibility(item, {before, after})
+  // With `quorum` as the default type, clients could not declare the queues that remain classic.
+  const convertsAll = convertibleQueues.every((item) => isSelected(item) && !createIncompatibilityCheck('quorum')(item))
+  const after = convertsAll && isAtLeast(version, mutableDefaultTypeVersion) ? 'quorum' : before
+  const findIncompatibility = createIncompatibilityCheck(after)
+  const convertedQueues = convertibleQueues.filter(
+    (item) => isSelected(item) && findIncompatibility(item) === undefined,
+  )
+  const incompatibilities = convertibleQueues.filter(isSelected).flatMap((item) => {
+    const clients = consumers.getApplications(item).map(formatApplication).join(', ')
+    const reason = findIncompatibility(item)
+    return reason === undefined ? [] : [`${quote(String(item.name))} stays classic: ${clients} ${reason}`]
   })
-  if (chosen.names.length > 0 && refusals.length > 0)
+  if (options.names.length > 0 && incompatibilities.length > 0)
     throw new ToolError(
-      `nothing was changed: ${refusals[0]}. Add --ignore-clients to convert it all the same.`,
+      `nothing was changed: ${incompatibilities[0]}. Add --ignore-clients to convert it all the same.`,
       'differs',
     )
   return {
-    vhosts: after === before || converted.length === 0 ? [] : [{name, default_queue_type: after}],
-    policies: partnersFor(converted, {policies, operatorPolicies, release} as unknown as PolicyRules),
-    queues: converted.map((item) => definitionOf(queue, toQuorum(item))),
+    vhosts: after === before || convertedQueues.length === 0 ? [] : [{name, default_queue_type: after}],
+    policies: deriveQuorumPolicies(convertedQueues, {
+      policies,
+      operatorPolicies,
+      version,
+    } as unknown as PolicyRules),
+    queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
     notes: [
-      ...stayingNotes(classic.filter((item) => isChosen(item) && !able.includes(item))),
-      ...refusals,
-      ...(converted.length > 0 ? [...changeNotes(converted, release), ...declarationNotes(home, after)] : []),
+      ...describeUnconvertibleQueues(
+        classicQueues.filter((item) => isSelected(item) && !convertibleQueues.includes(item)),
+      ),
+      ...incompatibilities,
+      ...(convertedQueues.length > 0
+        ? [...describeBehaviorChanges(convertedQueues, version), ...describeDeclarationChanges(vhostInfo, after)]
+        : []),
     ],
   }
 }
 
-/** @throws ToolError (65) for a name that cannot be meant */
-function choose(all: readonly JsonObject[], home: string, {names, isMatch}: Chosen): (item: JsonObject) => boolean {
+/** @throws ToolError (65) if a named queue does not exist or cannot be converted */
+function createQueueSelector(
+  liveQueues: readonly JsonObject[],
+  vhostName: string,
+  {names, isMatch}: ConversionOptions,
+): (item: JsonObject) => boolean {
   for (const name of names) {
-    const found = all.find((each) => each.name === name)
-    if (!found) throw new ToolError(`there is no queue '${name}' in vhost '${home}'.`, 'dataError')
-    const why = found.type === 'stream' ? 'a stream' : found.type === 'classic' ? whyClassic(found) : undefined
-    if (why !== undefined) throw new ToolError(`'${name}' cannot become a quorum queue: it is ${why}.`, 'dataError')
+    const liveQueue = liveQueues.find((item) => item.name === name)
+    if (!liveQueue) throw new ToolError(`there is no queue '${name}' in vhost '${vhostName}'.`, 'dataError')
+    const blocker =
+      liveQueue.type === 'stream'
+        ? 'a stream'
+        : liveQueue.type === 'classic'
+          ? findConversionBlocker(liveQueue)
+          : undefined
+    if (blocker !== undefined)
+      throw new ToolError(`'${name}' cannot become a quorum queue: it is ${blocker}.`, 'dataError')
   }
   return ({name}) => (names.length === 0 || names.includes(String(name))) && isMatch(String(name))
 }
 
 /**
- * What prevents a queue from being a quorum queue, as the end of a sentence. A client that declares such a queue gets a classic one,
- * whatever the default type is.
+ * Returns why a queue cannot be a quorum queue, as a phrase that completes "it is …", or `undefined` if it can. A
+ * client that declares such a queue gets a classic queue, regardless of the default queue type.
  */
-export function whyClassic({name, durable, auto_delete, exclusive}: JsonObject): string | undefined {
+export function findConversionBlocker({name, durable, auto_delete, exclusive}: JsonObject): string | undefined {
   if (exclusive === true) return 'exclusive'
   if (auto_delete === true) return 'auto-delete'
   if (durable !== true) return 'not durable'
-  return isOfPlugin(String(name)) || queue.isBuiltIn?.({name: name as Json}) ? 'made by RabbitMQ itself' : undefined
+  return isPluginQueue(String(name)) || queue.isBuiltIn?.({name: name as Json}) ? 'made by RabbitMQ itself' : undefined
 }
 
-const stayingNotes = (staying: readonly JsonObject[]): string[] =>
-  [...groupBy(staying, whyClassic)].map(([why, items]) =>
+const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[]): string[] =>
+  [...groupBy(unconvertibleQueues, findConversionBlocker)].map(([blocker, items]) =>
     items.length === 1
-      ? `${namesOf(items)} stays classic, since it is ${why}`
-      : `${namesOf(items)} stay classic, since they are ${why}`,
+      ? `${formatQueueNames(items)} stays classic, since it is ${blocker}`
+      : `${formatQueueNames(items)} stay classic, since they are ${blocker}`,
   )
 
-/** What is different for quorum queues. */
-function changeNotes(converted: readonly JsonObject[], release: string): string[] {
-  const having = (name: string, value?: string) =>
-    converted.filter(({arguments: own}) => {
-      const found = (own as JsonObject)[name]
-      return value === undefined ? found !== undefined : found === value
+/** Lists the differences between classic and quorum queues that affect the converted queues. */
+function describeBehaviorChanges(convertedQueues: readonly JsonObject[], version: string): string[] {
+  const filterByArgument = (name: string, value?: string) =>
+    convertedQueues.filter(({arguments: args}) => {
+      const argumentValue = (args as JsonObject)[name]
+      return value === undefined ? argumentValue !== undefined : argumentValue === value
     })
-  const rejecting = having('x-overflow', 'reject-publish-dlx')
+  const rejectPublishDlxQueues = filterByArgument('x-overflow', 'reject-publish-dlx')
   return [
     ...classicArguments.flatMap((name) => {
-      const own = having(name)
-      return own.length > 0 ? [`clients must no longer declare ${namesOf(own)} with ${name}`] : []
+      const affectedQueues = filterByArgument(name)
+      return affectedQueues.length > 0
+        ? [`clients must no longer declare ${formatQueueNames(affectedQueues)} with ${name}`]
+        : []
     }),
-    ...(rejecting.length > 0
-      ? [`quorum queues do not know reject-publish-dlx: ${namesOf(rejecting)} will drop the oldest messages when full`]
+    ...(rejectPublishDlxQueues.length > 0
+      ? [
+          `quorum queues do not know reject-publish-dlx: ${formatQueueNames(rejectPublishDlxQueues)} will drop the oldest messages when full`,
+        ]
       : []),
-    ...(isAtLeast(release, '4.0')
+    ...(isAtLeast(version, '4.0')
       ? ['a quorum queue drops a message that was returned more than 20 times, unless a policy sets delivery-limit']
       : []),
   ]
 }
 
-function declarationNotes({name, release, defaultType}: Home, after: string): string[] {
-  if (after === 'quorum') return []
-  const why = isAtLeast(release, canChangeDefault)
-    ? `the default type of ${quoted(name)} stays ${defaultType}, since other classic queues stay`
-    : `RabbitMQ ${release} cannot change the default type of ${quoted(name)}`
-  return [`${why}: clients that declare the converted queues must send x-queue-type: quorum`]
+function describeDeclarationChanges({name, version, defaultType}: VhostInfo, newDefaultType: string): string[] {
+  if (newDefaultType === 'quorum') return []
+  const reason = isAtLeast(version, mutableDefaultTypeVersion)
+    ? `the default type of ${quote(name)} stays ${defaultType}, since other classic queues stay`
+    : `RabbitMQ ${version} cannot change the default type of ${quote(name)}`
+  return [`${reason}: clients that declare the converted queues must send x-queue-type: quorum`]
 }
 
-const namesOf = (items: readonly JsonObject[]): string => listed(items.map(({name}) => quoted(String(name))).sort(), 5)
+const formatQueueNames = (items: readonly JsonObject[]): string =>
+  listed(items.map(({name}) => quote(String(name))).sort(), 5)
 
-/** A classic queue as a quorum queue. */
-export function toQuorum(item: JsonObject): JsonObject {
-  const own = Object.entries(item.arguments as JsonObject).filter(([name]) => !classicArguments.includes(name))
-  return {...item, type: 'quorum', arguments: Object.fromEntries(own)}
+/** Converts a classic queue item to a quorum queue item, dropping the arguments that only classic queues support. */
+export function toQuorumQueue(item: JsonObject): JsonObject {
+  const argumentEntries = Object.entries(item.arguments as JsonObject).filter(
+    ([name]) => !classicArguments.includes(name),
+  )
+  return {...item, type: 'quorum', arguments: Object.fromEntries(argumentEntries)}
 }
 
 /**
- * Copies policies that would not apply to quorum queues, without the settings that prevent it. The copies change nothing for
- * classic queues.
+ * Returns copies of the policies that would stop applying to the converted queues, without the settings that quorum
+ * queues do not support. The copies do not affect classic queues.
  */
-export function partnersFor(converted: readonly JsonObject[], rules: PolicyRules): JsonObject[] {
-  const partners = new Map<NamedPolicy, JsonObject>()
+export function deriveQuorumPolicies(convertedQueues: readonly JsonObject[], rules: PolicyRules): JsonObject[] {
+  const copies = new Map<NamedPolicy, JsonObject>()
   const names = new Set(rules.policies.map(({name}) => name))
-  const hasOwnTarget = isAtLeast(rules.release, '3.12')
-  for (const {name} of converted) {
-    const [found, next] = ['classic', 'quorum'].map(
-      (type) => effectivePolicy({queue: String(name), type}, rules).policy,
+  const canTargetQuorumQueues = isAtLeast(rules.version, '3.12')
+  for (const {name} of convertedQueues) {
+    const [classicPolicy, quorumPolicy] = ['classic', 'quorum'].map(
+      (type) => resolveEffectivePolicy({queue: String(name), type}, rules).policy,
     )
-    if (!found || partners.has(found)) continue
-    const foreign = findForeignSettings(found, 'quorum', rules.release)
-    const kept = Object.fromEntries(Object.entries(found.definition).filter(([setting]) => !foreign.includes(setting)))
-    // Whoever has a policy for each type has chosen what quorum queues get.
-    const isSettled =
-      foreign.length === 0 && (next?.['apply-to'] === 'quorum_queues' || found['apply-to'] !== 'classic_queues')
-    if (isSettled || canonical(kept) === canonical(next?.definition ?? {})) continue
-    const title = `${found.name}-quorum`
-    partners.set(found, {
-      ...(found as unknown as JsonObject),
-      name: names.has(title) ? `${title}-${names.size}` : title,
-      definition: kept,
-      // Before 3.12, a policy cannot choose quorum queues. Classic ones follow the first policy, since it goes before this one.
-      'apply-to': hasOwnTarget ? 'quorum_queues' : 'queues',
-      priority: hasOwnTarget ? Number(found.priority) : Number(found.priority) - 1,
+    if (!classicPolicy || copies.has(classicPolicy)) continue
+    const unsupportedSettings = findUnsupportedSettings(classicPolicy, 'quorum', rules.version)
+    const supportedSettings = Object.fromEntries(
+      Object.entries(classicPolicy.definition).filter(([setting]) => !unsupportedSettings.includes(setting)),
+    )
+    // A user who has one policy per queue type has already chosen the settings for quorum queues.
+    const isAlreadyCovered =
+      unsupportedSettings.length === 0 &&
+      (quorumPolicy?.['apply-to'] === 'quorum_queues' || classicPolicy['apply-to'] !== 'classic_queues')
+    if (isAlreadyCovered || canonical(supportedSettings) === canonical(quorumPolicy?.definition ?? {})) continue
+    const copyName = `${classicPolicy.name}-quorum`
+    copies.set(classicPolicy, {
+      ...(classicPolicy as unknown as JsonObject),
+      name: names.has(copyName) ? `${copyName}-${names.size}` : copyName,
+      definition: supportedSettings,
+      // Before 3.12, a policy cannot target quorum queues. Classic queues keep the source policy because its priority
+      // is higher.
+      'apply-to': canTargetQuorumQueues ? 'quorum_queues' : 'queues',
+      priority: canTargetQuorumQueues ? Number(classicPolicy.priority) : Number(classicPolicy.priority) - 1,
     })
   }
-  return [...partners.values()]
+  return [...copies.values()]
 }

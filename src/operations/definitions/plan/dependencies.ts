@@ -1,4 +1,4 @@
-/** What objects need: a queue its virtual host, a binding its queue and its exchange. */
+/** Dependencies between objects: a queue depends on its virtual host, a binding on its source and destination. */
 
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
@@ -6,44 +6,47 @@ import {counted, groupBy} from '../../../lib/text.js'
 import {binding, exchange, permission, queue, user, vhost} from '../kinds/index.js'
 import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
-import type {Listed, Wanted} from '../load/desired_state.js'
-import {nameIn} from '../load/naming.js'
-import {Live} from './live_state.js'
+import type {DesiredItem, DesiredState} from '../load/desired_state.js'
+import {describeItem} from '../load/naming.js'
+import {LiveState} from './live_state.js'
 
-export interface Found {
+export interface DefinitionItem {
   kind: Kind
   item: JsonObject
 }
 
-/** What is on the broker or in the files, and is not to be absent. */
-export class Known {
-  readonly #wanted: Wanted
-  readonly #live: Live
+/** Resolves dependencies against the objects that are in the files, or on the broker and not marked as absent. */
+export class DependencyResolver {
+  readonly #desired: DesiredState
+  readonly #live: LiveState
 
-  constructor(wanted: Wanted, live: Live) {
-    this.#wanted = wanted
+  constructor(desired: DesiredState, live: LiveState) {
+    this.#desired = desired
     this.#live = live
   }
 
   has(kind: Kind, item: JsonObject): boolean {
-    // Every virtual host is created with these. A queue with such a name lives as long as its client.
+    // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its
+    // client.
     if (kind === exchange && exchange.isBuiltIn?.(item)) return true
     const key = keyOf(kind, item)
-    return this.#wanted.listed.has(key) || (!this.#wanted.absent.has(key) && this.#live.find(kind, item) !== undefined)
+    return (
+      this.#desired.present.has(key) || (!this.#desired.absent.has(key) && this.#live.find(kind, item) !== undefined)
+    )
   }
 
-  isAbsent = (kind: Kind, item: JsonObject): boolean => this.#wanted.absent.has(keyOf(kind, item))
+  isAbsent = (kind: Kind, item: JsonObject): boolean => this.#desired.absent.has(keyOf(kind, item))
 
-  lacksNothing = (each: Listed): boolean => this.missing(each) === undefined
+  hasAllDependencies = (desiredItem: DesiredItem): boolean => this.findMissingDependency(desiredItem) === undefined
 
-  /** The object without which another cannot be. */
-  missing({kind, item}: Listed): Found | undefined {
-    return needsOf(kind, item).find((needed) => !this.has(needed.kind, needed.item))
+  /** Returns the first dependency of an item that does not exist, or `undefined`. */
+  findMissingDependency({kind, item}: DesiredItem): DefinitionItem | undefined {
+    return listDependencies(kind, item).find((dependency) => !this.has(dependency.kind, dependency.item))
   }
 }
 
-/** The objects that another one belongs to. */
-export function needsOf(kind: Kind, item: JsonObject): Found[] {
+/** Lists the objects that an item cannot exist without. Each result has only its identity fields. */
+export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[] {
   const {vhost: name, destination_type: type, destination, source} = item as Record<string, string>
   const inVhost = {vhost: name ?? '', name: ''}
   return [
@@ -58,11 +61,14 @@ export function needsOf(kind: Kind, item: JsonObject): Found[] {
   ]
 }
 
-/** @returns the error for objects that cannot be, since what they belong to is nowhere */
-export async function homelessError(all: readonly Listed[], known: Known): Promise<ToolError> {
-  const pairs = all.map((each) => ({each, missing: known.missing(each) as Found}))
-  const lines = await linesOn(pairs, ({kind, item}) => {
-    if (known.isAbsent(kind, item)) return ', which is listed under absent: list both there, or neither'
+/** Creates the error (65) for items whose dependencies are missing or marked as absent. */
+export async function createMissingDependencyError(
+  items: readonly DesiredItem[],
+  resolver: DependencyResolver,
+): Promise<ToolError> {
+  const pairs = items.map((each) => ({each, missing: resolver.findMissingDependency(each) as DefinitionItem}))
+  const lines = await formatMissingDependencies(pairs, ({kind, item}) => {
+    if (resolver.isAbsent(kind, item)) return ', which is listed under absent: list both there, or neither'
     const advice = ` (add it to the files as vhosts: [{name: ${JSON.stringify(item.name)}}], or create it with add_vhost)`
     return `${kind === vhost ? advice : ''}, which is neither in the files nor on the broker`
   })
@@ -72,42 +78,43 @@ export async function homelessError(all: readonly Listed[], known: Known): Promi
 }
 
 /**
- * What objects name and no file lists, although the files have such a list: it has to be on the broker. A queue with a wrong
- * dead letter exchange would lose its dead letters without a word.
+ * Returns a warning for each object that is referenced but not listed, although the files have a list for its category.
+ * Such an object must already exist on the broker: a queue with a wrong dead letter exchange silently drops
+ * dead-lettered messages.
  */
-export function notesOnMissing(wanted: Wanted): Promise<string[]> {
-  const known = new Known(wanted, new Live(new Map()))
-  const isExpected = ({kind, item}: Found) =>
-    wanted.scopes.some(({category, vhost: name}) => category === kind.category && name === item.vhost) &&
+export function describeMissingDependencies(desired: DesiredState): Promise<string[]> {
+  const resolver = new DependencyResolver(desired, new LiveState(new Map()))
+  const isExpected = ({kind, item}: DefinitionItem) =>
+    desired.scopes.some(({category, vhost: name}) => category === kind.category && name === item.vhost) &&
     !kind.isBuiltIn?.(item) &&
     !(kind === vhost && item.name === '/')
-  const pairs = [...wanted.listed.values()].flatMap((each) =>
-    [...needsOf(each.kind, each.item), ...exchangesIn(each.item)]
-      .filter((needed) => isExpected(needed) && !known.has(needed.kind, needed.item))
+  const pairs = [...desired.present.values()].flatMap((each) =>
+    [...listDependencies(each.kind, each.item), ...listReferencedExchanges(each.item)]
+      .filter((dependency) => isExpected(dependency) && !resolver.has(dependency.kind, dependency.item))
       .map((missing) => ({each, missing})),
   )
-  return linesOn(pairs, () => ', which is not in the files')
+  return formatMissingDependencies(pairs, () => ', which is not in the files')
 }
 
-/** The exchanges that arguments and policies name. */
-const exchangesIn = ({vhost: name, arguments: own, definition}: JsonObject): Found[] =>
-  Object.entries({...toMap(own), ...toMap(definition)}).flatMap(([setting, value]) =>
+/** Lists the dead letter and alternate exchanges that an item's arguments or policy definition refer to. */
+const listReferencedExchanges = ({vhost: name, arguments: args, definition}: JsonObject): DefinitionItem[] =>
+  Object.entries({...toMap(args), ...toMap(definition)}).flatMap(([setting, value]) =>
     /^(?:x-)?(?:dead-letter|alternate)-exchange$/.test(setting)
       ? [{kind: exchange, item: {vhost: name ?? '', name: value}}]
       : [],
   )
 
-/** One line for each missing object, however many need it. */
-function linesOn(
-  pairs: readonly {each: Listed; missing: Found}[],
-  clauseOn: (missing: Found) => string,
+/** Formats one line per missing object, however many items depend on it, up to 20 lines. */
+function formatMissingDependencies(
+  pairs: readonly {each: DesiredItem; missing: DefinitionItem}[],
+  formatSuffix: (missing: DefinitionItem) => string,
 ): Promise<string[]> {
-  const groups = groupBy(pairs, ({missing}) => `${nameIn(missing)}${clauseOn(missing)}`)
+  const groups = groupBy(pairs, ({missing}) => `${describeItem(missing)}${formatSuffix(missing)}`)
   return Promise.all(
-    [...groups].slice(0, 20).map(async ([missing, [first, ...more]]) => {
-      const {each} = first as (typeof pairs)[number]
-      const others = more.length > 0 ? ` and ${counted(more.length, 'other object')} need` : ' needs'
-      return `${await each.where()}: ${nameIn(each)}${others} the ${missing}`
+    [...groups].slice(0, 20).map(async ([missing, [firstPair, ...otherPairs]]) => {
+      const {each} = firstPair as (typeof pairs)[number]
+      const verbPhrase = otherPairs.length > 0 ? ` and ${counted(otherPairs.length, 'other object')} need` : ' needs'
+      return `${await each.where()}: ${describeItem(each)}${verbPhrase} the ${missing}`
     }),
   )
 }

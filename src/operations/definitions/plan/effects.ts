@@ -1,159 +1,184 @@
 import * as clients from '../../../client/api/clients.js'
 import * as exchanges from '../../../client/api/exchanges.js'
-import {unpublishable} from '../../../client/api/message_losses.js'
+import {findUnpublishableHeaders} from '../../../client/api/message_losses.js'
 import * as overview from '../../../client/api/overview.js'
 import {describeOutage, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import * as session from '../../../client/api/session.js'
-import {listWithHiddenBindings} from '../../../client/api/unavailable_queues.js'
+import {listWithUnknownBindings} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
-import {findKeepers} from '../../messages/move/capacity.js'
+import {fetchQueueLimits} from '../../messages/move/capacity.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import {type Change, keepsMessages, type Plan} from './plan.js'
 import {addPolicyEffects} from './policy_effects.js'
-import {contentsOf, isLoss, type Usage, usageOf} from './usage.js'
+import {fetchQueueUsage, fetchVhostContents, mayLoseData, type QueueUsage} from './usage.js'
 
-/** Counts what the changes of a plan lose, and says which option they need for it. */
+/**
+ * Queries the broker for the side effects of a plan, such as lost messages, blocked users and deleted bindings. Records
+ * them in the plan, together with the flags that they require.
+ */
 export async function addEffects(client: HttpClient, {changes, losses}: Plan): Promise<void> {
-  for (const [name, own] of groupBy(changes, ({kind, item}) => String(kind === vhost ? item.name : item.vhost))) {
-    const removed = own.filter(({kind, action}) => kind === queue && (action === 'replace' || action === 'delete'))
-    const isGone = own.some(({kind, action}) => kind === vhost && action === 'delete')
-    const isNew = own.some(({kind, action}) => kind === vhost && action === 'create')
-    if (removed.length > 0 || isGone) {
-      const usage = await usageOf(client, name)
-      for (const change of removed) addLosses(change, usage.get(String(change.item.name)))
-      const replaced = removed.filter(({action}) => action === 'replace')
-      if (replaced.length > 0) await addClients(client, name, replaced)
-      for (const change of own)
-        if (change.kind === vhost && isGone) await addContents(client, change, [...usage.values()])
+  for (const [vhostName, vhostChanges] of groupBy(changes, ({kind, item}) =>
+    String(kind === vhost ? item.name : item.vhost),
+  )) {
+    const queueRemovals = vhostChanges.filter(
+      ({kind, action}) => kind === queue && (action === 'replace' || action === 'delete'),
+    )
+    const isVhostDeleted = vhostChanges.some(({kind, action}) => kind === vhost && action === 'delete')
+    const isVhostCreated = vhostChanges.some(({kind, action}) => kind === vhost && action === 'create')
+    if (queueRemovals.length > 0 || isVhostDeleted) {
+      const usage = await fetchQueueUsage(client, vhostName)
+      for (const change of queueRemovals) addLosses(change, usage.get(String(change.item.name)))
+      const replacements = queueRemovals.filter(({action}) => action === 'replace')
+      if (replacements.length > 0) await addBlockedUsers(client, vhostName, replacements)
+      for (const change of vhostChanges)
+        if (change.kind === vhost && isVhostDeleted) await addVhostContents(client, change, [...usage.values()])
     }
-    const isShaped = own.some(
+    const affectsQueueSettings = vhostChanges.some(
       ({kind, action}) => kind === policy || kind === operatorPolicy || (kind === queue && action === 'replace'),
     )
-    if (isShaped && !isGone && !isNew) losses.push(...(await addPolicyEffects(client, name, own)))
-    const moved = own.filter(({kind, action}) => action !== 'create' && (kind === exchange || kind === queue))
-    if (moved.length > 0) await addBindings(client, name, moved)
-    await addOutageObjections(client, name, moved)
-    const replaced = own.filter(({action}) => action === 'replace')
-    if (replaced.length > 0) await addRisks(client, name, replaced)
+    if (affectsQueueSettings && !isVhostDeleted && !isVhostCreated)
+      losses.push(...(await addPolicyEffects(client, vhostName, vhostChanges)))
+    const topologyChanges = vhostChanges.filter(
+      ({kind, action}) => action !== 'create' && (kind === exchange || kind === queue),
+    )
+    if (topologyChanges.length > 0) await addBindings(client, vhostName, topologyChanges)
+    await addOutageObjections(client, vhostName, topologyChanges)
+    const replacements = vhostChanges.filter(({action}) => action === 'replace')
+    if (replacements.length > 0) await addRisks(client, vhostName, replacements)
   }
 }
 
-/** @param usage missing if the queue has been deleted since the plan was made, and may be declared again */
-function addLosses(change: Change, usage: Usage | undefined): void {
-  const known = usage ?? {type: String(change.live?.type), messages: 'unknown', consumers: 0}
-  const {messages, consumers, outage} = known
+/** @param usage `undefined` if the queue was deleted after the plan was created; it may be declared again */
+function addLosses(change: Change, usage: QueueUsage | undefined): void {
+  const effectiveUsage = usage ?? {type: String(change.live?.type), messages: 'unknown', consumers: 0}
+  const {messages, consumers, outage} = effectiveUsage
   Object.assign(change, {messages, consumers}, outage && {outage})
-  if (!keepsMessages(change) && isLoss(known)) change.needs.push('allow-data-loss')
+  if (!keepsMessages(change) && mayLoseData(effectiveUsage)) change.needs.push('allow-data-loss')
 }
 
-/** Refuses the changes that need a queue whose node is down, on versions that hide such a queue. */
+/** Rejects changes that involve a queue whose node is down, on RabbitMQ versions that hide such a queue. */
 async function addOutageObjections(client: HttpClient, vhost: string, changes: readonly Change[]): Promise<void> {
-  const affected = changes.filter(({kind, action, outage}) => (kind === exchange ? action === 'replace' : outage))
-  if (affected.length === 0) return
-  const hidden = await listWithHiddenBindings(client, vhost)
-  const [first] = hidden
-  if (!first) return
-  const {rabbitmq_version: release} = await overview.get(client)
-  for (const change of affected) {
+  const affectedChanges = changes.filter(({kind, action, outage}) =>
+    kind === exchange ? action === 'replace' : outage,
+  )
+  if (affectedChanges.length === 0) return
+  const queuesWithHiddenBindings = await listWithUnknownBindings(client, vhost)
+  const [firstQueue] = queuesWithHiddenBindings
+  if (!firstQueue) return
+  const {rabbitmq_version: version} = await overview.get(client)
+  for (const change of affectedChanges) {
     if (change.kind === exchange)
-      change.objection ??= `RabbitMQ ${release} does not list all bindings while ${describeOutage(first)}`
-    else if (hidden.some(({name}) => name === change.item.name))
-      change.objection ??= `RabbitMQ ${release} cannot delete a queue while its node is down`
+      change.objection ??= `RabbitMQ ${version} does not list all bindings while ${describeOutage(firstQueue)}`
+    else if (queuesWithHiddenBindings.some(({name}) => name === change.item.name))
+      change.objection ??= `RabbitMQ ${version} cannot delete a queue while its node is down`
   }
 }
 
 /**
- * A client that is connected while its queue is replaced may lose messages: those that it holds, and those that it publishes
- * straight to the queue.
+ * A client that stays connected while its queue is replaced may lose messages: its unacknowledged deliveries, and
+ * messages that it publishes directly to the queue.
  */
-async function addClients(client: HttpClient, name: string, changes: readonly Change[]): Promise<void> {
-  const [consuming, publishing] = await Promise.all([
-    clients.listConsuming(client, name),
-    clients.listPublishingDirectly(client, name),
+async function addBlockedUsers(client: HttpClient, vhostName: string, changes: readonly Change[]): Promise<void> {
+  const [consumersByQueue, directPublishers] = await Promise.all([
+    clients.listConsumersByQueue(client, vhostName),
+    clients.listDefaultExchangePublishers(client, vhostName),
   ])
   for (const change of changes) {
-    const users = [...(consuming.get(String(change.item.name)) ?? []), ...publishing].map(({user}) => user)
+    const users = [...(consumersByQueue.get(String(change.item.name)) ?? []), ...directPublishers].map(({user}) => user)
     if (users.length === 0) continue
-    change.keepOut = [...new Set(users)]
+    change.blockedUsers = [...new Set(users)]
     change.needs.push('disconnect')
   }
 }
 
-/** Finds what nobody can keep away while an object is replaced. */
+/** Records the risks of a replacement that blocking clients cannot prevent. */
 async function addRisks(client: HttpClient, name: string, changes: readonly Change[]): Promise<void> {
-  const [caller, all] = await Promise.all([
+  const [caller, liveQueues] = await Promise.all([
     session.whoami(client),
     queues.list(client, name, ['name', 'type', 'arguments']),
   ])
-  const {name: login} = caller
-  const letters = (await findKeepers(client, name, all)).map(({keeps}) => ({
-    exchange: keeps.get('dead-letter-exchange'),
-    key: keeps.get('dead-letter-routing-key'),
+  const {name: username} = caller
+  const deadLetterTargets = (await fetchQueueLimits(client, name, liveQueues)).map(({retention}) => ({
+    exchange: retention.get('dead-letter-exchange'),
+    key: retention.get('dead-letter-routing-key'),
   }))
-  const alternates = changes.some(({kind}) => kind === exchange) ? await listAlternates(client, name) : new Set()
-  const isUsed = async ({kind, item}: Change) =>
+  const alternateExchanges = changes.some(({kind}) => kind === exchange)
+    ? await listAlternateExchanges(client, name)
+    : new Set()
+  const hasPublishActivity = async ({kind, item}: Change) =>
     kind === exchange &&
     (await exchanges.find(client, name, String(item.name)))?.message_stats?.publish_in !== undefined
   for (const change of changes) {
-    const sharesLogin = change.keepOut?.includes(login)
-    const getsLetters = letters.some(({exchange: to, key}) =>
-      change.kind === exchange ? to === change.item.name : to === '' && key === change.item.name,
+    const blocksCurrentUser = change.blockedUsers?.includes(username)
+    const receivesDeadLetters = deadLetterTargets.some(({exchange: deadLetterExchange, key}) =>
+      change.kind === exchange
+        ? deadLetterExchange === change.item.name
+        : deadLetterExchange === '' && key === change.item.name,
     )
     change.risks = [
-      ...(getsLetters ? ['dead letters that come meanwhile may be lost'] : []),
-      ...(change.kind === exchange && alternates.has(change.item.name)
+      ...(receivesDeadLetters ? ['dead letters that come meanwhile may be lost'] : []),
+      ...(change.kind === exchange && alternateExchanges.has(change.item.name)
         ? ['messages that come meanwhile may be lost, since it is an alternate exchange']
-        : (await isUsed(change))
+        : (await hasPublishActivity(change))
           ? ['messages that are published meanwhile may be lost']
           : []),
-      ...(change.bindings ?? []).flatMap((own) =>
-        [...unpublishable(own.arguments as JsonObject)].map(
-          ([argument, why]) => `a binding would not come back as it is, since its argument '${argument}' ${why}`,
+      ...(change.bindings ?? []).flatMap((liveBinding) =>
+        [...findUnpublishableHeaders(liveBinding.arguments as JsonObject)].map(
+          ([argument, reason]) => `a binding would not come back as it is, since its argument '${argument}' ${reason}`,
         ),
       ),
-      ...(change.kind === queue && !session.seesAll(caller)
-        ? [`clients may lose messages, since ${login} does not see who they are: use a user with the monitoring tag`]
+      ...(change.kind === queue && !session.canMonitor(caller)
+        ? [`clients may lose messages, since ${username} does not see who they are: use a user with the monitoring tag`]
         : []),
-      ...(sharesLogin
+      ...(blocksCurrentUser
         ? [
-            `clients of ${login} cannot be kept out and may lose messages, since you log in as ${login} too: use another user`,
+            `clients of ${username} cannot be kept out and may lose messages, since you log in as ${username} too: use another user`,
           ]
         : []),
     ]
-    if (sharesLogin) change.keepOut = change.keepOut?.filter((user) => user !== login) ?? []
+    if (blocksCurrentUser) change.blockedUsers = change.blockedUsers?.filter((user) => user !== username) ?? []
     if (change.risks.length > 0 && !change.needs.includes('allow-data-loss')) change.needs.push('allow-data-loss')
   }
 }
 
-/** The exchanges that get what other exchanges cannot route. */
-async function listAlternates(client: HttpClient, vhost: string): Promise<Set<unknown>> {
-  const all = await exchanges.list(client, vhost, ['name', 'arguments', 'policy'])
-  return new Set(await Promise.all(all.map((each) => exchanges.alternateOf(client, vhost, each))))
+/** Returns the names of the exchanges that are another exchange's alternate exchange. */
+async function listAlternateExchanges(client: HttpClient, vhost: string): Promise<Set<unknown>> {
+  const liveExchanges = await exchanges.list(client, vhost, ['name', 'arguments', 'policy'])
+  return new Set(
+    await Promise.all(
+      liveExchanges.map((liveExchange) => exchanges.findAlternateExchange(client, vhost, liveExchange)),
+    ),
+  )
 }
 
-async function addContents(client: HttpClient, change: Change, all: readonly Usage[]): Promise<void> {
-  const contents = await contentsOf(client, String(change.item.name))
+async function addVhostContents(client: HttpClient, change: Change, queueUsages: readonly QueueUsage[]): Promise<void> {
+  const contents = await fetchVhostContents(client, String(change.item.name))
   change.contents = new Set(contents.map(([kind, item]) => keyOf(kind, item)))
-  change.queues = all.length
-  change.messages = sumOf(all.map(({messages}) => messages))
-  const outage = all.find((each) => each.outage)?.outage
+  change.queues = queueUsages.length
+  change.messages = sumOf(queueUsages.map(({messages}) => messages))
+  const outage = queueUsages.find((usage) => usage.outage)?.outage
   if (outage) change.outage = outage
-  change.consumers = all.reduce((sum, {consumers}) => sum + consumers, 0)
-  if (all.some(isLoss)) change.needs.push('allow-data-loss')
+  change.consumers = queueUsages.reduce((sum, {consumers}) => sum + consumers, 0)
+  if (queueUsages.some(mayLoseData)) change.needs.push('allow-data-loss')
 }
 
-async function addBindings(client: HttpClient, name: string, changes: readonly Change[]): Promise<void> {
-  const ends = new Map<string, JsonObject[]>(changes.map(({kind, item}) => [endOf(kind.name, item.name), []]))
-  for (const each of await binding.list(client, [name])) {
-    const own = new Set([endOf('exchange', each.source), endOf(each.destination_type, each.destination)])
-    for (const end of own) ends.get(end)?.push(each)
+async function addBindings(client: HttpClient, vhostName: string, changes: readonly Change[]): Promise<void> {
+  const bindingsByEnd = new Map<string, JsonObject[]>(
+    changes.map(({kind, item}) => [toEndKey(kind.name, item.name), []]),
+  )
+  for (const liveBinding of await binding.list(client, [vhostName])) {
+    const endKeys = new Set([
+      toEndKey('exchange', liveBinding.source),
+      toEndKey(liveBinding.destination_type, liveBinding.destination),
+    ])
+    for (const endKey of endKeys) bindingsByEnd.get(endKey)?.push(liveBinding)
   }
-  for (const change of changes) change.bindings = ends.get(endOf(change.kind.name, change.item.name)) ?? []
+  for (const change of changes) change.bindings = bindingsByEnd.get(toEndKey(change.kind.name, change.item.name)) ?? []
 }
 
-/** Tells a queue from an exchange of the same name. */
-const endOf = (type: unknown, name: unknown) => `${type} ${name}`
+/** Distinguishes a queue from an exchange of the same name. */
+const toEndKey = (type: unknown, name: unknown) => `${type} ${name}`

@@ -1,63 +1,67 @@
 import * as channels from '../../../client/api/channels.js'
 import {
-  type Application,
-  listApplications,
+  type ClientApplication,
+  groupByApplication,
   listConnections,
-  listConsuming,
+  listConsumersByQueue,
   listWithGlobalPrefetch,
 } from '../../../client/api/clients.js'
-import {getTextIfAny} from '../../../client/api/environment.js'
+import {findText} from '../../../client/api/environment.js'
 import {classicArguments} from '../../../client/api/queue_arguments.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {lookUp, parseTerm} from '../../../lib/erlang/parse.js'
 import type {JsonObject} from '../../../lib/json.js'
 
-/** Who consumes from the queues of a virtual host, and could not do so any more if they were quorum queues. */
-export class Consumers {
+/** Determines which consumers in a virtual host would stop working if their queues became quorum queues. */
+export class ConsumerCompatibility {
   private constructor(
-    private readonly release: string,
-    private readonly byQueue: ReadonlyMap<string, Application[]>,
-    /** The connections on which one prefetch holds for a whole channel. */
-    private readonly globalPrefetch: ReadonlySet<string>,
-    /** Whether quorum queues may be declared with the arguments of classic ones. */
-    private readonly isRelaxed: boolean,
+    private readonly version: string,
+    private readonly applicationsByQueue: ReadonlyMap<string, ClientApplication[]>,
+    /** The names of the connections that use global QoS, where one prefetch limit applies to a whole channel. */
+    private readonly globalQosConnections: ReadonlySet<string>,
+    /**
+     * Whether quorum queues may be redeclared with classic queue arguments (`quorum_relaxed_checks_on_redeclaration`).
+     */
+    private readonly hasRelaxedChecks: boolean,
   ) {}
 
-  static async read(client: HttpClient, vhost: string, release: string): Promise<Consumers> {
-    const [consuming, connections, all, settings] = await Promise.all([
-      listConsuming(client, vhost),
+  static async fetch(client: HttpClient, vhost: string, version: string): Promise<ConsumerCompatibility> {
+    const [consumersByQueue, connections, liveChannels, settings] = await Promise.all([
+      listConsumersByQueue(client, vhost),
       listConnections(client),
       channels.list(client, ['name', 'node', 'connection_details.name', 'global_prefetch_count']),
-      getTextIfAny(client),
+      findText(client),
     ])
-    const byName = new Map(connections.map((connection) => [connection.name, connection]))
-    const byQueue = [...consuming].map(([queue, clients]): [string, Application[]] => [
+    const connectionsByName = new Map(connections.map((connection) => [connection.name, connection]))
+    const applicationEntries = [...consumersByQueue].map(([queue, clients]): [string, ClientApplication[]] => [
       queue,
-      listApplications(clients.flatMap(({connection}) => byName.get(connection) ?? [])),
+      groupByApplication(clients.flatMap(({connection}) => connectionsByName.get(connection) ?? [])),
     ])
-    const isRelaxed =
+    const hasRelaxedChecks =
       settings !== undefined && lookUp(parseTerm(settings), 'rabbit', 'quorum_relaxed_checks_on_redeclaration') === true
-    const global = new Set(listWithGlobalPrefetch(release, connections, all))
-    return new Consumers(release, new Map(byQueue), global, isRelaxed)
+    const globalQosConnections = new Set(listWithGlobalPrefetch(version, connections, liveChannels))
+    return new ConsumerCompatibility(version, new Map(applicationEntries), globalQosConnections, hasRelaxedChecks)
   }
 
-  of(queue: JsonObject): readonly Application[] {
-    return this.byQueue.get(String(queue.name)) ?? []
+  getApplications(queue: JsonObject): readonly ClientApplication[] {
+    return this.applicationsByQueue.get(String(queue.name)) ?? []
   }
 
   /**
-   * Why the consumers of a queue could not use it as a quorum queue, as a clause; nothing if they could.
-   * @param defaults the default queue type of the virtual host, before and after
+   * Returns why the consumers of a queue could not use it as a quorum queue, as a clause, or `undefined` if they could.
+   *
+   * @param defaults the default queue type of the virtual host before and after the conversion
    */
-  whyRefused(queue: JsonObject, defaults: {before: string; after: string}): string | undefined {
-    const connections = this.of(queue).flatMap((application) => application.connections)
+  findIncompatibility(queue: JsonObject, defaults: {before: string; after: string}): string | undefined {
+    const connections = this.getApplications(queue).flatMap((application) => application.connections)
     if (connections.length === 0) return undefined
-    if (!isAtLeast(this.release, '4.3') && connections.some((name) => this.globalPrefetch.has(name)))
+    if (!isAtLeast(this.version, '4.3') && connections.some((name) => this.globalQosConnections.has(name)))
       return 'has a prefetch for a whole channel, which quorum queues refuse before RabbitMQ 4.3'
-    if (this.isRelaxed) return undefined
-    const own = classicArguments.filter((name) => name in (queue.arguments as JsonObject))
-    if (own.length > 0) return `declares it with ${own.join(' and ')}, which quorum queues refuse`
+    if (this.hasRelaxedChecks) return undefined
+    const classicOnlyArgs = classicArguments.filter((name) => name in (queue.arguments as JsonObject))
+    if (classicOnlyArgs.length > 0)
+      return `declares it with ${classicOnlyArgs.join(' and ')}, which quorum queues refuse`
     if (defaults.before === 'quorum') return 'declares it as a classic queue'
     return defaults.after === 'quorum' ? undefined : 'would have to declare it with x-queue-type: quorum'
   }

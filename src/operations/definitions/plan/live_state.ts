@@ -1,65 +1,77 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {isOwn} from '../../messages/move/temporary.js'
+import {isRmqctlObject} from '../../messages/move/temporary.js'
 import {binding, exchange, kinds, permission, queue, user, vhost} from '../kinds/index.js'
 import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
 
-/** What a broker has of some kinds in some virtual hosts, each object by its key. */
-export class Live {
+/** The objects on a broker, for some kinds and virtual hosts, indexed by kind and key. */
+export class LiveState {
   readonly #objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>
 
   constructor(objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>) {
     this.#objects = objects
   }
 
-  /** @param wanted an item with at least the members that identify it */
-  find = (kind: Kind, wanted: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(keyOf(kind, wanted))
+  /** @param item an item with at least its identity fields */
+  find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(keyOf(kind, item))
 
-  /** All objects of a kind that was read. */
-  all = (kind: Kind): JsonObject[] => [...(this.#objects.get(kind)?.values() ?? [])]
+  /** Lists the objects of a kind; empty if the kind was not fetched. */
+  list = (kind: Kind): JsonObject[] => [...(this.#objects.get(kind)?.values() ?? [])]
 }
 
-/** The kinds of objects that others belong to. */
-const neighbours = (kind: Kind): Kind[] => (kind === permission ? [user] : kind === binding ? [queue, exchange] : [])
+const listDependencyKinds = (kind: Kind): Kind[] =>
+  kind === permission ? [user] : kind === binding ? [queue, exchange] : []
 
-/** Reads what files concern, and no more: some kinds, in some virtual hosts. */
-export async function readLive(client: HttpClient, of: readonly Kind[], vhosts: Iterable<string>): Promise<Live> {
-  const wanted = new Set(of.flatMap((kind) => [kind, ...neighbours(kind)]))
-  const known = await vhost.list(client, [])
-  const there = [...vhosts].filter((name) => known.some((each) => each.name === name))
-  const read = async (kind: Kind): Promise<[Kind, Map<string, JsonObject>]> => {
-    if (kind === vhost) return [kind, byKey(kind, known)]
-    const isRead = wanted.has(kind) && (there.length > 0 || !isInVhost(kind))
-    const all = isRead ? await kind.list(client, there) : []
+/**
+ * Fetches the objects of the requested kinds, and of the kinds that they depend on, in the given virtual hosts. The
+ * list of virtual hosts is always fetched. Nonexistent virtual hosts and rmqctl's internal objects are skipped.
+ */
+export async function fetchLiveState(
+  client: HttpClient,
+  requestedKinds: readonly Kind[],
+  vhosts: Iterable<string>,
+): Promise<LiveState> {
+  const requiredKinds = new Set(requestedKinds.flatMap((kind) => [kind, ...listDependencyKinds(kind)]))
+  const liveVhosts = await vhost.list(client, [])
+  const existingVhosts = [...vhosts].filter((name) => liveVhosts.some((liveVhost) => liveVhost.name === name))
+  const fetchKind = async (kind: Kind): Promise<[Kind, Map<string, JsonObject>]> => {
+    if (kind === vhost) return [kind, indexByKey(kind, liveVhosts)]
+    const shouldFetch = requiredKinds.has(kind) && (existingVhosts.length > 0 || !isInVhost(kind))
+    const items = shouldFetch ? await kind.list(client, existingVhosts) : []
     return [
       kind,
-      byKey(
+      indexByKey(
         kind,
-        all.filter((item) => !isOurs(item)),
+        items.filter((item) => !isInternalItem(item)),
       ),
     ]
   }
-  return new Live(new Map(await Promise.all(kinds.map(read))))
+  return new LiveState(new Map(await Promise.all(kinds.map(fetchKind))))
 }
 
 /**
- * Reads all that people have made.
- * @param chosen a single virtual host; all if it is missing
+ * Fetches all objects except built-in ones, exclusive queues and rmqctl's internal objects.
+ *
+ * @param onlyVhost the only virtual host to read; default: all
  */
-export async function readAll(client: HttpClient, chosen?: string): Promise<{kind: Kind; item: JsonObject}[]> {
-  const names = chosen === undefined ? (await vhost.list(client, [])).map(({name}) => String(name)) : [chosen]
-  const live = await readLive(client, kinds, names)
+export async function fetchUserDefinedItems(
+  client: HttpClient,
+  onlyVhost?: string,
+): Promise<{kind: Kind; item: JsonObject}[]> {
+  const vhostNames =
+    onlyVhost === undefined ? (await vhost.list(client, [])).map(({name}) => String(name)) : [onlyVhost]
+  const live = await fetchLiveState(client, kinds, vhostNames)
   return kinds.flatMap((kind) =>
     live
-      .all(kind)
+      .list(kind)
       .filter((item) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
-      .filter((item) => kind !== vhost || names.includes(String(item.name)))
+      .filter((item) => kind !== vhost || vhostNames.includes(String(item.name)))
       .map((item) => ({kind, item})),
   )
 }
 
-/** What rmqctl uses at this moment, or needs to finish an earlier run, is nobody's business. */
-const isOurs = (item: JsonObject) =>
-  [item.name, item.source, item.destination, item.user].some((each) => typeof each === 'string' && isOwn(each))
+/** Objects that rmqctl is using, or needs in order to finish an interrupted run, are not part of the live state. */
+const isInternalItem = (item: JsonObject) =>
+  [item.name, item.source, item.destination, item.user].some((name) => typeof name === 'string' && isRmqctlObject(name))
 
-const byKey = (kind: Kind, items: readonly JsonObject[]) => new Map(items.map((item) => [keyOf(kind, item), item]))
+const indexByKey = (kind: Kind, items: readonly JsonObject[]) => new Map(items.map((item) => [keyOf(kind, item), item]))

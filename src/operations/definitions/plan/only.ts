@@ -3,19 +3,19 @@ import type {JsonObject} from '../../../lib/json.js'
 import {kinds} from '../kinds/index.js'
 import {type Kind, nameOf} from '../kinds/kind.js'
 
-/** The part of the files that `--only` chooses; everything if it is not given. */
-export class Only {
-  readonly #parts: readonly {chosen: readonly Kind[]; pattern: RegExp}[]
+/** Selects objects by the values of `--only`. Without selectors, it matches everything. */
+export class ItemFilter {
+  readonly #selectors: readonly {selectedKinds: readonly Kind[]; pattern: RegExp}[]
 
   /**
-   * @param parts such as `policies`, `queues,exchanges` or `queues/^billing\.`
-   * @throws ToolError (64) for a kind that does not exist
+   * @param selectors such as `policies`, `queues,exchanges` or `queues/^billing\.`
+   * @throws ToolError (64) for an unknown kind or an invalid regular expression
    */
-  constructor(parts: readonly string[] = []) {
-    this.#parts = parts.map((part) => {
-      const [, names = '', pattern = ''] = /^([^/]*)\/?(.*)$/s.exec(part) ?? []
+  constructor(selectors: readonly string[] = []) {
+    this.#selectors = selectors.map((selector) => {
+      const [, names = '', pattern = ''] = /^([^/]*)\/?(.*)$/s.exec(selector) ?? []
       try {
-        return {chosen: names.split(',').flatMap(kindsNamed), pattern: new RegExp(pattern, 'u')}
+        return {selectedKinds: names.split(',').flatMap(parseKindName), pattern: new RegExp(pattern, 'u')}
       } catch (error) {
         if (error instanceof ToolError) throw error
         throw new ToolError(`${JSON.stringify(pattern)} of --only is not a regular expression.`, 'usage')
@@ -23,16 +23,17 @@ export class Only {
     })
   }
 
-  hasKind = (kind: Kind): boolean => this.#parts.length === 0 || this.#parts.some(({chosen}) => chosen.includes(kind))
+  matchesKind = (kind: Kind): boolean =>
+    this.#selectors.length === 0 || this.#selectors.some(({selectedKinds}) => selectedKinds.includes(kind))
 
-  has = (kind: Kind, item: JsonObject): boolean =>
-    this.#parts.length === 0 ||
-    this.#parts.some(({chosen, pattern}) => chosen.includes(kind) && pattern.test(nameOf(item)))
+  matches = (kind: Kind, item: JsonObject): boolean =>
+    this.#selectors.length === 0 ||
+    this.#selectors.some(({selectedKinds, pattern}) => selectedKinds.includes(kind) && pattern.test(nameOf(item)))
 }
 
-function kindsNamed(name: string): Kind[] {
-  const chosen = kinds.filter((kind) => [kind.plural, kind.name.replaceAll(' ', '_')].includes(name))
-  if (chosen.length > 0) return chosen
+function parseKindName(name: string): Kind[] {
+  const selectedKinds = kinds.filter((kind) => [kind.plural, kind.name.replaceAll(' ', '_')].includes(name))
+  if (selectedKinds.length > 0) return selectedKinds
   throw new ToolError(
     `--only takes ${kinds.map(({plural}) => plural).join(', ')}, and not ${JSON.stringify(name)}.`,
     'usage',

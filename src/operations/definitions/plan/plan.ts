@@ -2,75 +2,86 @@ import type {Count} from '../../../client/api/queue_counts.js'
 import {byBytes} from '../../../lib/byte_order.js'
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import {binding, kinds, permission, user, vhost} from '../kinds/index.js'
-import {isInVhost, isUsual, type Kind, keyOf, nameOf} from '../kinds/kind.js'
+import {isDefaultValue, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
 import {compare, type Difference} from '../kinds/values.js'
-import type {Listed, Wanted} from '../load/desired_state.js'
+import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import type {Override} from '../load/overrides.js'
-import {type Found, homelessError, Known, needsOf} from './dependencies.js'
-import type {Live} from './live_state.js'
+import {
+  createMissingDependencyError,
+  type DefinitionItem,
+  DependencyResolver,
+  listDependencies,
+} from './dependencies.js'
+import type {LiveState} from './live_state.js'
 import type {QueueLoss} from './queue_losses.js'
 
-export type Action = 'create' | 'update' | 'replace' | 'delete'
+export type ChangeAction = 'create' | 'update' | 'replace' | 'delete'
 
-/** The option that allows a change. */
-export type Need = 'replace' | 'disconnect' | 'allow-data-loss'
+/** A flag that a change requires before it is applied. */
+export type RequiredFlag = 'replace' | 'disconnect' | 'allow-data-loss'
 
-/** One step from what the broker has to what the files want. */
+/** One change that moves the live state toward the desired state. */
 export interface Change {
-  action: Action
+  action: ChangeAction
   kind: Kind
-  /** As the files want it; for an object that is deleted, as it is. */
+  /** The desired item, or the live item for a deletion. */
   item: JsonObject
-  /** As it is on the broker. */
+  /** The item as it is on the broker. */
   live?: JsonObject
   differences: Difference[]
-  isSecret: Listed['isSecret']
-  needs: Need[]
-  /** What is lost with a queue, or with a virtual host. */
+  isSecret: DesiredItem['isSecret']
+  needs: RequiredFlag[]
+  /** The messages in the affected queue or virtual host. */
   messages?: Count
   consumers?: number
-  /** Set if that queue, or one in that virtual host, is unavailable: see `describeOutage`. */
+  /** Set if the queue, or a queue in the virtual host, is unavailable: see `describeOutage`. */
   outage?: string
-  /** The keys of all that is in a virtual host which is deleted. */
+  /** The keys of all objects in a virtual host that is being deleted. */
   contents?: ReadonlySet<string>
-  /** The queues on which a policy is in effect. */
+  /** The number of queues that a policy applies to, or that a deleted virtual host contains. */
   queues?: number
-  /** The users whose clients are kept out while a queue is replaced. The user that rmqctl logs in as is never one. */
-  keepOut?: string[]
-  /** What may get lost while an object is replaced, as clauses. */
+  /**
+   * The users whose clients are blocked while a queue is replaced. Never includes the user that rmqctl authenticates
+   * as.
+   */
+  blockedUsers?: string[]
+  /** What may be lost while the object is replaced, as clauses. */
   risks?: string[]
-  /** The bindings that go with an object; they are restored when it is replaced. */
+  /** The bindings that are deleted with the object. They are restored if it is replaced. */
   bindings?: JsonObject[]
-  /** Why the broker would refuse it. */
+  /** The reason why the broker would reject the change. */
   objection?: string
-  /** Whether a request for it is under way. */
-  isUnderWay?: boolean
+  isInFlight?: boolean
   result?: 'done' | 'failed' | 'skipped'
   error?: string
-  /** Whether something of it was done, or may have been, also if it failed. */
-  hasBegun?: boolean
+  /** Whether the change was, or may have been, partly applied, even if it failed. */
+  hasStarted?: boolean
 }
 
-/** Whether a queue is replaced with its messages. A shovel cannot take them out of a stream, or out of an unavailable queue. */
+/**
+ * Whether a change replaces a queue and preserves its messages. A shovel cannot drain a stream or an unavailable queue.
+ */
 export const keepsMessages = ({action, live, outage}: Change): boolean =>
   action === 'replace' && live?.type !== 'stream' && outage === undefined
 
 export interface Plan {
   changes: Change[]
-  /** What queues lose by changed policies. */
+  /** The data that queues lose because their policies or arguments change. */
   losses: QueueLoss[]
   unchanged: number
-  /** Objects of the broker, in the categories and virtual hosts of the files, that no file lists and that stay. */
-  unlisted: number
-  /** Whether `--prune` would delete some of them. */
+  /**
+   * The number of live objects, in the categories and virtual hosts of the files, that no file lists and that are kept.
+   */
+  unmanaged: number
+  /** Whether `--prune` would delete any unmanaged object. */
   isPrunable: boolean
-  /** Those among them that `--prune-vhosts` or `--prune-users` would delete if the broker did not protect them. */
-  guarded: Found[]
-  /** What files list although RabbitMQ makes it itself. */
+  /** Unmanaged objects that `--prune-vhosts` or `--prune-users` would delete if the broker did not protect them. */
+  protectedItems: DefinitionItem[]
+  /** The number of listed objects that RabbitMQ creates itself. */
   builtIn: number
-  /** Bindings of an export whose queue or exchange is nowhere. */
+  /** The number of bindings in an export whose queue or exchange does not exist. */
   dangling: number
-  /** What files with --override have changed. */
+  /** The changes made by `--override` files. */
   overrides: Override[]
 }
 
@@ -78,57 +89,60 @@ export interface PlanOptions {
   prune?: boolean
   pruneUsers?: boolean
   pruneVhosts?: boolean
-  /** The user that rmqctl logs in as, who is never deleted. */
-  login: string
-  /** Of the broker, such as `4.0.5`. */
-  release: string
-  /** Whether an object belongs to the part of the files that was asked for. */
-  isChosen: (kind: Kind, item: JsonObject) => boolean
+  /** The user that rmqctl authenticates as, which is never pruned. */
+  username: string
+  /** The broker's version, such as `4.0.5`. */
+  version: string
+  /** Whether an object is selected by `--only`. */
+  isSelected: (kind: Kind, item: JsonObject) => boolean
 }
 
 /**
- * Compares what files want with what a broker has.
- * @throws ToolError (65) for an object that needs another one, such as a queue its virtual host, which is nowhere
+ * Compares the desired state with the live state and returns the changes. `addEffects` adds their side effects and
+ * fills `losses`.
+ *
+ * @throws ToolError (65) if an object depends on one that is neither in the files nor on the broker, such as the
+ *   virtual host of a queue
  */
-export async function makePlan(wanted: Wanted, live: Live, options: PlanOptions): Promise<Plan> {
-  const isChosen = ({kind, item}: Listed) => options.isChosen(kind, item)
-  const absent = [...wanted.absent.values()].filter(isChosen)
-  const known = new Known(wanted, live)
-  const listed: Listed[] = []
-  const homeless: Listed[] = []
-  for (const each of wanted.listed.values())
-    if (isChosen(each)) (known.lacksNothing(each) ? listed : homeless).push(each)
-  const problems = homeless.filter((each) => !(each.isExported && each.kind === binding))
-  if (problems.length > 0) throw await homelessError(problems, known)
+export async function createPlan(desired: DesiredState, live: LiveState, options: PlanOptions): Promise<Plan> {
+  const isSelected = ({kind, item}: DesiredItem) => options.isSelected(kind, item)
+  const absent = [...desired.absent.values()].filter(isSelected)
+  const resolver = new DependencyResolver(desired, live)
+  const validItems: DesiredItem[] = []
+  const danglingItems: DesiredItem[] = []
+  for (const entry of desired.present.values())
+    if (isSelected(entry)) (resolver.hasAllDependencies(entry) ? validItems : danglingItems).push(entry)
+  const invalidItems = danglingItems.filter((entry) => !(entry.isExported && entry.kind === binding))
+  if (invalidItems.length > 0) throw await createMissingDependencyError(invalidItems, resolver)
 
-  const compared = listed.map((each) => changeTo(each, live.find(each.kind, each.item), options.release))
-  const changes = compared.filter((change) => change !== undefined)
-  const unlisted = unlistedOf(wanted, live, options)
-  const pruned = unlisted.filter((each) => isPruned(each, wanted, live, options))
-  const gone = absent.flatMap(({kind, item}) => {
-    const there = live.find(kind, item)
-    return there ? [{kind, item: there}] : []
+  const comparisons = validItems.map((entry) => planChange(entry, live.find(entry.kind, entry.item), options.version))
+  const changes = comparisons.filter((change) => change !== undefined)
+  const unmanaged = findUnmanagedItems(desired, live, options)
+  const prunedItems = unmanaged.filter((entry) => shouldPrune(entry, desired, live, options))
+  const absentLiveItems = absent.flatMap(({kind, item}) => {
+    const liveItem = live.find(kind, item)
+    return liveItem ? [{kind, item: liveItem}] : []
   })
-  const all = [...changes, ...withoutContents([...gone, ...pruned]).map(deletion)]
+  const allChanges = [...changes, ...omitCascadingDeletions([...absentLiveItems, ...prunedItems]).map(toDeletion)]
   return {
-    changes: all.sort(byKindAndName),
+    changes: allChanges.sort(byKindAndName),
     losses: [],
-    unchanged: compared.length - changes.length,
-    unlisted: unlisted.length - pruned.length,
-    isPrunable: !options.prune && unlisted.some((each) => isPruned(each, wanted, live, {...options, prune: true})),
-    guarded: unlisted.filter((each) => isGuarded(each, options)),
-    builtIn: wanted.builtIn.filter(isChosen).length,
-    dangling: homeless.length,
-    overrides: wanted.overrides.filter(({listed}) => options.isChosen(listed.kind, listed.item)),
+    unchanged: comparisons.length - changes.length,
+    unmanaged: unmanaged.length - prunedItems.length,
+    isPrunable:
+      !options.prune && unmanaged.some((entry) => shouldPrune(entry, desired, live, {...options, prune: true})),
+    protectedItems: unmanaged.filter((entry) => isProtectedFromPrune(entry, options)),
+    builtIn: desired.builtIn.filter(isSelected).length,
+    dangling: danglingItems.length,
+    overrides: desired.overrides.filter(({target}) => options.isSelected(target.kind, target.item)),
   }
 }
 
-/** In the order in which kinds are created, so that equal plans read the same. */
-const byKindAndName = (one: Change, other: Change) =>
-  kinds.indexOf(one.kind) - kinds.indexOf(other.kind) ||
-  byBytes(keyOf(one.kind, one.item), keyOf(other.kind, other.item))
+/** Sorts by the creation order of kinds, then by key, so that equal plans print identically. */
+const byKindAndName = (a: Change, b: Change) =>
+  kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || byBytes(keyOf(a.kind, a.item), keyOf(b.kind, b.item))
 
-const deletion = ({kind, item}: Found): Change => ({
+const toDeletion = ({kind, item}: DefinitionItem): Change => ({
   action: 'delete',
   kind,
   item,
@@ -138,80 +152,100 @@ const deletion = ({kind, item}: Found): Change => ({
   needs: [],
 })
 
-function changeTo({kind, item, isSecret}: Listed, live: JsonObject | undefined, release: string): Change | undefined {
-  const objection = kind.objection?.(item, live, release)
-  const common = {kind, item, isSecret, ...(objection !== undefined && {objection})}
-  if (!live) return {...common, action: 'create', differences: membersOf(kind, item), needs: []}
+function planChange(
+  {kind, item, isSecret}: DesiredItem,
+  live: JsonObject | undefined,
+  version: string,
+): Change | undefined {
+  const objection = kind.findObjection?.(item, live, version)
+  const commonFields = {kind, item, isSecret, ...(objection !== undefined && {objection})}
+  if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item), needs: []}
   const differences = compare(kind.align?.(item, live) ?? item, live)
   if (differences.length === 0) return undefined
   const isReplaced = !kind.update
-  const needs: Need[] = isReplaced ? ['replace'] : []
-  return {...common, action: isReplaced ? 'replace' : 'update', live, differences, needs}
+  const needs: RequiredFlag[] = isReplaced ? ['replace'] : []
+  return {...commonFields, action: isReplaced ? 'replace' : 'update', live, differences, needs}
 }
 
-/** What a new object has besides its name and the defaults. */
-function membersOf(kind: Kind, item: JsonObject): Difference[] {
-  const members = Object.entries(item).filter(
-    ([name, value]) => !kind.identity.includes(name) && !isUsual(kind, name, value),
+/** Lists the fields of a new object, except its identity fields and default values. */
+function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
+  const fields = Object.entries(item).filter(
+    ([name, value]) => !kind.identity.includes(name) && !isDefaultValue(kind, name, value),
   )
-  const nothing = members.flatMap(([name, value]) => (isObject(value) ? [[name, {}] as const] : []))
-  return compare(Object.fromEntries(members), Object.fromEntries(nothing))
+  const emptyMaps = fields.flatMap(([name, value]) => (isObject(value) ? [[name, {}] as const] : []))
+  return compare(Object.fromEntries(fields), Object.fromEntries(emptyMaps))
 }
 
-/** What the broker has in the lists that files describe, and no file names. */
-function unlistedOf({scopes, listed, absent}: Wanted, live: Live, {isChosen}: PlanOptions): Found[] {
-  const described = new Set(scopes.map(({category, vhost: name}) => `${category} ${name}`))
-  const isDescribed = ({category}: Kind, {vhost: name}: JsonObject) => described.has(`${category} ${name}`)
-  const unlisted = kinds
-    .flatMap((kind) => live.all(kind).map((item) => ({kind, item})))
+/** Finds the live objects that are in the scopes of the files but that no file mentions. */
+function findUnmanagedItems(
+  {scopes, present, absent}: DesiredState,
+  live: LiveState,
+  {isSelected}: PlanOptions,
+): DefinitionItem[] {
+  const scopeKeys = new Set(scopes.map(({category, vhost: name}) => `${category} ${name}`))
+  const isInScope = ({category}: Kind, {vhost: name}: JsonObject) => scopeKeys.has(`${category} ${name}`)
+  const unmanaged = kinds
+    .flatMap((kind) => live.list(kind).map((item) => ({kind, item})))
     .filter(({kind, item}) => {
       const key = keyOf(kind, item)
       return (
-        isDescribed(kind, item) &&
-        !listed.has(key) &&
+        isInScope(kind, item) &&
+        !present.has(key) &&
         !absent.has(key) &&
         !kind.isBuiltIn?.(item) &&
-        isChosen(kind, item)
+        isSelected(kind, item)
       )
     })
-  if (unlisted.length === 0) return []
-  // A binding names its queue too.
-  const needed = [...listed.values()].flatMap(({kind, item}) => needsOf(kind, item))
-  const named = new Set(needed.map(({kind, item}) => keyOf(kind, item)))
-  return unlisted.filter(({kind, item}) => !named.has(keyOf(kind, item)))
+  if (unmanaged.length === 0) return []
+  // An object that a listed item depends on, such as the queue of a binding, counts as mentioned.
+  const dependencies = [...present.values()].flatMap(({kind, item}) => listDependencies(kind, item))
+  const dependencyKeys = new Set(dependencies.map(({kind, item}) => keyOf(kind, item)))
+  return unmanaged.filter(({kind, item}) => !dependencyKeys.has(keyOf(kind, item)))
 }
 
-const isAsked = (kind: Kind, {prune, pruneUsers, pruneVhosts}: PlanOptions): boolean =>
+const isPruneRequested = (kind: Kind, {prune, pruneUsers, pruneVhosts}: PlanOptions): boolean =>
   (kind === user ? pruneUsers : kind === vhost ? pruneVhosts : prune) === true
 
 /** Whether `--prune-users` or `--prune-vhosts` would delete an object if the broker did not protect it. */
-const isGuarded = ({kind, item}: Found, options: PlanOptions): boolean =>
-  (kind === user || kind === vhost) && isAsked(kind, options) && kind.isSpared?.(item) === true && item.name !== '/'
+const isProtectedFromPrune = ({kind, item}: DefinitionItem, options: PlanOptions): boolean =>
+  (kind === user || kind === vhost) &&
+  isPruneRequested(kind, options) &&
+  kind.isExemptFromPrune?.(item) === true &&
+  item.name !== '/'
 
-function isPruned({kind, item}: Found, {scopes}: Wanted, live: Live, options: PlanOptions): boolean {
+function shouldPrune(
+  {kind, item}: DefinitionItem,
+  {scopes}: DesiredState,
+  live: LiveState,
+  options: PlanOptions,
+): boolean {
   if (kind.isLeftover?.(item)) return true
-  const {login} = options
-  const isOfLogin = login === (kind === user ? item.name : kind === permission ? item.user : undefined)
+  const {username} = options
+  const belongsToCurrentUser = username === (kind === user ? item.name : kind === permission ? item.user : undefined)
   const isInScope = scopes.some(
     ({category, vhost: name, owns}) =>
       category === kind.category && name === item.vhost && (!owns || (isInVhost(kind) && owns.test(nameOf(item)))),
   )
-  return isAsked(kind, options) && isInScope && !isOfLogin && !isSpared(kind, item, live)
+  return isPruneRequested(kind, options) && isInScope && !belongsToCurrentUser && !isExemptFromPrune(kind, item, live)
 }
 
-/** Whether `--prune` leaves an object alone. A binding of what is spared is spared too: it may be that of a connected client. */
-const isSpared = (kind: Kind, item: JsonObject, live: Live): boolean =>
-  kind.isSpared?.(item) === true ||
+/** A binding of an exempt queue or exchange is exempt too, because it may belong to a connected client. */
+const isExemptFromPrune = (kind: Kind, item: JsonObject, live: LiveState): boolean =>
+  kind.isExemptFromPrune?.(item) === true ||
   (kind === binding &&
-    needsOf(kind, item).some((end) => {
-      const found = live.find(end.kind, end.item)
-      return end.kind !== vhost && found !== undefined && isSpared(end.kind, found, live)
+    listDependencies(kind, item).some((dependency) => {
+      const liveItem = live.find(dependency.kind, dependency.item)
+      return dependency.kind !== vhost && liveItem !== undefined && isExemptFromPrune(dependency.kind, liveItem, live)
     }))
 
-/** Deletions without those of what goes along: the contents of a virtual host, permissions of a user, bindings of a queue. */
-function withoutContents(deleted: readonly Found[]): Found[] {
-  const keys = new Set(deleted.map(({kind, item}) => keyOf(kind, item)))
-  return deleted.filter(
-    ({kind, item}) => !needsOf(kind, item).some((needed) => keys.has(keyOf(needed.kind, needed.item))),
+/**
+ * Omits deletions that the broker cascades: the contents of a virtual host, the permissions of a user, the bindings of
+ * a queue.
+ */
+function omitCascadingDeletions(deletedItems: readonly DefinitionItem[]): DefinitionItem[] {
+  const keys = new Set(deletedItems.map(({kind, item}) => keyOf(kind, item)))
+  return deletedItems.filter(
+    ({kind, item}) =>
+      !listDependencies(kind, item).some((dependency) => keys.has(keyOf(dependency.kind, dependency.item))),
   )
 }

@@ -2,99 +2,111 @@ import type {EffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
-import {type Limit, Retention} from '../../../client/api/retention.js'
+import {Retention, type RetentionLimit} from '../../../client/api/retention.js'
 import {canonical} from '../../../lib/json.js'
-import {type Difference, defined} from '../kinds/values.js'
+import {type Difference, omitUndefined} from '../kinds/values.js'
 
-/** What a queue loses when its policies or its arguments change. */
+/**
+ * The data that a queue may lose when its policies or arguments change. Serialized as is in the JSON output of a plan.
+ */
 export interface QueueLoss {
   vhost: string
   name: string
-  /** How many messages it drops at once, if that can be counted. Unknown if the queue is unavailable. */
+  /**
+   * The number of messages that are dropped immediately, if it can be calculated. `unknown` if the queue is
+   * unavailable.
+   */
   messages?: Count
   /** Set if the queue is unavailable: see `describeOutage`. */
   outage?: string
-  /** The settings that are stricter than before, such as `max-length`. */
+  /** The settings that become stricter, such as `max-length`. */
   fields: Difference[]
 }
 
-/** A queue, and the policies of which one is in effect on it. */
-export interface Ruled {
+/** A queue and its candidate policies, one of which is in effect. */
+export interface QueueWithPolicies {
   queue: Queue
   policies: readonly EffectivePolicy[]
 }
 
-interface Context {
-  /** Of the broker, such as `4.0.5`. */
-  release: string
-  /** Whether the change sets this policy, so that people know what is in it. */
-  isNamed: (policy: NamedPolicy) => boolean
+interface LossOptions {
+  /** The broker's version, such as `4.0.5`. */
+  version: string
+  /** Whether the plan sets this policy, so that the user has seen its definition. */
+  isSetByPlan: (policy: NamedPolicy) => boolean
 }
 
 /**
- * Compares a queue with itself after a change. Where several policies may be in effect, the worst case counts: when they are
- * removed one after the other, each of them may be the last.
+ * Compares a queue before and after a change; `undefined` if it loses nothing. If several policies may be in effect,
+ * the worst case is returned: when they are removed one by one, any of them may be the last.
  */
-export function lossOf(before: Ruled, after: Ruled, {release, isNamed}: Context): QueueLoss | undefined {
-  if (before.queue === after.queue && settingsOf(before) === settingsOf(after)) return undefined
+export function findQueueLoss(
+  before: QueueWithPolicies,
+  after: QueueWithPolicies,
+  {version, isSetByPlan}: LossOptions,
+): QueueLoss | undefined {
+  if (before.queue === after.queue && serializeSettings(before) === serializeSettings(after)) return undefined
   const isReplaced = before.queue !== after.queue
-  // Messages that are there keep the time that they had, unless they move to a new queue.
-  const setsTtl = (found: NamedPolicy | undefined) =>
-    !isReplaced && found?.definition['message-ttl'] !== undefined && isNamed(found)
-  const losses = before.policies.flatMap((one) => {
-    const from = new Retention(before.queue, one, release)
-    return [...before.policies, ...after.policies].flatMap((other) => {
-      const isTtlNamed = setsTtl(other.policy) || setsTtl(other.operatorPolicy)
-      const to = new Retention(after.queue, other, release)
-      return compare(before.queue, from, to, {isReplaced, isTtlNamed}) ?? []
+  // Existing messages keep their TTL, unless they are moved to a new queue.
+  const setsTtl = (policy: NamedPolicy | undefined) =>
+    !isReplaced && policy?.definition['message-ttl'] !== undefined && isSetByPlan(policy)
+  const losses = before.policies.flatMap((policyBefore) => {
+    const from = new Retention(before.queue, policyBefore, version)
+    return [...before.policies, ...after.policies].flatMap((policyAfter) => {
+      const isTtlExplicit = setsTtl(policyAfter.policy) || setsTtl(policyAfter.operatorPolicy)
+      const to = new Retention(after.queue, policyAfter, version)
+      return compareRetention(before.queue, from, to, {isReplaced, isTtlExplicit}) ?? []
     })
   })
   const rank = ({messages}: QueueLoss) => (typeof messages === 'number' ? messages : 0)
-  return losses.sort((one, other) => rank(other) - rank(one))[0]
+  return losses.sort((a, b) => rank(b) - rank(a))[0]
 }
 
-const settingsOf = ({policies}: Ruled) => canonical(policies.map(({definition}) => definition))
+const serializeSettings = ({policies}: QueueWithPolicies) => canonical(policies.map(({definition}) => definition))
 
-interface Circumstances {
+interface RetentionChange {
   isReplaced: boolean
-  isTtlNamed: boolean
+  isTtlExplicit: boolean
 }
 
-function compare(
+function compareRetention(
   queue: Queue,
   from: Retention,
   to: Retention,
-  {isReplaced, isTtlNamed}: Circumstances,
+  {isReplaced, isTtlExplicit}: RetentionChange,
 ): QueueLoss | undefined {
   const {vhost, name, type} = queue
   const messages = countOf(queue)
-  // RabbitMQ's count for other types can be seconds old.
-  const mayHold = type !== 'classic' || messages !== 0
-  const isStricter = (limit: Limit) => to.limit(limit) < from.limit(limit)
-  // A classic queue hears of its new length before it hears that it is to refuse messages, and not to drop them.
-  const drops = to.dropsOldest || (type === 'classic' && !isReplaced && from.dropsOldest)
-  const isShorter = (limit: Limit) => drops && (from.dropsOldest ? isStricter(limit) : Number.isFinite(to.limit(limit)))
-  const surplus = isShorter('max-length') ? surplusOf(messages, to.limit('max-length')) : 0
-  const hasDeadLetters = (retention: Retention) => retention.get('dead-letter-exchange') !== undefined
-  const lost = {
-    'max-length': surplus !== 0 || (isShorter('max-length') && type !== 'classic' && !isReplaced),
-    'max-length-bytes': isShorter('max-length-bytes') && mayHold,
+  // For other queue types, RabbitMQ's message count can be several seconds old.
+  const mayHaveMessages = type !== 'classic' || messages !== 0
+  const isStricter = (limit: RetentionLimit) => to.limit(limit) < from.limit(limit)
+  // A classic queue applies a new length limit before it switches from dropping messages to rejecting them.
+  const dropsOldest = to.dropsOldest || (type === 'classic' && !isReplaced && from.dropsOldest)
+  const isShorter = (limit: RetentionLimit) =>
+    dropsOldest && (from.dropsOldest ? isStricter(limit) : Number.isFinite(to.limit(limit)))
+  const excess = isShorter('max-length') ? countExcess(messages, to.limit('max-length')) : 0
+  const hasDeadLetterExchange = (retention: Retention) => retention.get('dead-letter-exchange') !== undefined
+  const causesLoss = {
+    'max-length': excess !== 0 || (isShorter('max-length') && type !== 'classic' && !isReplaced),
+    'max-length-bytes': isShorter('max-length-bytes') && mayHaveMessages,
     'max-age': isStricter('max-age'),
     expires: isStricter('expires'),
-    'message-ttl': isStricter('message-ttl') && mayHold && !isTtlNamed,
-    // A new queue counts from the beginning.
-    'delivery-limit': isStricter('delivery-limit') && type === 'quorum' && !hasDeadLetters(to) && !isReplaced,
-    'dead-letter-exchange': hasDeadLetters(from) && !hasDeadLetters(to) && (mayHold || isReplaced),
+    'message-ttl': isStricter('message-ttl') && mayHaveMessages && !isTtlExplicit,
+    // Delivery counts start from zero in a new queue.
+    'delivery-limit': isStricter('delivery-limit') && type === 'quorum' && !hasDeadLetterExchange(to) && !isReplaced,
+    'dead-letter-exchange':
+      hasDeadLetterExchange(from) && !hasDeadLetterExchange(to) && (mayHaveMessages || isReplaced),
   }
-  const names = (Object.keys(lost) as (keyof typeof lost)[]).filter((each) => lost[each])
-  if (names.length === 0) return undefined
-  const isOverflow = names.some((each) => each.startsWith('max-length')) && from.dropsOldest !== to.dropsOldest
-  const fields = [...names, ...(isOverflow ? ['overflow' as const] : [])].map(
-    (path) => ({path, ...defined({from: from.get(path), to: to.get(path)})}) as Difference,
+  const settings = (Object.keys(causesLoss) as (keyof typeof causesLoss)[]).filter((setting) => causesLoss[setting])
+  if (settings.length === 0) return undefined
+  const changesOverflow =
+    settings.some((setting) => setting.startsWith('max-length')) && from.dropsOldest !== to.dropsOldest
+  const fields = [...settings, ...(changesOverflow ? ['overflow' as const] : [])].map(
+    (path) => ({path, ...omitUndefined({from: from.get(path), to: to.get(path)})}) as Difference,
   )
   if (!isAvailable(queue)) return {vhost, name, messages: 'unknown', outage: describeOutage(queue), fields}
-  return {vhost, name, ...(surplus !== 0 && {messages: surplus}), fields}
+  return {vhost, name, ...(excess !== 0 && {messages: excess}), fields}
 }
 
-const surplusOf = (messages: Count, limit: number): Count =>
+const countExcess = (messages: Count, limit: number): Count =>
   messages === 'unknown' ? messages : Math.max(0, messages - limit)

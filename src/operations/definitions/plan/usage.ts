@@ -1,4 +1,4 @@
-/** What would go with a queue or with a virtual host. */
+/** Determines what would be lost by deleting a queue or a virtual host. */
 
 import * as consumers from '../../../client/api/consumers.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
@@ -8,9 +8,9 @@ import type {JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
 import {kinds} from '../kinds/index.js'
 import type {Kind} from '../kinds/kind.js'
-import {readLive} from './live_state.js'
+import {fetchLiveState} from './live_state.js'
 
-export interface Usage {
+export interface QueueUsage {
   type: string
   messages: Count
   consumers: number
@@ -18,31 +18,34 @@ export interface Usage {
   outage?: string
 }
 
-/** Whether something may be lost with a queue. One whose count is old or unknown counts as holding messages. */
-export const isLoss = ({type, messages, consumers}: Usage) =>
-  queues.hasOldCounts({type}) || messages !== 0 || consumers > 0
+/**
+ * Whether deleting a queue may lose messages or cancel consumers. A queue whose message count is stale or unknown
+ * counts as non-empty.
+ */
+export const mayLoseData = ({type, messages, consumers}: QueueUsage) =>
+  queues.hasStaleCounts({type}) || messages !== 0 || consumers > 0
 
-/** How much each queue of a virtual host is used, by its name. */
-export async function usageOf(client: HttpClient, name: string): Promise<Map<string, Usage>> {
-  const [all, consuming] = await Promise.all([
-    queues.listCounted(client, name),
-    consumers.list(client, name, ['queue.name']),
+/** Fetches the message and consumer counts of all queues in a virtual host, indexed by queue name. */
+export async function fetchQueueUsage(client: HttpClient, vhost: string): Promise<Map<string, QueueUsage>> {
+  const [liveQueues, liveConsumers] = await Promise.all([
+    queues.listWithCounts(client, vhost),
+    consumers.list(client, vhost, ['queue.name']),
   ])
-  const counts = groupBy(consuming, ({queue}) => queue.name)
-  const usage = (queue: queues.Queue): Usage => ({
+  const consumersByQueue = groupBy(liveConsumers, ({queue}) => queue.name)
+  const toUsage = (queue: queues.Queue): QueueUsage => ({
     type: queue.type,
     messages: countOf(queue),
-    consumers: counts.get(queue.name)?.length ?? 0,
+    consumers: consumersByQueue.get(queue.name)?.length ?? 0,
     ...(!isAvailable(queue) && {outage: describeOutage(queue)}),
   })
-  return new Map(all.map((queue) => [queue.name, usage(queue)]))
+  return new Map(liveQueues.map((queue) => [queue.name, toUsage(queue)]))
 }
 
-/** All objects in a virtual host that people have made. */
-export async function contentsOf(client: HttpClient, name: string): Promise<[Kind, JsonObject][]> {
-  const live = await readLive(client, kinds, [name])
+/** Fetches all objects in a virtual host except built-in ones, exclusive queues and rmqctl's internal objects. */
+export async function fetchVhostContents(client: HttpClient, vhost: string): Promise<[Kind, JsonObject][]> {
+  const live = await fetchLiveState(client, kinds, [vhost])
   return kinds
     .filter(({identity}) => identity[0] === 'vhost')
-    .flatMap((kind) => live.all(kind).map((item): [Kind, JsonObject] => [kind, item]))
+    .flatMap((kind) => live.list(kind).map((item): [Kind, JsonObject] => [kind, item]))
     .filter(([kind, item]) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
 }

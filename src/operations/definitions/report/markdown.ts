@@ -1,32 +1,38 @@
 import {asText, block} from '../../../output/formatters/markdown.js'
 import type {Comparison} from '../plan/comparison.js'
-import type {Need} from '../plan/plan.js'
-import {type Entry, entriesOf, linesOf, summaryLines} from './report.js'
+import type {RequiredFlag} from '../plan/plan.js'
+import {createEntryFormatter, formatSummary, groupPlanEntries, type PlanEntry} from './report.js'
 
 /**
- * A plan for a pull request: first what is deleted or may lose something, then the rest.
- * @param missing the options that would be needed to apply it
+ * Formats a plan as Markdown for a pull request, with the destructive changes first.
+ *
+ * @param missingFlags the flags that are still required to apply the plan
+ * @param isQuiet whether to omit the summary and the notes
  */
-export function planMarkdown({cluster, plan}: Comparison, missing: readonly Need[], isQuiet: boolean): string {
-  const [first = '', ...rest] = summaryLines(plan, missing)
-  const groups = [...entriesOf(plan)]
-  const toLines = linesOf(groups.flatMap(([, entries]) => entries))
-  const part = (title: string, isWanted: (entry: Entry) => boolean) => {
-    const lines = groups.flatMap(([place, entries]) => {
-      const own = entries.filter(isWanted).flatMap((entry) => {
-        // GitHub colours lines that begin with `+`, `-` and `!`: green, red and orange.
+export function formatPlanMarkdown(
+  {cluster, plan}: Comparison,
+  missingFlags: readonly RequiredFlag[],
+  isQuiet: boolean,
+): string {
+  const [summaryLine = '', ...noteLines] = formatSummary(plan, missingFlags)
+  const groups = [...groupPlanEntries(plan)]
+  const formatEntry = createEntryFormatter(groups.flatMap(([, entries]) => entries))
+  const formatSection = (title: string, predicate: (entry: PlanEntry) => boolean) => {
+    const lines = groups.flatMap(([heading, entries]) => {
+      const groupLines = entries.filter(predicate).flatMap((entry) => {
+        // GitHub highlights lines that start with `+`, `-` and `!` in green, red and orange.
         const mark = '+-'.includes(entry.mark) ? entry.mark : '!'
-        return toLines(entry).map(({text}) => `${mark}${text.slice(1)}`)
+        return formatEntry(entry).map(({text}) => `${mark}${text.slice(1)}`)
       })
-      return own.length > 0 ? [`@@ ${place} @@`, ...own] : []
+      return groupLines.length > 0 ? [`@@ ${heading} @@`, ...groupLines] : []
     })
     return lines.length > 0 ? [`**${title}**\n\n${block('diff', lines)}`] : []
   }
-  const parts = [
-    ...part('Deletes or may lose something', ({isDangerous}) => isDangerous),
-    ...part('Creates or changes', ({isDangerous}) => !isDangerous),
+  const sections = [
+    ...formatSection('Deletes or may lose something', ({isDestructive}) => isDestructive),
+    ...formatSection('Creates or changes', ({isDestructive}) => !isDestructive),
   ]
-  const summary = isQuiet ? [] : [`### Plan for ${asText(cluster)}\n\n${first}\n`]
-  const notes = isQuiet || rest.length === 0 ? [] : [block('text', rest)]
-  return [...summary, ...parts, ...notes].join('\n')
+  const summary = isQuiet ? [] : [`### Plan for ${asText(cluster)}\n\n${summaryLine}\n`]
+  const notes = isQuiet || noteLines.length === 0 ? [] : [block('text', noteLines)]
+  return [...summary, ...sections, ...notes].join('\n')
 }

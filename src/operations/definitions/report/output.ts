@@ -5,53 +5,66 @@ import {fromJson} from '../../../output/columns.js'
 import type {Output} from '../../../output/io.js'
 import {fold} from '../../../output/terminal.js'
 import type {Comparison} from '../plan/comparison.js'
-import type {Change, Need, Plan} from '../plan/plan.js'
-import {planMarkdown} from './markdown.js'
-import {entriesOf, type Line, linesOf, planObject, summaryLines, titleOf} from './report.js'
+import type {Change, Plan, RequiredFlag} from '../plan/plan.js'
+import {formatPlanMarkdown} from './markdown.js'
+import {
+  createEntryFormatter,
+  formatSummary,
+  formatTitle,
+  groupPlanEntries,
+  type PlanLine,
+  toPlanJson,
+} from './report.js'
 
 const colors = {create: green, update: yellow, replace: yellow, delete: red, failed: red}
 
 /**
- * A plan, or what has become of it, in every form that a formatter may want.
- * @param missing the options that would be needed to apply it
- * @param isQuiet whether people want the changes alone, without the summary
+ * Renders a plan, or its results, for every formatter: as text, Markdown, an object and rows.
+ *
+ * @param missingFlags the flags that are still required to apply the plan
+ * @param isQuiet whether to omit the summary from the text and the Markdown
  */
-export function planResult(stdout: Output, comparison: Comparison, missing: readonly Need[], isQuiet: boolean) {
+export function renderPlan(
+  stdout: Output,
+  comparison: Comparison,
+  missingFlags: readonly RequiredFlag[],
+  isQuiet: boolean,
+) {
   const {cluster, plan} = comparison
   const lines = [
-    ...planLines(stdout, plan),
-    ...(isQuiet ? [] : summaryLines(plan, missing).map((line) => fold(line, width(stdout)))),
+    ...formatPlanLines(stdout, plan),
+    ...(isQuiet ? [] : formatSummary(plan, missingFlags).map((line) => fold(line, wrapWidth(stdout)))),
   ]
   return {
     text: lines.map((line) => `${line}\n`).join(''),
-    markdown: planMarkdown(comparison, missing, isQuiet),
-    object: fromJson(planObject(cluster, plan)),
-    rows: plan.changes.map(rowOf),
+    markdown: formatPlanMarkdown(comparison, missingFlags, isQuiet),
+    object: fromJson(toPlanJson(cluster, plan)),
+    rows: plan.changes.map(toRow),
   }
 }
 
-/** Only people at a terminal want long lines in pieces. */
-const width = (stdout: Output) => (stdout.isInteractive ? stdout.columns || undefined : undefined)
+/** Long lines are wrapped only in an interactive terminal. */
+const wrapWidth = (stdout: Output) => (stdout.isInteractive ? stdout.columns || undefined : undefined)
 
-/** The changes of a plan, below the virtual host that they are in. */
-function planLines(stdout: Output, plan: Plan): string[] {
-  const groups = entriesOf(plan)
-  const toLines = linesOf([...groups.values()].flat())
-  const paint = ({tone, indent, text}: Line) =>
-    fold(`  ${text}`, width(stdout), indent + 2)
+/** Formats the changes of a plan, grouped by virtual host. */
+function formatPlanLines(stdout: Output, plan: Plan): string[] {
+  const groups = groupPlanEntries(plan)
+  const formatEntry = createEntryFormatter([...groups.values()].flat())
+  const wrapAndColor = ({tone, indent, text}: PlanLine) =>
+    fold(`  ${text}`, wrapWidth(stdout), indent + 2)
       .split('\n')
       .map((line) => (stdout.hasColor ? colors[tone](line) : line))
-  return [...groups].flatMap(([place, entries]) => [place, ...entries.flatMap(toLines).flatMap(paint)])
+  return [...groups].flatMap(([heading, entries]) => [heading, ...entries.flatMap(formatEntry).flatMap(wrapAndColor)])
 }
 
-const rowOf = (change: Change): Row => {
+const toRow = (change: Change): Row => {
   const {action, kind, needs, result, error} = change
   const {vhost} = change.item as {vhost?: string} & JsonObject
   return Object.entries({
     action,
     kind: kind.name,
     vhost,
-    name: titleOf(change),
+    name: formatTitle(change),
     needs: needs.join(' '),
     result,
     error,

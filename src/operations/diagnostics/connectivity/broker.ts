@@ -14,110 +14,127 @@ import {connect, createHooks} from '../../../config/connect.js'
 import type {NamedNode, Settings} from '../../../config/resolve.js'
 import {HttpError} from '../../../lib/errors.js'
 import type {Io} from '../../../output/io.js'
-import {failed, fromError, ok, type Verdict, warning} from './check_results.js'
+import {type ConnectivityCheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
 
-const oldest = '3.10.0'
-const skewSeconds = 60
+const minTestedVersion = '3.10.0'
+const maxSkewSeconds = 60
 
-/** Checks what answers at the endpoint, its release and clock, and the user's tags and permissions. */
-export async function examineBroker(io: Io, target: Target, settings: Settings, limitMs: number): Promise<Verdict[]> {
-  const endpoint = new Endpoint(target, {...usualLimits, connectMs: limitMs}, createHooks(io, settings))
+/**
+ * Checks that RabbitMQ responds at an endpoint, then its version and clock, the handling of encoded slashes, and the
+ * user's tags and permissions. Failures are returned as check results.
+ */
+export async function checkBroker(
+  io: Io,
+  target: Target,
+  settings: Settings,
+  timeoutMs: number,
+): Promise<ConnectivityCheckResult[]> {
+  const endpoint = new Endpoint(target, {...usualLimits, connectMs: timeoutMs}, createHooks(io, settings))
   const request = {
     method: 'GET',
     path: '/api/overview?columns=node,rabbitmq_version,erlang_version&disable_stats=true',
   } as const
   const sentAt = Date.now()
-  const time = {share: limitMs, left: limitMs, total: limitMs}
-  let answer: Answer
-  let path: Verdict
+  const timeBudget = {share: timeoutMs, left: timeoutMs, total: timeoutMs}
+  let response: Answer
+  let pathResult: ConnectivityCheckResult
   try {
-    const login = await endpoint.prepareLogin()
-    const attempt = await endpoint.send(request, time, login)
-    if (!attempt.answer) return [fromError('http', attempt.error)]
-    answer = attempt.answer
-    path = await examinePath(endpoint, time, login)
+    const credentials = await endpoint.prepareLogin()
+    const attempt = await endpoint.send(request, timeBudget, credentials)
+    if (!attempt.answer) return [errorToResult('http', attempt.error)]
+    response = attempt.answer
+    pathResult = await checkEncodedSlash(endpoint, timeBudget, credentials)
   } catch (error) {
-    return [fromError('user', error)]
+    return [errorToResult('user', error)]
   } finally {
     await endpoint.close()
   }
-  const answered = ok('http', `answered ${answer.status} in ${Date.now() - sentAt} ms`)
-  const skew = checkClock(answer, sentAt)
-  const release = checkRelease(answer)
-  if (release) {
-    const user = path.verdict === 'ok' ? await examineUser(io, target, settings) : []
-    return [answered, release, skew, path, ...user]
+  const httpResult = okResult('http', `answered ${response.status} in ${Date.now() - sentAt} ms`)
+  const clockResult = checkClock(response, sentAt)
+  const versionResult = checkVersion(response)
+  if (versionResult) {
+    const userResults = pathResult.verdict === 'ok' ? await checkUser(io, target, settings) : []
+    return [httpResult, versionResult, clockResult, pathResult, ...userResults]
   }
-  const error = toError(request, answer)
-  return HttpError.is(error, 401, 403) ? [answered, skew, fromError('user', error)] : [fromError('http', error)]
+  const error = toError(request, response)
+  return HttpError.is(error, 401, 403)
+    ? [httpResult, clockResult, errorToResult('user', error)]
+    : [errorToResult('http', error)]
 }
 
-/** Some gateways decode `%2F` in a path, so that names with a slash never reach the broker. */
-async function examinePath(endpoint: Endpoint, time: Time, login: Login): Promise<Verdict> {
-  const altered = await endpoint.findAlteredPath({method: 'GET', path: '/api/vhosts/%2F'}, time, login)
-  return altered?.error ? fromError('path', altered.error) : ok('path', 'names with a slash reach the broker unchanged')
+/** Some reverse proxies decode `%2F` in a path, so that names containing a slash never reach the broker. */
+async function checkEncodedSlash(
+  endpoint: Endpoint,
+  timeBudget: Time,
+  credentials: Login,
+): Promise<ConnectivityCheckResult> {
+  const altered = await endpoint.findAlteredPath({method: 'GET', path: '/api/vhosts/%2F'}, timeBudget, credentials)
+  return altered?.error
+    ? errorToResult('path', altered.error)
+    : okResult('path', 'names with a slash reach the broker unchanged')
 }
 
-/** Returns undefined if the answer is not RabbitMQ's. */
-function checkRelease(answer: Answer): Verdict | undefined {
-  if (answer.status !== 200 || isHtml(answer)) return undefined
+/** Returns `undefined` if the response is not from RabbitMQ. */
+function checkVersion(response: Answer): ConnectivityCheckResult | undefined {
+  if (response.status !== 200 || isHtml(response)) return undefined
   let overview: {node?: unknown; rabbitmq_version?: unknown; erlang_version?: unknown} | null
   try {
-    overview = JSON.parse(answer.text)
+    overview = JSON.parse(response.text)
   } catch {
     return undefined
   }
   const {rabbitmq_version: version, node, erlang_version: erlang} = overview ?? {}
   if (typeof version !== 'string') return undefined
-  const of = typeof node === 'string' ? ` of ${node}` : ''
-  const on = typeof erlang === 'string' ? ` on Erlang ${erlang}` : ''
-  const detail = `RabbitMQ ${version}${of}${on}`
-  return isAtLeast(version, oldest)
-    ? ok('release', detail)
-    : warning('release', detail, `upgrade: releases before ${oldest} are not tested`)
+  const nodeSuffix = typeof node === 'string' ? ` of ${node}` : ''
+  const erlangSuffix = typeof erlang === 'string' ? ` on Erlang ${erlang}` : ''
+  const detail = `RabbitMQ ${version}${nodeSuffix}${erlangSuffix}`
+  return isAtLeast(version, minTestedVersion)
+    ? okResult('release', detail)
+    : warningResult('release', detail, `upgrade: releases before ${minTestedVersion} are not tested`)
 }
 
 /**
- * The Date header has whole seconds and can be a second old, and the request took some time: small differences are
- * fine.
+ * Tolerates small differences: the `Date` header has a resolution of one second and can be a second old, and the
+ * request takes time.
  */
-function checkClock({header}: Answer, sentAt: number): Verdict {
-  const theirs = Date.parse(header('date'))
-  if (Number.isNaN(theirs)) return warning('clock', 'the answer has no date', 'nothing to do, unless you use tokens')
-  const skew = Math.round((theirs - (sentAt + Date.now()) / 2) / 1000)
-  const by =
-    Math.abs(skew) <= 2
+function checkClock({header}: Answer, sentAt: number): ConnectivityCheckResult {
+  const serverTime = Date.parse(header('date'))
+  if (Number.isNaN(serverTime))
+    return warningResult('clock', 'the answer has no date', 'nothing to do, unless you use tokens')
+  const skewSeconds = Math.round((serverTime - (sentAt + Date.now()) / 2) / 1000)
+  const detail =
+    Math.abs(skewSeconds) <= 2
       ? 'agrees with this machine'
-      : `is ${Math.abs(skew)} s ${skew > 0 ? 'ahead of' : 'behind'} this machine`
-  if (Math.abs(skew) < skewSeconds) return ok('clock', by)
-  return warning('clock', by, 'synchronise both clocks with NTP: certificates and tokens depend on them')
+      : `is ${Math.abs(skewSeconds)} s ${skewSeconds > 0 ? 'ahead of' : 'behind'} this machine`
+  if (Math.abs(skewSeconds) < maxSkewSeconds) return okResult('clock', detail)
+  return warningResult('clock', detail, 'synchronise both clocks with NTP: certificates and tokens depend on them')
 }
 
-async function examineUser(io: Io, target: Target, settings: Settings): Promise<Verdict[]> {
+async function checkUser(io: Io, target: Target, settings: Settings): Promise<ConnectivityCheckResult[]> {
   const client = connect(io, {...settings, targets: [target], retries: 0})
   try {
     const user = await session.whoami(client)
     const tags = session.parseTags(user.tags)
-    const next = session.seesAll(user) ? '' : 'the monitoring or administrator tag would show all virtual hosts'
-    const who = ok('user', `${JSON.stringify(user.name)} with ${tags.join(', ') || 'no tags'}`, next)
-    const access = await examineVhost(client, settings, user).catch((error) => fromError('vhost', error))
+    const advice = session.canMonitor(user) ? '' : 'the monitoring or administrator tag would show all virtual hosts'
+    const userResult = okResult('user', `${JSON.stringify(user.name)} with ${tags.join(', ') || 'no tags'}`, advice)
+    const vhostResult = await checkVhost(client, settings, user).catch((error) => errorToResult('vhost', error))
     return [
-      who,
-      access,
-      ...(await examineStatistics(client)),
-      ...(settings.node ? [await examineNode(client, settings.node)] : []),
+      userResult,
+      vhostResult,
+      ...(await checkStatistics(client)),
+      ...(settings.node ? [await checkNode(client, settings.node)] : []),
     ]
   } catch (error) {
-    return [fromError('user', error)]
+    return [errorToResult('user', error)]
   } finally {
     await client.close()
   }
 }
 
-async function examineStatistics(client: HttpClient): Promise<Verdict[]> {
+async function checkStatistics(client: HttpClient): Promise<ConnectivityCheckResult[]> {
   if (await statistics.areCollected(client)) return []
   return [
-    failed(
+    failedResult(
       'statistics',
       'a node collects none any more, so the API answers 500 to whatever needs them',
       "on every node, run rabbitmqctl eval 'rabbit_mgmt_agent_sup_sup:start_child().', or start the node again",
@@ -125,44 +142,44 @@ async function examineStatistics(client: HttpClient): Promise<Verdict[]> {
   ]
 }
 
-/** Every other command fails if this node is not in the cluster. */
-async function examineNode(client: HttpClient, {name, source}: NamedNode): Promise<Verdict> {
+/** Every other command fails if the selected node is not in the cluster. */
+async function checkNode(client: HttpClient, {name, source}: NamedNode): Promise<ConnectivityCheckResult> {
   try {
-    await nodes.expectRunning(client, name)
-    return ok('node', `${name} runs in this cluster`)
+    await nodes.assertRunning(client, name)
+    return okResult('node', `${name} runs in this cluster`)
   } catch (error) {
-    if (!(error instanceof NodeNotRunning)) return fromError('node', error)
-    return failed('node', `${name} does not run in this cluster`, `use the URL of that node, or remove ${source}`)
+    if (!(error instanceof NodeNotRunning)) return errorToResult('node', error)
+    return failedResult('node', `${name} does not run in this cluster`, `use the URL of that node, or remove ${source}`)
   }
 }
 
 /** The API shows permissions only to administrators. */
-async function examineVhost(
+async function checkVhost(
   client: HttpClient,
   {vhost, hasVhost}: Pick<Settings, 'vhost' | 'hasVhost'>,
-  user: session.Whoami,
-): Promise<Verdict> {
+  user: session.CurrentUser,
+): Promise<ConnectivityCheckResult> {
   const name = JSON.stringify(vhost)
   const isAdministrator = session.isAdministrator(user)
   if (!(await vhosts.exists(client, vhost))) {
-    if (!hasVhost) return ok('vhost', `the user does not see ${name}`, 'choose another one with --vhost')
-    if (session.seesAll(user))
-      return failed('vhost', `virtual host ${name} does not exist`, 'check --vhost, or run add_vhost')
-    const next = 'check --vhost, or ask an administrator to run set_permissions'
+    if (!hasVhost) return okResult('vhost', `the user does not see ${name}`, 'choose another one with --vhost')
+    if (session.canMonitor(user))
+      return failedResult('vhost', `virtual host ${name} does not exist`, 'check --vhost, or run add_vhost')
+    const advice = 'check --vhost, or ask an administrator to run set_permissions'
     return {
-      ...failed('vhost', `virtual host ${name} does not exist, or the user has no access to it`, next),
-      isRefusal: true,
+      ...failedResult('vhost', `virtual host ${name} does not exist, or the user has no access to it`, advice),
+      isAccessDenied: true,
     }
   }
-  if (!isAdministrator) return ok('vhost', `${name} exists; only administrators can see permissions`)
+  if (!isAdministrator) return okResult('vhost', `${name} exists; only administrators can see permissions`)
   const grants = await permissions.listForUser(client, user.name)
-  const grant = grants.find((each) => each.vhost === vhost)
+  const grant = grants.find((candidate) => candidate.vhost === vhost)
   if (!grant) {
-    const next = `to publish, purge or delete, run set_permissions -p ${vhost} ${user.name} ".*" ".*" ".*"`
-    return warning('vhost', `no permissions in ${name}`, next)
+    const advice = `to publish, purge or delete, run set_permissions -p ${vhost} ${user.name} ".*" ".*" ".*"`
+    return warningResult('vhost', `no permissions in ${name}`, advice)
   }
   const {configure, write, read} = grant
-  return ok('vhost', `${name}: configure ${quote(configure)}, write ${quote(write)}, read ${quote(read)}`)
+  return okResult('vhost', `${name}: configure ${quote(configure)}, write ${quote(write)}, read ${quote(read)}`)
 }
 
 const quote = (pattern: string) => JSON.stringify(pattern)

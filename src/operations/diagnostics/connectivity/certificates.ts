@@ -5,129 +5,150 @@ import {checkServerIdentity, connect, type DetailedPeerCertificate, rootCertific
 import {explainConnectionError} from '../../../client/http/connection_errors.js'
 import type {Target} from '../../../client/http/options.js'
 import {TimedOut} from '../../../lib/errors.js'
-import {failed, fromError, ok, type Verdict, warning} from './check_results.js'
-import {type Address, addressOf} from './network.js'
+import {type ConnectivityCheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
+import {type SocketAddress, toSocketAddress} from './network.js'
 
 const dayMs = 86_400_000
-const soonDays = 30
+const expiryWarningDays = 30
 
 /**
- * Checks the certificates of a TLS server: whether they are trusted, match its name and are valid now.
+ * Performs a TLS handshake and checks that the server's certificate is trusted, matches the hostname and is within its
+ * validity period.
  *
- * @param tunnel the connection through a proxy, if there is one
+ * @param tunnel the connection through an HTTP proxy, if one is used
  */
-export async function examineTls(target: Target, limitMs: number, tunnel?: Duplex): Promise<Verdict[]> {
+export async function checkTls(target: Target, timeoutMs: number, tunnel?: Duplex): Promise<ConnectivityCheckResult[]> {
   const {url, proxy} = target
-  const place = addressOf(url)
+  const address = toSocketAddress(url)
   let socket: TLSSocket
   try {
-    socket = await handshake(target, place, limitMs, tunnel)
+    socket = await handshake(target, address, timeoutMs, tunnel)
   } catch (error) {
-    const circumstances = {url, name: url.origin, isKnown: false, sent: false, answered: false}
-    const limits = {connectMs: limitMs, idleMs: limitMs, bytes: 0}
-    return [fromError('tls', explainConnectionError(error, {...circumstances, limits}))]
+    const errorContext = {url, name: url.origin, isKnown: false, sent: false, answered: false}
+    const limits = {connectMs: timeoutMs, idleMs: timeoutMs, bytes: 0}
+    return [errorToResult('tls', explainConnectionError(error, {...errorContext, limits}))]
   }
   const certificate = socket.getPeerCertificate(true)
-  const behind = proxy ? `, behind the proxy ${proxy.url.origin} of ${proxy.source}` : ''
-  const detail = `${socket.getProtocol()}, ${socket.getCipher().name}${behind}`
+  const proxySuffix = proxy ? `, behind the proxy ${proxy.url.origin} of ${proxy.source}` : ''
+  const detail = `${socket.getProtocol()}, ${socket.getCipher().name}${proxySuffix}`
   const error = `${socket.authorizationError ?? ''}`
   socket.destroy()
-  const verdicts = [
+  const results = [
     checkChain(error, certificate, target),
-    checkNames(certificate, place, target),
+    checkNames(certificate, address, target),
     checkExpiry(certificate),
   ]
-  return [ok('tls', detail), ...verdicts.map((verdict) => (isVerified(target) ? verdict : toWarning(verdict)))]
+  return [
+    okResult('tls', detail),
+    ...results.map((result) => (isVerificationEnabled(target) ? result : downgradeToWarning(result))),
+  ]
 }
 
-const isVerified = ({tls}: Target) => tls.rejectUnauthorized
+const isVerificationEnabled = ({tls}: Target) => tls.rejectUnauthorized
 
-/** With --insecure a bad certificate does not stop any command. */
-const toWarning = (verdict: Verdict): Verdict =>
-  verdict.verdict === 'failed'
-    ? warning(verdict.check, `${verdict.detail}; accepted because of --insecure`, verdict.next)
-    : verdict
+/** With `--insecure`, an invalid certificate does not stop any command. */
+const downgradeToWarning = (result: ConnectivityCheckResult): ConnectivityCheckResult =>
+  result.verdict === 'failed'
+    ? warningResult(result.check, `${result.detail}; accepted because of --insecure`, result.next)
+    : result
 
-/** Accepts any certificate, so that all problems can be reported and not only the first one. */
-async function handshake({tls}: Target, place: Address, limitMs: number, tunnel?: Duplex): Promise<TLSSocket> {
+/** Accepts any certificate, so that all problems can be reported instead of only the first. */
+async function handshake(
+  {tls}: Target,
+  address: SocketAddress,
+  timeoutMs: number,
+  tunnel?: Duplex,
+): Promise<TLSSocket> {
   const {unlock, checkServerIdentity: _names, ...options} = tls
   const passphrase = options.passphrase ?? (await unlock?.())
   return new Promise((resolve, reject) => {
     const socket = connect({
       ...options,
       ...(passphrase !== undefined && {passphrase}),
-      ...(tunnel ? {socket: tunnel} : place),
+      ...(tunnel ? {socket: tunnel} : address),
       rejectUnauthorized: false,
-      servername: isIP(place.host) ? '' : place.host,
+      servername: isIP(address.host) ? '' : address.host,
     })
-    const late = () => socket.destroy(new TimedOut('connect', `The TLS handshake did not end in ${limitMs / 1000} s.`))
-    const limit = setTimeout(late, limitMs)
+    const onTimeout = () =>
+      socket.destroy(new TimedOut('connect', `The TLS handshake did not end in ${timeoutMs / 1000} s.`))
+    const timer = setTimeout(onTimeout, timeoutMs)
     socket.once('secureConnect', () => {
-      clearTimeout(limit)
+      clearTimeout(timer)
       resolve(socket)
     })
     socket.once('error', (error) => {
-      clearTimeout(limit)
+      clearTimeout(timer)
       reject(error)
     })
   })
 }
 
-/** Reports what OpenSSL says about the chain. Errors about dates are left to `checkExpiry`. */
-function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): Verdict {
-  const isOfDates = /EXPIRED|NOT_YET_VALID/.test(error)
-  const isTrusted = isOfDates ? hasTrustedRoot(certificate, tls.ca) : error === '' || /ALTNAME/.test(error)
-  const path = `issued by ${getName(certificate.issuer)}`
-  if (isTrusted) return ok('chain', path)
-  const next = 'use --cacert with the CA that signed it'
-  return failed(
+/** Reports OpenSSL's verification result for the chain. Validity errors are left to `checkExpiry`. */
+function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): ConnectivityCheckResult {
+  const isValidityError = /EXPIRED|NOT_YET_VALID/.test(error)
+  const isTrusted = isValidityError ? hasTrustedRoot(certificate, tls.ca) : error === '' || /ALTNAME/.test(error)
+  const issuerText = `issued by ${formatName(certificate.issuer)}`
+  if (isTrusted) return okResult('chain', issuerText)
+  const advice = 'use --cacert with the CA that signed it'
+  return failedResult(
     'chain',
-    `${path}, which is not trusted${isOfDates ? '' : ` (${error})`}`,
-    tls.ca ? `${next}: the present one did not` : next,
+    `${issuerText}, which is not trusted${isValidityError ? '' : ` (${error})`}`,
+    tls.ca ? `${advice}: the present one did not` : advice,
   )
 }
 
-/** Whether the last certificate of the chain is a trusted root, or issued by one. */
+/** Returns whether the last certificate of the chain is a trusted root or is issued by one. */
 function hasTrustedRoot(leaf: DetailedPeerCertificate, ca: string | undefined): boolean {
-  const last = new X509Certificate(listChain(leaf).at(-1)?.raw ?? leaf.raw)
+  const topCertificate = new X509Certificate(listChain(leaf).at(-1)?.raw ?? leaf.raw)
   const roots = ca?.match(/-----BEGIN [^-]*CERTIFICATE-----[^-]+-----END[^\n]*/g) ?? rootCertificates
   return roots.some((pem) => {
     const root = new X509Certificate(pem)
-    return root.fingerprint256 === last.fingerprint256 || (last.checkIssued(root) && last.verify(root.publicKey))
+    return (
+      root.fingerprint256 === topCertificate.fingerprint256 ||
+      (topCertificate.checkIssued(root) && topCertificate.verify(root.publicKey))
+    )
   })
 }
 
-function checkNames(certificate: DetailedPeerCertificate, {host}: Address, {tls}: Target): Verdict {
-  const shown = certificate.subjectaltname ?? `CN:${getName(certificate.subject)}`
-  if (!checkServerIdentity(host, certificate)) return ok('names', `for ${shown}`)
-  if (tls.checkServerIdentity) return warning('names', `for ${shown} and not for ${host}, which the profile allows`, '')
-  return failed(
+function checkNames(
+  certificate: DetailedPeerCertificate,
+  {host}: SocketAddress,
+  {tls}: Target,
+): ConnectivityCheckResult {
+  const names = certificate.subjectaltname ?? `CN:${formatName(certificate.subject)}`
+  if (!checkServerIdentity(host, certificate)) return okResult('names', `for ${names}`)
+  if (tls.checkServerIdentity)
+    return warningResult('names', `for ${names} and not for ${host}, which the profile allows`, '')
+  return failedResult(
     'names',
-    `for ${shown} and not for ${host}`,
+    `for ${names} and not for ${host}`,
     'connect to one of those names, or get a certificate for this one',
   )
 }
 
-/** Checks the whole chain: one expired certificate is enough to break it. */
-function checkExpiry(leaf: DetailedPeerCertificate): Verdict {
-  const all = listChain(leaf)
-  const from = Math.max(...all.map(({valid_from: date}) => Date.parse(date)))
-  const to = Math.min(...all.map(({valid_to: date}) => Date.parse(date)))
+/** Checks the whole chain, because one expired certificate invalidates it. */
+function checkExpiry(leaf: DetailedPeerCertificate): ConnectivityCheckResult {
+  const chain = listChain(leaf)
+  const notBefore = Math.max(...chain.map(({valid_from: date}) => Date.parse(date)))
+  const notAfter = Math.min(...chain.map(({valid_to: date}) => Date.parse(date)))
   const now = Date.now()
-  const day = (time: number) => new Date(time).toISOString().slice(0, 10)
-  if (now > to) return failed('expiry', `expired on ${day(to)}`, 'renew it, or check the clock of this machine')
-  if (now < from) return failed('expiry', `not valid before ${day(from)}`, 'check the clock of this machine')
-  const left = Math.floor((to - now) / dayMs)
-  const detail = `valid until ${day(to)}, for ${left} ${left === 1 ? 'day' : 'days'}`
-  return left < soonDays ? warning('expiry', detail, 'renew it soon') : ok('expiry', detail)
+  const formatDate = (time: number) => new Date(time).toISOString().slice(0, 10)
+  if (now > notAfter)
+    return failedResult('expiry', `expired on ${formatDate(notAfter)}`, 'renew it, or check the clock of this machine')
+  if (now < notBefore)
+    return failedResult('expiry', `not valid before ${formatDate(notBefore)}`, 'check the clock of this machine')
+  const daysLeft = Math.floor((notAfter - now) / dayMs)
+  const detail = `valid until ${formatDate(notAfter)}, for ${daysLeft} ${daysLeft === 1 ? 'day' : 'days'}`
+  return daysLeft < expiryWarningDays ? warningResult('expiry', detail, 'renew it soon') : okResult('expiry', detail)
 }
 
-/** The issuer of a root certificate is the certificate itself. */
+/** Lists the chain from the leaf upward. A root certificate is its own issuer. */
 function listChain(leaf: DetailedPeerCertificate): DetailedPeerCertificate[] {
-  const all = [leaf]
-  for (let next = leaf.issuerCertificate; next && !all.includes(next); next = next.issuerCertificate) all.push(next)
-  return all
+  const chain = [leaf]
+  for (let issuer = leaf.issuerCertificate; issuer && !chain.includes(issuer); issuer = issuer.issuerCertificate)
+    chain.push(issuer)
+  return chain
 }
 
-const getName = (name: DetailedPeerCertificate['subject'] | undefined) =>
+const formatName = (name: DetailedPeerCertificate['subject'] | undefined) =>
   [name?.CN ?? name?.O ?? 'an unnamed issuer'].flat().join(', ')

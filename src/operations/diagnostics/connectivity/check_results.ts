@@ -1,7 +1,7 @@
 import {ToolError} from '../../../lib/errors.js'
 
-/** The result of one check. */
-export interface Verdict {
+/** The result of one connectivity check. All fields except `isAccessDenied` appear in the output of `doctor`. */
+export interface ConnectivityCheckResult {
   check:
     | 'config'
     | 'name'
@@ -21,36 +21,51 @@ export interface Verdict {
   verdict: 'ok' | 'warning' | 'failed'
   /** What the check found. */
   detail: string
-  /** What to do next; empty if there is nothing to do. */
+  /** The suggested action; empty if none is needed. */
   next: string
-  /** Whether the check failed because the broker refuses the user. */
-  isRefusal?: boolean
+  /** Whether the check failed because the broker denied the user access. */
+  isAccessDenied?: boolean
 }
 
-type Check = Verdict['check']
+type CheckName = ConnectivityCheckResult['check']
 
-export const ok = (check: Check, detail: string, next = ''): Verdict => ({check, verdict: 'ok', detail, next})
-export const warning = (check: Check, detail: string, next: string): Verdict => ({
+/** Creates the result of a check that passed. */
+export const okResult = (check: CheckName, detail: string, next = ''): ConnectivityCheckResult => ({
+  check,
+  verdict: 'ok',
+  detail,
+  next,
+})
+/** Creates the result of a check that found a problem which does not prevent using the broker. */
+export const warningResult = (check: CheckName, detail: string, next: string): ConnectivityCheckResult => ({
   check,
   verdict: 'warning',
   detail,
   next,
 })
-export const failed = (check: Check, detail: string, next: string): Verdict => ({
+/** Creates the result of a check that failed. */
+export const failedResult = (check: CheckName, detail: string, next: string): ConnectivityCheckResult => ({
   check,
   verdict: 'failed',
   detail,
   next,
 })
 
-/** Splits `what was found: what to do next` at the colon. */
-export function fromSentence(check: Check, sentence: string, make = warning): Verdict {
-  const [, detail = sentence, next = ''] = /^(.*?): (.*)$/s.exec(sentence) ?? []
-  return make(check, detail, next)
+/** Converts a message of the form `problem: suggested action` to a result, by default a warning. */
+export function messageToResult(
+  check: CheckName,
+  message: string,
+  createResult = warningResult,
+): ConnectivityCheckResult {
+  const [, detail = message, next = ''] = /^(.*?): (.*)$/s.exec(message) ?? []
+  return createResult(check, detail, next)
 }
 
-/** @throws the error itself if it is not a ToolError */
-export function fromError(check: Check, error: unknown): Verdict {
+/** Converts a `ToolError` to a failed result. Rethrows any other error. */
+export function errorToResult(check: CheckName, error: unknown): ConnectivityCheckResult {
   if (!(error instanceof ToolError)) throw error
-  return {...fromSentence(check, error.message, failed), ...(error.exit === 'noPermission' && {isRefusal: true})}
+  return {
+    ...messageToResult(check, error.message, failedResult),
+    ...(error.exit === 'noPermission' && {isAccessDenied: true}),
+  }
 }

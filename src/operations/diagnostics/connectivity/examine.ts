@@ -2,40 +2,47 @@ import type {Target} from '../../../client/http/options.js'
 import {isLoopback} from '../../../client/http/options.js'
 import type {Settings} from '../../../config/resolve.js'
 import type {Io} from '../../../output/io.js'
-import {examineBroker} from './broker.js'
-import {examineTls} from './certificates.js'
-import {ok, type Verdict, warning} from './check_results.js'
-import {addressOf, reach, resolveName} from './network.js'
+import {checkBroker} from './broker.js'
+import {checkTls} from './certificates.js'
+import {type ConnectivityCheckResult, okResult, warningResult} from './check_results.js'
+import {checkDns, checkTcp, toSocketAddress} from './network.js'
 import {openTunnel} from './tunnel.js'
 
-const usualSeconds = 10
+const maxStepTimeout = 10
 
-/** Checks one endpoint step by step and stops at the first step that fails. */
-export async function examine(io: Io, target: Target, settings: Settings): Promise<Verdict[]> {
-  const limitMs = Math.min(settings.timeout ?? usualSeconds, usualSeconds) * 1000
+/**
+ * Checks DNS, TCP, TLS and the broker for one endpoint, and stops at the first step that fails. Each step times out
+ * after at most 10 seconds.
+ */
+export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<ConnectivityCheckResult[]> {
+  const timeoutMs = Math.min(settings.timeout ?? maxStepTimeout, maxStepTimeout) * 1000
   const {url, proxy} = target
-  // With a proxy, this machine connects to the proxy and not to the broker.
-  const place = addressOf(proxy?.url ?? url)
-  const {verdict: name, addresses} = await resolveName(place)
-  if (name.verdict === 'failed') return [name]
-  const tcp = await reach(place, addresses, limitMs)
-  const reached = [name, tcp]
-  if (tcp.verdict === 'failed') return reached
+  // With an HTTP proxy, this machine connects to the proxy instead of the broker.
+  const address = toSocketAddress(proxy?.url ?? url)
+  const {verdict: dnsResult, addresses} = await checkDns(address)
+  if (dnsResult.verdict === 'failed') return [dnsResult]
+  const tcpResult = await checkTcp(address, addresses, timeoutMs)
+  const networkResults = [dnsResult, tcpResult]
+  if (tcpResult.verdict === 'failed') return networkResults
 
-  const tls = await examineTransport(target, limitMs)
-  if (tls.some(({verdict}) => verdict === 'failed')) return [...reached, ...tls]
-  return [...reached, ...tls, ...(await examineBroker(io, target, settings, limitMs))]
+  const tlsResults = await checkTransport(target, timeoutMs)
+  if (tlsResults.some(({verdict}) => verdict === 'failed')) return [...networkResults, ...tlsResults]
+  return [...networkResults, ...tlsResults, ...(await checkBroker(io, target, settings, timeoutMs))]
 }
 
-async function examineTransport(target: Target, limitMs: number): Promise<Verdict[]> {
+async function checkTransport(target: Target, timeoutMs: number): Promise<ConnectivityCheckResult[]> {
   const {url, proxy} = target
   if (url.protocol === 'https:') {
-    if (!proxy) return examineTls(target, limitMs)
-    const socket = await openTunnel(target, proxy, limitMs)
-    if (socket) return examineTls(target, limitMs, socket)
-    const name = `the proxy ${proxy.url.origin} of ${proxy.source}`
-    return [warning('tls', `not checked, because ${name} opens no tunnel to ${url.host}`, 'see the next check')]
+    if (!proxy) return checkTls(target, timeoutMs)
+    const socket = await openTunnel(target, proxy, timeoutMs)
+    if (socket) return checkTls(target, timeoutMs, socket)
+    const proxyLabel = `the proxy ${proxy.url.origin} of ${proxy.source}`
+    return [
+      warningResult('tls', `not checked, because ${proxyLabel} opens no tunnel to ${url.host}`, 'see the next check'),
+    ]
   }
-  if (isLoopback(url.hostname)) return [ok('tls', 'none, which is safe on this machine')]
-  return [warning('tls', 'none: others on the network can read the password', 'use https:// if the broker supports it')]
+  if (isLoopback(url.hostname)) return [okResult('tls', 'none, which is safe on this machine')]
+  return [
+    warningResult('tls', 'none: others on the network can read the password', 'use https:// if the broker supports it'),
+  ]
 }

@@ -1,35 +1,39 @@
-import {tryToConnect} from './network.js'
+import {probePort} from './network.js'
 
 /**
- * Connects to one port after the other.
+ * Connects to the port of each listener in turn.
  *
- * @param timeoutMs the time for all ports together
- * @param tell receives a line for each attempt and each failure
+ * @param timeoutMs the total timeout for all ports
+ * @param log receives a line for each attempt and each failure
  * @returns the listeners that cannot be reached
  */
-export async function findUnreachable<L extends {port: number}>(
+export async function findUnreachableListeners<L extends {port: number}>(
   host: string,
   listeners: readonly L[],
   timeoutMs: number,
-  tell: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<L[]> {
   const failures: L[] = []
   for (const listener of listeners) {
     const address = `${host}:${listener.port}`
-    tell(`Will connect to ${address}`)
-    const error = await tryToConnect({host, port: listener.port}, timeoutMs / (listeners.length + 1))
+    log(`Will connect to ${address}`)
+    const error = await probePort({host, port: listener.port}, timeoutMs / (listeners.length + 1))
     if (!error) continue
-    tell(`Error connecting to ${address}: ${getErlangReason(error)}`)
+    log(`Error connecting to ${address}: ${toErlangReason(error)}`)
     failures.push(listener)
   }
   return failures
 }
 
-/** Names the error as Erlang does. If a host has several addresses, the error of the first one counts. */
-function getErlangReason(error: NodeJS.ErrnoException): string {
+/** Returns Erlang's name for an error. If the host has several addresses, uses the error of the first one. */
+function toErlangReason(error: NodeJS.ErrnoException): string {
   const [first = error] = error instanceof AggregateError ? error.errors : []
-  return names[first.code] ?? first.code?.toLowerCase() ?? first.message
+  return erlangReasons[first.code] ?? first.code?.toLowerCase() ?? first.message
 }
 
-/** Erlang's names for errors of Node.js, where they differ. */
-const names: Readonly<Record<string, string>> = {ENOTFOUND: 'nxdomain', EAI_AGAIN: 'nxdomain', ETIMEDOUT: 'etimedout'}
+/** Erlang's names for Node.js error codes, where they differ. */
+const erlangReasons: Readonly<Record<string, string>> = {
+  ENOTFOUND: 'nxdomain',
+  EAI_AGAIN: 'nxdomain',
+  ETIMEDOUT: 'etimedout',
+}

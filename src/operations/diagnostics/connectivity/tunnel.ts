@@ -2,13 +2,15 @@ import type {Duplex} from 'node:stream'
 import type {HttpProxy, Target} from '../../../client/http/options.js'
 import {authorize, connectToProxy} from '../../../client/http/proxied.js'
 
-/** Opens a connection to an HTTPS server through a proxy. Resolves to undefined if the proxy refuses or fails. */
+/**
+ * Opens a `CONNECT` tunnel to an HTTPS server through an HTTP proxy. Returns `undefined` if the proxy refuses or fails.
+ */
 export async function openTunnel(
   {url: {hostname, port}, tls}: Target,
   proxy: HttpProxy,
-  limitMs: number,
+  timeoutMs: number,
 ): Promise<Duplex | undefined> {
-  const pool = connectToProxy({tls, connectMs: limitMs}, proxy, {headersTimeout: limitMs})
+  const pool = connectToProxy({tls, connectMs: timeoutMs}, proxy, {headersTimeout: timeoutMs})
   const path = `${hostname}:${port || 443}`
   try {
     const {statusCode, socket} = await pool.connect({

@@ -1,76 +1,95 @@
-import {listApplications} from '../../../client/api/clients.js'
+import {groupByApplication} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
-import type {SeenChannel} from '../../../client/api/recent.js'
+import type {ChannelSnapshot} from '../../../client/api/recent.js'
 import {amount, roughly} from '../../../lib/numbers.js'
 import {groupBy} from '../../../lib/text.js'
-import type {Cluster} from '../cluster.js'
-import {inVhost, type Rule, type Subject} from '../finding.js'
+import type {ClusterView} from '../cluster.js'
+import {type DiagnosticRule, type FindingSubject, vhostSubject} from '../finding.js'
 
-interface Pause {
+interface Inactivity {
   ms: number
-  /** Whether it began before the oldest sample. The broker remembers up to ten minutes of a channel, and sometimes only one. */
-  isLonger: boolean
+  /**
+   * Whether the inactivity began before the oldest sample. The broker keeps up to ten minutes of channel samples, and
+   * sometimes only one minute.
+   */
+  isLowerBound: boolean
 }
 
 /**
- * How long a channel has got no message and acknowledged none. For some seconds the broker does not count the messages that a
- * new one has got.
+ * Measures how long a channel has had no deliveries and no acknowledgements. Deliveries to a new channel are not
+ * counted for the first few seconds.
  */
-function findPause({message_stats: stats}: SeenChannel): Pause {
-  if (!stats?.deliver_get_details?.samples?.[0]?.sample) return {ms: 0, isLonger: false}
-  const [one, other] = [stats?.ack_details, stats?.deliver_get_details].map(({samples = []} = {}) => {
-    const [last] = samples
-    const change = samples.findIndex(({sample}) => sample !== last?.sample)
-    const first = samples.at(change === -1 ? -1 : change - 1)
-    return {ms: Number(last?.timestamp ?? 0) - Number(first?.timestamp ?? 0), isLonger: change === -1}
-  }) as [Pause, Pause]
-  return one.ms < other.ms ? one : other
+function measureInactivity({message_stats: stats}: ChannelSnapshot): Inactivity {
+  if (!stats?.deliver_get_details?.samples?.[0]?.sample) return {ms: 0, isLowerBound: false}
+  const [sinceAck, sinceDelivery] = [stats?.ack_details, stats?.deliver_get_details].map(({samples = []} = {}) => {
+    const [newest] = samples
+    const changeIndex = samples.findIndex(({sample}) => sample !== newest?.sample)
+    const oldestUnchanged = samples.at(changeIndex === -1 ? -1 : changeIndex - 1)
+    return {
+      ms: Number(newest?.timestamp ?? 0) - Number(oldestUnchanged?.timestamp ?? 0),
+      isLowerBound: changeIndex === -1,
+    }
+  }) as [Inactivity, Inactivity]
+  return sinceAck.ms < sinceDelivery.ms ? sinceAck : sinceDelivery
 }
 
 /**
- * How long a client may work on messages. A job can take minutes. But if a client has got all messages that it may have, and
- * has never acknowledged any, it has probably forgotten to.
+ * How long a consumer may hold messages before it is reported. Processing can take minutes, but a consumer that is at
+ * its prefetch limit and has never acknowledged a message has probably omitted the acknowledgement.
  */
-const patienceMs = ({message_stats: stats, messages_unacknowledged: held = 0}: SeenChannel, limit: number) =>
-  limit > 1 && held >= limit && stats?.ack_details?.samples?.[0]?.sample === 0 ? 30_000 : 300_000
+const stuckThresholdMs = (
+  {message_stats: stats, messages_unacknowledged: unackedCount = 0}: ChannelSnapshot,
+  prefetchLimit: number,
+) =>
+  prefetchLimit > 1 && unackedCount >= prefetchLimit && stats?.ack_details?.samples?.[0]?.sample === 0
+    ? 30_000
+    : 300_000
 
-/** Whether a client has published during an alarm. Until the alarm ends, the broker does not read its acknowledgements either. */
+/**
+ * Returns whether a connection is blocked because it published during a resource alarm. Until the alarm clears, the
+ * broker does not read its acknowledgements either.
+ */
 export const isBlocked = (connection: Connection | undefined) => connection?.state === 'blocked'
 
-export const stuck: Rule<Cluster> = {
+export const stuckConsumerRule: DiagnosticRule<ClusterView> = {
   name: 'stuck-consumer',
   level: 'stuck',
   find: (cluster) =>
-    cluster.now.channels.flatMap((channel) => {
-      const {vhost, connection_details: {name: connection} = {}, messages_unacknowledged: held = 0} = channel
+    cluster.snapshot.channels.flatMap((channel) => {
+      const {vhost, connection_details: {name: connection} = {}, messages_unacknowledged: unackedCount = 0} = channel
       const client = cluster.findConnection(connection)
-      const {ms: pauseMs, isLonger} = findPause(channel)
-      if (held === 0 || pauseMs < 30_000 || isBlocked(client)) return []
-      const consumers = cluster.now.consumers.filter(({channel_details: {name}}) => name === channel.name)
-      const limit = Math.max(...[channel, ...consumers].map(({prefetch_count: most}) => most ?? 0))
-      if (held < limit || pauseMs < patienceMs(channel, limit)) return []
+      const {ms: inactiveMs, isLowerBound} = measureInactivity(channel)
+      if (unackedCount === 0 || inactiveMs < 30_000 || isBlocked(client)) return []
+      const consumers = cluster.snapshot.consumers.filter(({channel_details: {name}}) => name === channel.name)
+      const prefetchLimit = Math.max(
+        ...[channel, ...consumers].map(({prefetch_count: prefetchCount}) => prefetchCount ?? 0),
+      )
+      if (unackedCount < prefetchLimit || inactiveMs < stuckThresholdMs(channel, prefetchLimit)) return []
       const queues = [...new Set(consumers.map(({queue}) => queue.name))]
       return {
-        objects: queues.length > 0 ? queues.map((name): Subject => ({kind: 'queue', vhost, name})) : [inVhost(vhost)],
-        message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${amount(held, 'message')} for ${isLonger ? 'at least ' : ''}${roughly(pauseMs)} and acknowledged none`,
-        clients: cluster.applications([connection]),
+        objects:
+          queues.length > 0
+            ? queues.map((name): FindingSubject => ({kind: 'queue', vhost, name}))
+            : [vhostSubject(vhost)],
+        message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${amount(unackedCount, 'message')} for ${isLowerBound ? 'at least ' : ''}${roughly(inactiveMs)} and acknowledged none`,
+        clients: cluster.findApplications([connection]),
         ...(connection !== undefined && {command: ['close_connection', connection, 'stuck consumer']}),
       }
     }),
 }
 
-/** So many connections from one host, or channels on one connection, are hardly meant. */
-const many = 200
+/** This many connections from one host, or channels on one connection, are unlikely to be intended. */
+const leakThreshold = 200
 
-export const manyConnections: Rule<Cluster> = {
+export const manyConnectionsRule: DiagnosticRule<ClusterView> = {
   name: 'many-connections',
   level: 'many',
-  find: ({now}) =>
-    [...groupBy(now.connections, ({vhost}) => vhost)].flatMap(([vhost, own]) =>
-      listApplications(own)
-        .filter(({connections}) => connections.length >= many)
+  find: ({snapshot}) =>
+    [...groupBy(snapshot.connections, ({vhost}) => vhost)].flatMap(([vhost, vhostConnections]) =>
+      groupByApplication(vhostConnections)
+        .filter(({connections}) => connections.length >= leakThreshold)
         .map((client) => ({
-          objects: [inVhost(vhost)],
+          objects: [vhostSubject(vhost)],
           message: `has ${amount(client.connections.length, 'connection')} of the same application from the same host`,
           clients: [client],
           command: [
@@ -85,16 +104,16 @@ export const manyConnections: Rule<Cluster> = {
     ),
 }
 
-export const manyChannels: Rule<Cluster> = {
+export const manyChannelsRule: DiagnosticRule<ClusterView> = {
   name: 'many-channels',
   level: 'many',
   find: (cluster) =>
-    cluster.now.connections
-      .filter(({channels = 0}) => channels >= many)
+    cluster.snapshot.connections
+      .filter(({channels = 0}) => channels >= leakThreshold)
       .map(({name, vhost, channels}) => ({
-        objects: [inVhost(vhost)],
+        objects: [vhostSubject(vhost)],
         message: `has a client with ${channels} channels on one connection`,
-        clients: cluster.applications([name]),
+        clients: cluster.findApplications([name]),
         command: ['list_channels', 'name', 'consumer_count', 'messages_unacknowledged'],
       })),
 }

@@ -1,31 +1,38 @@
-import type {Cluster} from '../cluster.js'
-import type {Rule} from '../finding.js'
-import {manyChannels, manyConnections, stuck} from './clients.js'
-import {linkDown, shovelDown} from './links.js'
-import {alarm, fileDescriptors, nodeDown, partition} from './nodes.js'
-import {unusedPolicy} from './policies.js'
-import {growing, noConsumer, queueDown, queueFull} from './queues.js'
-import {deadLetters, unroutable} from './routing.js'
+import type {ClusterView} from '../cluster.js'
+import type {DiagnosticRule} from '../finding.js'
+import {manyChannelsRule, manyConnectionsRule, stuckConsumerRule} from './clients.js'
+import {federationLinkDownRule, shovelDownRule} from './links.js'
+import {alarmRule, fileDescriptorsRule, nodeDownRule, partitionRule} from './nodes.js'
+import {ineffectivePolicyRule} from './policies.js'
+import {growingQueueRule, noConsumerRule, queueDownRule, queueFullRule} from './queues.js'
+import {deadLettersRule, unroutableRule} from './routing.js'
 
-/** What can be wrong in a running cluster, the worst first. */
-export const healthRules: readonly Rule<Cluster>[] = [
-  alarm,
-  nodeDown,
-  partition,
-  queueDown,
-  unroutable,
-  deadLetters,
-  stuck,
-  shovelDown,
-  linkDown,
-  queueFull,
-  growing,
-  fileDescriptors,
-  manyConnections,
-  manyChannels,
-  noConsumer,
-  unusedPolicy,
+/** The rules for a running cluster, most severe first. */
+export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
+  alarmRule,
+  nodeDownRule,
+  partitionRule,
+  queueDownRule,
+  unroutableRule,
+  deadLettersRule,
+  stuckConsumerRule,
+  shovelDownRule,
+  federationLinkDownRule,
+  queueFullRule,
+  growingQueueRule,
+  fileDescriptorsRule,
+  manyConnectionsRule,
+  manyChannelsRule,
+  noConsumerRule,
+  ineffectivePolicyRule,
 ]
 
-/** What can be wrong with a single queue. */
-export const queueRules: readonly Rule<Cluster>[] = [queueDown, stuck, deadLetters, queueFull, growing, noConsumer]
+/** The rules that apply to a single queue. */
+export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
+  queueDownRule,
+  stuckConsumerRule,
+  deadLettersRule,
+  queueFullRule,
+  growingQueueRule,
+  noConsumerRule,
+]

@@ -1,36 +1,36 @@
-import type {Cluster} from '../cluster.js'
-import type {Rule} from '../finding.js'
+import type {ClusterView} from '../cluster.js'
+import type {DiagnosticRule} from '../finding.js'
 
-/** What still starts after some seconds cannot connect. */
-const faulty = new Set(['starting', 'terminated', 'error', 'shutdown'])
+/** A shovel or link that is still `starting` after several seconds cannot connect. */
+const failedStates = new Set(['starting', 'terminated', 'error', 'shutdown'])
 
-const explain = (state: string, reason?: string) =>
+const describeState = (state: string, reason?: string) =>
   state === 'starting' ? 'has not connected for some seconds' : `does not run${reason ? ` (${reason})` : ''}`
 
-/** A static shovel stands in the configuration file of a node, and has no virtual host. */
-export const shovelDown: Rule<Cluster> = {
+/** Static shovels are defined in the configuration file of a node, and have no virtual host. */
+export const shovelDownRule: DiagnosticRule<ClusterView> = {
   name: 'shovel-down',
   level: 'down',
-  find: ({now}) =>
-    now.shovels
-      .filter(({state}) => faulty.has(state))
+  find: ({snapshot}) =>
+    snapshot.shovels
+      .filter(({state}) => failedStates.has(state))
       .map(({vhost, name, state, reason}) => ({
         objects: [{kind: 'shovel', ...(vhost !== undefined && {vhost}), name}],
-        message: explain(state, reason),
-        // Until a shovel has connected, its status does not tell where it tries to.
+        message: describeState(state, reason),
+        // The status of a shovel does not show its URIs until it has connected.
         command: vhost === undefined ? ['shovel_status'] : ['list_parameters', '-p', vhost, '--where', `name=${name}`],
       })),
 }
 
-export const linkDown: Rule<Cluster> = {
+export const federationLinkDownRule: DiagnosticRule<ClusterView> = {
   name: 'federation-link-down',
   level: 'down',
-  find: ({now}) =>
-    now.links
-      .filter(({status}) => faulty.has(status))
+  find: ({snapshot}) =>
+    snapshot.links
+      .filter(({status}) => failedStates.has(status))
       .map(({vhost, upstream, exchange, queue, error, status}) => ({
         objects: [{kind: 'federation link', vhost, name: String(exchange ?? queue ?? upstream)}],
-        message: `from upstream ${JSON.stringify(upstream)} ${explain(status, error)}`,
+        message: `from upstream ${JSON.stringify(upstream)} ${describeState(status, error)}`,
         command: ['federation_status', '--only-down'],
       })),
 }

@@ -1,24 +1,24 @@
 import type {Alarm} from '../../../client/api/health.js'
 import type {MonitoredNode} from '../../../client/api/monitor.js'
 import {size} from '../../../lib/numbers.js'
-import type {Cluster} from '../cluster.js'
-import type {Rule} from '../finding.js'
+import type {ClusterView} from '../cluster.js'
+import type {DiagnosticRule} from '../finding.js'
 import {isBlocked} from './clients.js'
 
-export const alarm: Rule<Cluster> = {
+export const alarmRule: DiagnosticRule<ClusterView> = {
   name: 'alarm',
   level: 'blocked',
   find: (cluster) =>
-    cluster.now.alarms.map(({node, resource}) => {
-      const usage = usageOf(
+    cluster.snapshot.alarms.map(({node, resource}) => {
+      const usage = formatResourceUsage(
         resource,
-        cluster.now.nodes.find(({name}) => name === node),
+        cluster.snapshot.nodes.find(({name}) => name === node),
       )
-      const waiting = cluster.now.connections.filter(isBlocked)
+      const blockedConnections = cluster.snapshot.connections.filter(isBlocked)
       return {
         objects: [{kind: 'node', name: node}],
         message: `has a ${resource} alarm${usage}, so publishers on all nodes wait`,
-        clients: cluster.applications(waiting.map(({name}) => name)),
+        clients: cluster.findApplications(blockedConnections.map(({name}) => name)),
         command:
           resource === 'memory'
             ? ['diagnostics', 'memory_breakdown', '-n', node]
@@ -27,30 +27,30 @@ export const alarm: Rule<Cluster> = {
     }),
 }
 
-/** The state of a node is some seconds older than its alarms. */
-function usageOf(resource: Alarm['resource'], node?: MonitoredNode): string {
-  const {mem_used: used, mem_limit: most, disk_free: free, disk_free_limit: least} = node ?? {}
-  if (resource === 'memory' && used !== undefined && most !== undefined)
-    return ` (${size(used)} used, ${size(most)} allowed)`
-  if (resource === 'disk' && free !== undefined && least !== undefined)
-    return ` (${size(free)} free, ${size(least)} needed)`
+/** Node statistics lag several seconds behind alarms. */
+function formatResourceUsage(resource: Alarm['resource'], node?: MonitoredNode): string {
+  const {mem_used: used, mem_limit: memoryLimit, disk_free: free, disk_free_limit: diskFreeLimit} = node ?? {}
+  if (resource === 'memory' && used !== undefined && memoryLimit !== undefined)
+    return ` (${size(used)} used, ${size(memoryLimit)} allowed)`
+  if (resource === 'disk' && free !== undefined && diskFreeLimit !== undefined)
+    return ` (${size(free)} free, ${size(diskFreeLimit)} needed)`
   return ''
 }
 
-export const nodeDown: Rule<Cluster> = {
+export const nodeDownRule: DiagnosticRule<ClusterView> = {
   name: 'node-down',
   level: 'down',
-  find: ({now}) =>
-    now.nodes
+  find: ({snapshot}) =>
+    snapshot.nodes
       .filter(({running}) => running === false)
       .map(({name}) => ({objects: [{kind: 'node', name}], message: 'does not run', command: ['cluster_status']})),
 }
 
-export const partition: Rule<Cluster> = {
+export const partitionRule: DiagnosticRule<ClusterView> = {
   name: 'partition',
   level: 'down',
-  find: ({now}) =>
-    now.nodes
+  find: ({snapshot}) =>
+    snapshot.nodes
       .filter(({partitions}) => partitions && partitions.length > 0)
       .map(({name, partitions}) => ({
         objects: [{kind: 'node', name}],
@@ -59,15 +59,15 @@ export const partition: Rule<Cluster> = {
       })),
 }
 
-/** The share of its file descriptors that a node may use before it soon accepts no connections. */
-const manyFiles = 0.9
+/** The fraction of file descriptors in use at which a node is about to stop accepting connections. */
+const fdUsageThreshold = 0.9
 
-export const fileDescriptors: Rule<Cluster> = {
+export const fileDescriptorsRule: DiagnosticRule<ClusterView> = {
   name: 'file-descriptors',
   level: 'full',
-  find: ({now}) =>
-    now.nodes
-      .filter(({fd_used: used = 0, fd_total: total = 0}) => total > 0 && used >= total * manyFiles)
+  find: ({snapshot}) =>
+    snapshot.nodes
+      .filter(({fd_used: used = 0, fd_total: total = 0}) => total > 0 && used >= total * fdUsageThreshold)
       .map(({name, fd_used: used, fd_total: total}) => ({
         objects: [{kind: 'node', name}],
         message: `uses ${used} of ${total} file descriptors, and soon accepts no more connections`,

@@ -1,74 +1,87 @@
-import {effectivePolicy, findObstacle, type Obstacle} from '../../../client/api/effective_policy.js'
+import {findPolicyBlocker, type PolicyBlocker, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
-import type {SeenQueue} from '../../../client/api/recent.js'
+import type {QueueSnapshot} from '../../../client/api/recent.js'
 import {groupBy} from '../../../lib/text.js'
-import type {Cluster} from '../cluster.js'
-import {type Finding, onQueue, type Rule} from '../finding.js'
+import type {ClusterView} from '../cluster.js'
+import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'
 
-/** Somebody expects what a policy says, if it matches a queue. But only one policy is in effect for each queue. */
-export const unusedPolicy: Rule<Cluster> = {
+/** Reports policies that match a queue but apply to none. Only one policy applies to each queue. */
+export const ineffectivePolicyRule: DiagnosticRule<ClusterView> = {
   name: 'policy-without-effect',
   level: 'unused',
   find(cluster) {
-    const {policies} = cluster.now
+    const {policies} = cluster.snapshot
     if (policies.length === 0) return []
-    const governed = listGoverned(cluster)
+    const queuesByPolicy = groupQueuesByPolicy(cluster)
     return policies
-      .filter((policy) => !governed.has(policy))
-      .flatMap((policy) => explain(policy, cluster, governed) ?? [])
+      .filter((policy) => !queuesByPolicy.has(policy))
+      .flatMap((policy) => explainIneffectivePolicy(policy, cluster, queuesByPolicy) ?? [])
   },
 }
 
-type Governed = Map<NamedPolicy | undefined, SeenQueue[]>
+type QueuesByPolicy = Map<NamedPolicy | undefined, QueueSnapshot[]>
 
-/** Lists the queues that each policy is in effect for. A policy for exchanges has none. */
-function listGoverned(cluster: Cluster): Governed {
-  const {queues, exchanges} = cluster.now
-  const governed: Governed = new Map()
+/**
+ * Maps each effective policy to the queues that it applies to. A policy that applies only to exchanges maps to an empty
+ * array.
+ */
+function groupQueuesByPolicy(cluster: ClusterView): QueuesByPolicy {
+  const {queues, exchanges} = cluster.snapshot
+  const queuesByPolicy: QueuesByPolicy = new Map()
   for (const {vhost, name} of exchanges)
-    governed.set(effectivePolicy({exchange: name}, cluster.policyRules(vhost)).policy, [])
-  const policyOf = ({vhost, name, type}: SeenQueue) =>
-    effectivePolicy({queue: name, type}, cluster.policyRules(vhost)).policy
-  for (const [policy, own] of groupBy(queues, policyOf)) governed.set(policy, own)
-  return governed
+    queuesByPolicy.set(resolveEffectivePolicy({exchange: name}, cluster.policyRules(vhost)).policy, [])
+  const policyOf = ({vhost, name, type}: QueueSnapshot) =>
+    resolveEffectivePolicy({queue: name, type}, cluster.policyRules(vhost)).policy
+  for (const [policy, policyQueues] of groupBy(queues, policyOf)) queuesByPolicy.set(policy, policyQueues)
+  return queuesByPolicy
 }
 
-type Found = Pick<Finding, 'objects' | 'message' | 'command'>
+type PolicyFinding = Pick<Finding, 'objects' | 'message' | 'command'>
 
-/** Finds out why a policy has no effect on the queues that it matches. Nothing if it matches none, or if that is meant. */
-function explain(policy: NamedPolicy, cluster: Cluster, governed: Governed): Found | undefined {
+/**
+ * Explains why a policy has no effect on the queues that it matches. Returns `undefined` if it matches none or is an
+ * intended fallback.
+ */
+function explainIneffectivePolicy(
+  policy: NamedPolicy,
+  cluster: ClusterView,
+  queuesByPolicy: QueuesByPolicy,
+): PolicyFinding | undefined {
   const {vhost, name} = policy
   const rules = cluster.policyRules(vhost)
-  const matched = new Map(
-    cluster.now.queues.flatMap((queue) => {
-      const obstacle = queue.vhost === vhost && findObstacle(policy, queue, rules)
-      return obstacle ? [[queue, obstacle] as const] : []
+  const blockersByQueue = new Map(
+    cluster.snapshot.queues.flatMap((queue) => {
+      const blocker = queue.vhost === vhost && findPolicyBlocker(policy, queue, rules)
+      return blocker ? [[queue, blocker] as const] : []
     }),
   )
-  for (const [queue, obstacle] of matched) {
-    if ('policy' in obstacle && isFallback(policy, obstacle.policy, matched, governed)) continue
+  for (const [queue, blocker] of blockersByQueue) {
+    if ('policy' in blocker && isFallback(policy, blocker.policy, blockersByQueue, queuesByPolicy)) continue
     return {
       objects: [{kind: 'policy', vhost, name}],
-      message: `has no effect on queue ${JSON.stringify(queue.name)} or any other, since ${obstacleText(obstacle, queue.type)}`,
-      command: onQueue('describe_queue', {vhost, name: queue.name}),
+      message: `has no effect on queue ${JSON.stringify(queue.name)} or any other, since ${formatPolicyBlocker(blocker, queue.type)}`,
+      command: queueCommandArgs('describe_queue', {vhost, name: queue.name}),
     }
   }
   return undefined
 }
 
-/** Says as a clause why a policy has no effect on a queue of this type. */
-export const obstacleText = (obstacle: Obstacle, type: string): string =>
-  'setting' in obstacle
-    ? `${type} queues do not support its ${obstacle.setting}`
-    : `policy ${JSON.stringify(obstacle.policy.name)} goes before it`
+/** Formats, as a clause, why a policy has no effect on a queue of this type. */
+export const formatPolicyBlocker = (blocker: PolicyBlocker, type: string): string =>
+  'setting' in blocker
+    ? `${type} queues do not support its ${blocker.setting}`
+    : `policy ${JSON.stringify(blocker.policy.name)} goes before it`
 
-/** Whether a policy is for queues that no other one is meant for: the other has a higher priority and matches fewer queues. */
+/**
+ * Returns whether a policy is a fallback for queues that no other policy matches: the winning policy has a higher
+ * priority and matches fewer queues.
+ */
 const isFallback = (
   policy: NamedPolicy,
-  other: NamedPolicy,
-  matched: ReadonlyMap<SeenQueue, unknown>,
-  governed: Governed,
+  winningPolicy: NamedPolicy,
+  blockersByQueue: ReadonlyMap<QueueSnapshot, unknown>,
+  queuesByPolicy: QueuesByPolicy,
 ): boolean =>
-  Number(other.priority) > Number(policy.priority) &&
-  other.pattern !== policy.pattern &&
-  (governed.get(other) ?? []).every((queue) => matched.has(queue))
+  Number(winningPolicy.priority) > Number(policy.priority) &&
+  winningPolicy.pattern !== policy.pattern &&
+  (queuesByPolicy.get(winningPolicy) ?? []).every((queue) => blockersByQueue.has(queue))

@@ -1,19 +1,19 @@
 import {isAvailable} from '../../../client/api/queue_counts.js'
-import type {SeenQueue} from '../../../client/api/recent.js'
+import type {QueueSnapshot} from '../../../client/api/recent.js'
 import {amount, rate} from '../../../lib/numbers.js'
-import type {Cluster} from '../cluster.js'
-import {type Finding, onQueue, type Rule} from '../finding.js'
+import type {ClusterView} from '../cluster.js'
+import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'
 
-const objects = ({vhost, name}: SeenQueue): Finding['objects'] => [{kind: 'queue', vhost, name}]
+const queueSubjects = ({vhost, name}: QueueSnapshot): Finding['objects'] => [{kind: 'queue', vhost, name}]
 
-export const queueDown: Rule<Cluster> = {
+export const queueDownRule: DiagnosticRule<ClusterView> = {
   name: 'queue-down',
   level: 'down',
   find: ({queues}) =>
     queues
       .filter(({state}) => !isAvailable({state}))
       .map((queue) => ({
-        objects: objects(queue),
+        objects: queueSubjects(queue),
         message:
           queue.state === 'minority'
             ? 'has lost most of its members, and waits for them'
@@ -22,92 +22,104 @@ export const queueDown: Rule<Cluster> = {
       })),
 }
 
-/** The number of messages at which a queue drops or refuses others, if it has reached that. */
-function findReachedLimit(cluster: Cluster, queue: SeenQueue): number | undefined {
-  const most = cluster.keeps(queue).limit('max-length')
-  return most > 0 && Number(queue.messages_ready) >= most ? most : undefined
+/** Returns the `max-length` of a queue if the queue has reached it, otherwise `undefined`. */
+function findReachedLimit(cluster: ClusterView, queue: QueueSnapshot): number | undefined {
+  const maxLength = cluster.retention(queue).limit('max-length')
+  return maxLength > 0 && Number(queue.messages_ready) >= maxLength ? maxLength : undefined
 }
 
-export const queueFull: Rule<Cluster> = {
+export const queueFullRule: DiagnosticRule<ClusterView> = {
   name: 'queue-full',
   level: 'full',
   find: (cluster) =>
     cluster.queues.flatMap((queue) => {
-      const most = findReachedLimit(cluster, queue)
-      if (most === undefined) return []
-      const keeps = cluster.keeps(queue)
-      const isKept = keeps.get('dead-letter-exchange') !== undefined
-      const fate = keeps.dropsOldest
-        ? `${isKept ? 'moves' : 'drops'} its oldest message for each new one`
+      const maxLength = findReachedLimit(cluster, queue)
+      if (maxLength === undefined) return []
+      const retention = cluster.retention(queue)
+      const hasDeadLetterExchange = retention.get('dead-letter-exchange') !== undefined
+      const overflowText = retention.dropsOldest
+        ? `${hasDeadLetterExchange ? 'moves' : 'drops'} its oldest message for each new one`
         : 'refuses new messages'
       return {
-        objects: objects(queue),
-        message: `has reached its limit of ${amount(most, 'message')}${queue.consumers ? '' : ' without a consumer'}, and ${fate}`,
-        clients: cluster.consumersOf([queue]),
-        command: describe(queue),
-      }
-    }),
-}
-
-/** How long a queue was in the last minute, from now on back. The newest sample may be too early, and is left out. */
-const samplesOf = ({messages_details: details}: Pick<SeenQueue, 'messages_details'>) => details?.samples?.slice(1) ?? []
-
-/** Messages a second by which a queue gets longer; nothing if the broker does not know. */
-export function growthOf(queue: Pick<SeenQueue, 'messages_details'>): number | undefined {
-  const [last, ...older] = samplesOf(queue)
-  const first = older.at(-1)
-  return last && first && ((last.sample - first.sample) * 1000) / (last.timestamp - first.timestamp)
-}
-
-/** Consumers that need longer than this for what is in their queue are too slow, in seconds. */
-const longWork = 300
-
-/** A queue may grow for a while. It is too much if it has grown all the time, and is far more than its consumers soon take. */
-export const growing: Rule<Cluster> = {
-  name: 'growing-queue',
-  level: 'grows',
-  find: (cluster) =>
-    cluster.queues.flatMap((queue) => {
-      const samples = samplesOf(queue)
-      const [last] = samples
-      const growth = growthOf(queue)
-      const growsAlways = samples.every(({sample}, at) => at === 0 || sample < Number(samples[at - 1]?.sample))
-      if (!last || growth === undefined || !growsAlways) return []
-      const arriving = Number(queue.message_stats?.publish_details?.avg_rate ?? 0)
-      const taken = arriving - growth
-      if (taken <= 0 || last.sample / taken < longWork) return []
-      return {
-        objects: objects(queue),
-        message: `has ${amount(last.sample, 'message')} and grows: ${rate(arriving)} a second arrive, and its consumers take ${rate(taken)}`,
-        clients: cluster.consumersOf([queue]),
-        command: describe(queue),
+        objects: queueSubjects(queue),
+        message: `has reached its limit of ${amount(maxLength, 'message')}${queue.consumers ? '' : ' without a consumer'}, and ${overflowText}`,
+        clients: cluster.findConsumingApplications([queue]),
+        command: describeQueueArgs(queue),
       }
     }),
 }
 
 /**
- * Streams keep their messages, whoever reads them. Other queues hold them for a while on purpose: until a retry, or until a
- * device is back. An exclusive queue belongs to a client that is there.
+ * Returns the queue length samples of the last minute, newest first. The most recent sample may be premature, and is
+ * omitted.
  */
-const needsConsumer = (cluster: Cluster, queue: SeenQueue) =>
+const lengthSamples = ({messages_details: details}: Pick<QueueSnapshot, 'messages_details'>) =>
+  details?.samples?.slice(1) ?? []
+
+/**
+ * Returns the growth of a queue in messages per second, negative if it is shrinking, or `undefined` if there are too
+ * few samples.
+ */
+export function computeGrowthRate(queue: Pick<QueueSnapshot, 'messages_details'>): number | undefined {
+  const [newest, ...older] = lengthSamples(queue)
+  const oldest = older.at(-1)
+  return newest && oldest && ((newest.sample - oldest.sample) * 1000) / (newest.timestamp - oldest.timestamp)
+}
+
+/** Consumers that need longer than this to clear the backlog are too slow. */
+const maxBacklogSeconds = 300
+
+/**
+ * Temporary growth is normal. Reports a queue only if it grew in every sample and its backlog exceeds
+ * `maxBacklogSeconds`.
+ */
+export const growingQueueRule: DiagnosticRule<ClusterView> = {
+  name: 'growing-queue',
+  level: 'grows',
+  find: (cluster) =>
+    cluster.queues.flatMap((queue) => {
+      const samples = lengthSamples(queue)
+      const [newest] = samples
+      const growth = computeGrowthRate(queue)
+      const isGrowingSteadily = samples.every(
+        ({sample}, index) => index === 0 || sample < Number(samples[index - 1]?.sample),
+      )
+      if (!newest || growth === undefined || !isGrowingSteadily) return []
+      const publishRate = Number(queue.message_stats?.publish_details?.avg_rate ?? 0)
+      const consumeRate = publishRate - growth
+      if (consumeRate <= 0 || newest.sample / consumeRate < maxBacklogSeconds) return []
+      return {
+        objects: queueSubjects(queue),
+        message: `has ${amount(newest.sample, 'message')} and grows: ${rate(publishRate)} a second arrive, and its consumers take ${rate(consumeRate)}`,
+        clients: cluster.findConsumingApplications([queue]),
+        command: describeQueueArgs(queue),
+      }
+    }),
+}
+
+/**
+ * Streams keep their messages regardless of consumers. Delay queues and MQTT subscription queues hold messages on
+ * purpose, until a retry or until a device reconnects. An exclusive queue belongs to a connected client.
+ */
+const needsConsumer = (cluster: ClusterView, queue: QueueSnapshot) =>
   queue.type !== 'stream' &&
   !queue.exclusive &&
   !queue.name.startsWith('mqtt-subscription-') &&
-  !cluster.keeps(queue).isDelay &&
+  !cluster.retention(queue).isDelayQueue &&
   findReachedLimit(cluster, queue) === undefined
 
-export const noConsumer: Rule<Cluster> = {
+export const noConsumerRule: DiagnosticRule<ClusterView> = {
   name: 'no-consumer',
   level: 'idle',
   find: (cluster) =>
     cluster.queues
       .filter((queue) => queue.messages && queue.consumers === 0 && needsConsumer(cluster, queue))
-      .sort((one, other) => Number(other.messages) - Number(one.messages))
+      .sort((a, b) => Number(b.messages) - Number(a.messages))
       .map((queue) => ({
-        objects: objects(queue),
+        objects: queueSubjects(queue),
         message: `has ${amount(Number(queue.messages), 'message')} and no consumer`,
-        command: describe(queue),
+        command: describeQueueArgs(queue),
       })),
 }
 
-const describe = (queue: SeenQueue) => onQueue('describe_queue', queue)
+const describeQueueArgs = (queue: QueueSnapshot) => queueCommandArgs('describe_queue', queue)

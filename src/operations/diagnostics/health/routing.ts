@@ -1,106 +1,115 @@
-import type {SeenChannel, SeenQueue} from '../../../client/api/recent.js'
+import type {ChannelSnapshot, QueueSnapshot} from '../../../client/api/recent.js'
 import {count, rate} from '../../../lib/numbers.js'
 import {groupBy, groupsOf} from '../../../lib/text.js'
-import type {Cluster} from '../cluster.js'
-import {inVhost, onQueue, type Rule, type Subject} from '../finding.js'
+import type {ClusterView} from '../cluster.js'
+import {type DiagnosticRule, type FindingSubject, queueCommandArgs, vhostSubject} from '../finding.js'
 
-const dropped = ({message_stats: stats}: SeenChannel) => Number(stats?.drop_unroutable_details?.avg_rate ?? 0)
+const dropRate = ({message_stats: stats}: ChannelSnapshot) => Number(stats?.drop_unroutable_details?.avg_rate ?? 0)
 
-/** Rates that were measured one after the other differ a little. */
-const nearlyAll = 0.8
+/** Less than 1, because rates that are sampled at different times differ slightly. */
+const minDropRatio = 0.8
 
 /**
- * Clients publish events that nobody has asked for, and answers to clients that have gone. So only those count whose messages
- * are all lost. In MQTT it is normal that a topic has no subscriber.
+ * Reports only channels whose messages are all unroutable, because clients routinely publish events without subscribers
+ * and replies to clients that have disconnected. MQTT is excluded, since topics without subscribers are normal there.
  *
- * The broker tells whose messages reach no queue, but not which exchange gets them.
+ * The broker reports which channels publish unroutable messages, but not to which exchange.
  */
-export const unroutable: Rule<Cluster> = {
+export const unroutableRule: DiagnosticRule<ClusterView> = {
   name: 'unroutable',
   level: 'lost',
   find(cluster) {
-    const {channels, exchanges} = cluster.now
-    const losing = channels.filter(
+    const {channels, exchanges} = cluster.snapshot
+    const droppingChannels = channels.filter(
       (channel) =>
-        dropped(channel) > 0 &&
-        dropped(channel) >= nearlyAll * Number(channel.message_stats?.publish_details?.avg_rate ?? 0) &&
+        dropRate(channel) > 0 &&
+        dropRate(channel) >= minDropRatio * Number(channel.message_stats?.publish_details?.avg_rate ?? 0) &&
         !cluster.findConnection(channel.connection_details?.name)?.protocol?.startsWith('MQTT'),
     )
-    return [...groupBy(losing, ({vhost}) => vhost)].map(([vhost, own]) => {
-      const lost = own.reduce((sum, channel) => sum + dropped(channel), 0)
-      // The counts of different exchanges are not of the same moment, so one that loses nothing can seem to for a second.
-      const dead = exchanges.filter(
-        ({message_stats: {publish_in_details: into, publish_out_details: out} = {}, ...at}) =>
-          at.vhost === vhost &&
-          Number(into?.avg_rate ?? 0) > 0 &&
-          Number(into?.avg_rate) <= 2 * lost &&
-          Number(out?.avg_rate ?? 0) === 0,
+    return [...groupBy(droppingChannels, ({vhost}) => vhost)].map(([vhost, vhostChannels]) => {
+      const totalDropRate = vhostChannels.reduce((sum, channel) => sum + dropRate(channel), 0)
+      // Exchange statistics are not sampled simultaneously, so an exchange that drops nothing can briefly appear to.
+      const suspectExchanges = exchanges.filter(
+        ({message_stats: {publish_in_details: publishIn, publish_out_details: publishOut} = {}, ...exchange}) =>
+          exchange.vhost === vhost &&
+          Number(publishIn?.avg_rate ?? 0) > 0 &&
+          Number(publishIn?.avg_rate) <= 2 * totalDropRate &&
+          Number(publishOut?.avg_rate ?? 0) === 0,
       )
       return {
-        objects: dead.length > 0 ? dead.map(({name}): Subject => ({kind: 'exchange', vhost, name})) : [inVhost(vhost)],
-        message: `${dead.length > 1 ? 'get' : 'gets'} ${rate(lost)} messages a second that reach no queue`,
-        clients: cluster.applications(own.map(({connection_details: connection}) => connection?.name)),
-        // It prints their routing keys, which a new binding needs.
+        objects:
+          suspectExchanges.length > 0
+            ? suspectExchanges.map(({name}): FindingSubject => ({kind: 'exchange', vhost, name}))
+            : [vhostSubject(vhost)],
+        message: `${suspectExchanges.length > 1 ? 'get' : 'gets'} ${rate(totalDropRate)} messages a second that reach no queue`,
+        clients: cluster.findApplications(vhostChannels.map(({connection_details: connection}) => connection?.name)),
+        // `trace_tail` prints the routing keys, which are needed to add a binding.
         command:
-          dead[0] && dead.length === 1
-            ? ['trace_tail', '-p', vhost, '--exchange', dead[0].name]
+          suspectExchanges[0] && suspectExchanges.length === 1
+            ? ['trace_tail', '-p', vhost, '--exchange', suspectExchanges[0].name]
             : ['list_bindings', '-p', vhost],
       }
     })
   },
 }
 
-/** One policy can send the dead letters of many queues to the same place, so this names the place and not the queues. */
-export const deadLetters: Rule<Cluster> = {
+/**
+ * One policy can set the same dead-letter target for many queues, so findings are grouped by target instead of by
+ * queue.
+ */
+export const deadLettersRule: DiagnosticRule<ClusterView> = {
   name: 'dead-letters',
   level: 'lost',
   find(cluster) {
-    const found = cluster.queues.flatMap((queue) => {
-      const end = findDeadEnd(cluster, queue)
-      return end ? [{end, name: queue.name}] : []
+    const deadEnds = cluster.queues.flatMap((queue) => {
+      const deadEnd = findDeadEnd(cluster, queue)
+      return deadEnd ? [{end: deadEnd, name: queue.name}] : []
     })
-    return groupsOf(found, ({end}) => JSON.stringify(end)).map((alike) => {
-      const [{end}] = alike
-      const [first = '', ...more] = alike.map(({name}) => name).sort()
-      const others = more.length > 0 ? ` and ${count(more.length)} more` : ''
+    return groupsOf(deadEnds, ({end: deadEnd}) => JSON.stringify(deadEnd)).map((group) => {
+      const [{end: deadEnd}] = group
+      const [firstName = '', ...otherNames] = group.map(({name}) => name).sort()
+      const othersSuffix = otherNames.length > 0 ? ` and ${count(otherNames.length)} more` : ''
       return {
-        objects: [end.object],
-        message: `${end.problem}, so the dead letters of queue ${JSON.stringify(first)}${others} are lost`,
-        command: onQueue('describe_queue', {vhost: String(end.object.vhost), name: first}),
+        objects: [deadEnd.object],
+        message: `${deadEnd.problem}, so the dead letters of queue ${JSON.stringify(firstName)}${othersSuffix} are lost`,
+        command: queueCommandArgs('describe_queue', {vhost: String(deadEnd.object.vhost), name: firstName}),
       }
     })
   },
 }
 
-interface End {
-  object: Subject
+interface DeadEnd {
+  object: FindingSubject
   problem: string
 }
 
-/** Finds out why dead letters of a queue go nowhere. */
-function findDeadEnd(cluster: Cluster, queue: SeenQueue): End | undefined {
+/**
+ * Explains why the dead letters of a queue are unroutable. Returns `undefined` if it has no dead-letter exchange or
+ * they may be routed.
+ */
+function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | undefined {
   const {vhost} = queue
-  const keeps = cluster.keeps(queue)
-  const exchange = keeps.get('dead-letter-exchange')
+  const retention = cluster.retention(queue)
+  const exchange = retention.get('dead-letter-exchange')
   if (exchange === undefined) return undefined
   const name = String(exchange)
   if (name === '') {
-    const target = String(keeps.get('dead-letter-routing-key') ?? queue.name)
+    const target = String(retention.get('dead-letter-routing-key') ?? queue.name)
     return cluster.findQueue({vhost, name: target})
       ? undefined
       : {object: {kind: 'queue', vhost, name: target}, problem: 'does not exist'}
   }
   const object = {kind: 'exchange', vhost, name} as const
-  const found = cluster.findExchange({vhost, name})
-  if (!found) return {object, problem: 'does not exist'}
-  // A policy can name an alternate exchange, or an upstream that has bindings.
-  if (found.arguments['alternate-exchange'] !== undefined || found.policy) return undefined
-  const key = keeps.get('dead-letter-routing-key')
+  const deadLetterExchange = cluster.findExchange({vhost, name})
+  if (!deadLetterExchange) return {object, problem: 'does not exist'}
+  // A policy can set an alternate exchange, or a federation upstream that has bindings.
+  if (deadLetterExchange.arguments['alternate-exchange'] !== undefined || deadLetterExchange.policy) return undefined
+  const key = retention.get('dead-letter-routing-key')
   const routing = cluster.routing(vhost)
-  if (routing.queuesBehind(name, key === undefined ? key : String(key)).size > 0) return undefined
-  const leadsSomewhere = routing.queuesBehind(name).size > 0
+  if (routing.findReachableQueues(name, key === undefined ? key : String(key)).size > 0) return undefined
+  const reachesAnyQueue = routing.findReachableQueues(name).size > 0
   return {
     object,
-    problem: leadsSomewhere ? `sends routing key ${JSON.stringify(key)} to no queue` : 'leads to no queue',
+    problem: reachesAnyQueue ? `sends routing key ${JSON.stringify(key)} to no queue` : 'leads to no queue',
   }
 }

@@ -3,21 +3,21 @@ import type {Connection} from '../../../client/api/connections.js'
 import {keyOf} from '../../../client/api/snapshot.js'
 import {agree, groupsOf} from '../../../lib/text.js'
 import type {UpgradeRule} from './facts.js'
-import {describeQueues, listMirrored} from './queues.js'
+import {listMirroredQueues, toQueueFindings} from './queues.js'
 
-const namesOf = (connections: readonly Connection[]) => connections.map(({name}) => name)
+const connectionNames = (connections: readonly Connection[]) => connections.map(({name}) => name)
 
-const leastFrame = 8192
+const minFrameMaxBytes = 8192
 
-export const smallFrames: UpgradeRule = {
+export const smallFramesRule: UpgradeRule = {
   name: 'small-frames',
   level: 'breaks',
   since: '4.1',
   source: 'release notes of 4.1.0, seen on 4.3.6',
   find({cluster}) {
-    const connections = cluster.now.connections.filter(
-      ({type, protocol, frame_max: size = 0}) =>
-        type === 'network' && protocol?.startsWith('AMQP 0') && size > 0 && size < leastFrame,
+    const connections = cluster.snapshot.connections.filter(
+      ({type, protocol, frame_max: frameMax = 0}) =>
+        type === 'network' && protocol?.startsWith('AMQP 0') && frameMax > 0 && frameMax < minFrameMaxBytes,
     )
     if (connections.length === 0) return []
     return [
@@ -25,72 +25,75 @@ export const smallFrames: UpgradeRule = {
         objects: [],
         message:
           'applications ask for frames below 8192 bytes, and 4.1 closes their connections: upgrade amqplib for Node.js to 0.10.7, and set no small frame_max',
-        clients: cluster.applications(namesOf(connections)),
+        clients: cluster.findApplications(connectionNames(connections)),
       },
     ]
   },
 }
 
-export const globalPrefetchOnMirrors: UpgradeRule = {
+export const globalPrefetchOnMirrorsRule: UpgradeRule = {
   name: 'global-prefetch-on-mirrored-queues',
   level: 'breaks',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/quorum-queues#global-qos, seen on 3.10.8 and 4.0.5',
   find({cluster, from}) {
-    const {connections: all, channels} = cluster.now
-    const names = new Set<string | undefined>(listWithGlobalPrefetch(from, all, channels))
-    const consumers = groupsOf(
-      cluster.now.consumers.filter(({channel_details: channel}) => names.has(channel.connection_name)),
+    const {connections: allConnections, channels} = cluster.snapshot
+    const names = new Set<string | undefined>(listWithGlobalPrefetch(from, allConnections, channels))
+    const consumerGroups = groupsOf(
+      cluster.snapshot.consumers.filter(({channel_details: channel}) => names.has(channel.connection_name)),
       ({queue}) => keyOf(queue),
     )
-    const connections = new Map(
-      consumers.map((own) => [keyOf(own[0].queue), own.map(({channel_details: channel}) => channel.connection_name)]),
+    const connectionsByQueue = new Map(
+      consumerGroups.map((queueConsumers) => [
+        keyOf(queueConsumers[0].queue),
+        queueConsumers.map(({channel_details: channel}) => channel.connection_name),
+      ]),
     )
-    return describeQueues(
+    return toQueueFindings(
       cluster,
-      listMirrored(cluster).filter((queue) => connections.has(keyOf(queue))),
+      listMirroredQueues(cluster).filter((queue) => connectionsByQueue.has(keyOf(queue))),
       (queues) => ({
         message: `${agree(queues, 'has', 'have')} consumers with one prefetch limit for a whole channel (global), which quorum queues refuse before 4.3: limit each consumer instead, as Celery does from 5.5 on`,
-        clients: cluster.applications(queues.flatMap((queue) => connections.get(keyOf(queue)) ?? [])),
+        clients: cluster.findApplications(queues.flatMap((queue) => connectionsByQueue.get(keyOf(queue)) ?? [])),
       }),
     )
   },
 }
 
-export const globalPrefetch: UpgradeRule = {
+export const globalPrefetchRule: UpgradeRule = {
   name: 'global-prefetch',
   level: 'changes',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, seen on 4.3.6',
-  find({cluster, from, permitted}) {
-    const {connections, channels} = cluster.now
-    const names = permitted?.has('global_qos') ? [] : listWithGlobalPrefetch(from, connections, channels)
+  find({cluster, from, permittedFeatures}) {
+    const {connections, channels} = cluster.snapshot
+    const names = permittedFeatures?.has('global_qos') ? [] : listWithGlobalPrefetch(from, connections, channels)
     if (names.length === 0) return []
     return [
       {
         objects: [],
         message:
           'applications set one prefetch limit for a whole channel (global): 4.3 applies it to each consumer, so they may get more messages at a time',
-        clients: cluster.applications(names),
+        clients: cluster.findApplications(names),
       },
     ]
   },
 }
 
-export const oldAddresses: UpgradeRule = {
+export const amqpAddressV1Rule: UpgradeRule = {
   name: 'amqp-1.0-addresses',
   level: 'unknown',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/amqp#address-v1, release notes of 4.3.0',
-  find({cluster, permitted}) {
-    const connections = cluster.now.connections.filter(({protocol}) => /^AMQP 1[.-]0$/.test(protocol ?? ''))
-    if (connections.length === 0 || permitted?.has('amqp_address_v1')) return []
+  find({cluster, permittedFeatures}) {
+    const connections = cluster.snapshot.connections.filter(({protocol}) => /^AMQP 1[.-]0$/.test(protocol ?? ''))
+    if (connections.length === 0 || permittedFeatures?.has('amqp_address_v1')) return []
     return [
       {
         objects: [],
         message:
           'whether applications with AMQP 1.0 use old addresses, such as /queue/orders: 4.3 accepts only new ones, such as /queues/orders, which came with 4.0',
-        clients: cluster.applications(namesOf(connections)),
+        clients: cluster.findApplications(connectionNames(connections)),
       },
     ]
   },

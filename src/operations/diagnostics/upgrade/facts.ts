@@ -1,42 +1,42 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {isAtLeast} from '../../../client/api/versions.js'
-import type {Cluster} from '../cluster.js'
-import type {Rule} from '../finding.js'
+import type {ClusterView} from '../cluster.js'
+import type {DiagnosticRule} from '../finding.js'
 
-/** A cluster on its way to another release. What nobody tells is undefined. */
-export interface Upgrade {
-  cluster: Cluster
-  /** Such as `4.0.5`. */
+/** The input of the upgrade rules. Optional fields are `undefined` if the information is not available. */
+export interface UpgradeContext {
+  cluster: ClusterView
+  /** The current version, such as `4.0.5`. */
   from: string
-  /** Such as `4.3`. */
+  /** The target version, such as `4.3`. */
   to: string
-  /** The releases to install, one after the other. Undefined if there is no way. */
+  /** The versions to install, in order; `undefined` if there is no upgrade path. */
   path: readonly string[] | undefined
-  /** The Erlang of the node that answers. */
-  erlang?: string | undefined
-  flags?: readonly FeatureFlag[] | undefined
-  /** The names of the deprecated features that are in use, also where the user sees nothing else. */
-  deprecated?: readonly string[] | undefined
-  /** Deprecated features that rabbitmq.conf permits. */
-  permitted?: ReadonlySet<string> | undefined
-  /** The largest message that the broker accepts, in bytes. */
-  largestMessage?: number | undefined
-  /** Mirrored queues with mirrors that lack messages. */
-  unsynchronised?: readonly Queue[] | undefined
-  /** What was not looked at, in sentences. */
-  gaps: readonly string[]
+  /** The Erlang version of the serving node. */
+  erlangVersion?: string | undefined
+  featureFlags?: readonly FeatureFlag[] | undefined
+  /** The names of the deprecated features in use, including uses that the user cannot otherwise see. */
+  usedDeprecatedFeatures?: readonly string[] | undefined
+  /** The deprecated features that `rabbitmq.conf` permits. */
+  permittedFeatures?: ReadonlySet<string> | undefined
+  /** The broker's `max_message_size`. */
+  maxMessageBytes?: number | undefined
+  /** Mirrored queues that have unsynchronised mirrors. */
+  unsynchronisedQueues?: readonly Queue[] | undefined
+  /** Sentences that describe what could not be checked. */
+  skippedChecks: readonly string[]
 }
 
-/** What an upgrade does to a cluster. */
-export interface UpgradeRule extends Rule<Upgrade> {
+/** Detects one effect of an upgrade on a cluster. */
+export interface UpgradeRule extends DiagnosticRule<UpgradeContext> {
   level: 'stops' | 'breaks' | 'changes' | 'unknown'
-  /** The release that changes it. Missing for what every upgrade needs. */
+  /** The version that introduces the change; `undefined` if the rule applies to every upgrade. */
   since?: string
-  /** Where it is documented, or which releases have shown it. */
+  /** Where the change is documented, or the versions on which it was observed. */
   source: string
 }
 
-/** Whether a cluster gets past a release on its way. */
-export const passes = ({from, to}: Pick<Upgrade, 'from' | 'to'>, release: string): boolean =>
-  !isAtLeast(from, release) && isAtLeast(to, release)
+/** Returns whether an upgrade starts below a version and ends at or above it. */
+export const crossesVersion = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, version: string): boolean =>
+  !isAtLeast(from, version) && isAtLeast(to, version)

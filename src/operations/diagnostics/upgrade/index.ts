@@ -1,69 +1,72 @@
-import {type Finding, findAll} from '../finding.js'
-import {globalPrefetch, globalPrefetchOnMirrors, oldAddresses, smallFrames} from './clients.js'
-import {passes, type Upgrade, type UpgradeRule} from './facts.js'
-import {ignoredMirroringPolicies, mirroringPolicies} from './mirroring.js'
+import {type Finding, runRules} from '../finding.js'
+import {amqpAddressV1Rule, globalPrefetchOnMirrorsRule, globalPrefetchRule, smallFramesRule} from './clients.js'
+import {crossesVersion, type UpgradeContext, type UpgradeRule} from './facts.js'
+import {ignoredMirroringPoliciesRule, mirroringPoliciesRule} from './mirroring.js'
 import {
-  delayedMessages,
-  earlyKhepri,
-  erlangLater,
-  erlangNow,
-  featureFlags,
-  khepri,
-  majority,
-  noWay,
-  otherPlugins,
-  ramNodes,
+  delayedMessagesRule,
+  earlyKhepriRule,
+  erlangFirstStepRule,
+  erlangLaterStepsRule,
+  featureFlagsRule,
+  khepriRule,
+  majorityRule,
+  noUpgradePathRule,
+  ramNodesRule,
+  thirdPartyPluginsRule,
 } from './nodes.js'
-import {endingPolicies, locatorPolicies} from './policies.js'
+import {inapplicablePoliciesRule, locatorPoliciesRule} from './policies.js'
 import {
-  celeryQueues,
-  deliveryLimit,
-  mirroredQueues,
-  outdatedArguments,
-  refusedArguments,
-  transientQueues,
-  unsynchronisedMirrors,
+  celeryQueuesRule,
+  deliveryLimitRule,
+  mirroredQueuesRule,
+  outdatedArgumentsRule,
+  rejectedArgumentsRule,
+  transientQueuesRule,
+  unsynchronisedMirrorsRule,
 } from './queues.js'
-import {countedDeaths, gaps, messageSize, settings} from './unknown.js'
+import {messageSizeRule, removedSettingsRule, skippedChecksRule, xDeathRule} from './unknown.js'
 
-/** What an upgrade can do to a cluster, the worst first. A new release of RabbitMQ is a new rule. */
+/** The upgrade rules, most severe first. Add rules here for each new RabbitMQ version. */
 export const upgradeRules: readonly UpgradeRule[] = [
-  noWay,
-  earlyKhepri,
-  featureFlags,
-  erlangNow,
-  transientQueues,
-  celeryQueues,
-  mirroringPolicies,
-  mirroredQueues,
-  globalPrefetchOnMirrors,
-  unsynchronisedMirrors,
-  smallFrames,
-  delayedMessages,
-  refusedArguments,
-  ignoredMirroringPolicies,
-  endingPolicies,
-  deliveryLimit,
-  globalPrefetch,
-  outdatedArguments,
-  locatorPolicies,
-  ramNodes,
-  majority,
-  khepri,
-  erlangLater,
-  messageSize,
-  countedDeaths,
-  oldAddresses,
-  settings,
-  otherPlugins,
-  gaps,
+  noUpgradePathRule,
+  earlyKhepriRule,
+  featureFlagsRule,
+  erlangFirstStepRule,
+  transientQueuesRule,
+  celeryQueuesRule,
+  mirroringPoliciesRule,
+  mirroredQueuesRule,
+  globalPrefetchOnMirrorsRule,
+  unsynchronisedMirrorsRule,
+  smallFramesRule,
+  delayedMessagesRule,
+  rejectedArgumentsRule,
+  ignoredMirroringPoliciesRule,
+  inapplicablePoliciesRule,
+  deliveryLimitRule,
+  globalPrefetchRule,
+  outdatedArgumentsRule,
+  locatorPoliciesRule,
+  ramNodesRule,
+  majorityRule,
+  khepriRule,
+  erlangLaterStepsRule,
+  messageSizeRule,
+  xDeathRule,
+  amqpAddressV1Rule,
+  removedSettingsRule,
+  thirdPartyPluginsRule,
+  skippedChecksRule,
 ]
 
-/** Finds out what an upgrade stops, breaks or changes. Nothing if the cluster has the release already. */
-export const examineUpgrade = (upgrade: Upgrade): Finding[] =>
+/**
+ * Finds what blocks an upgrade, and what it breaks or changes. Returns an empty array if the cluster already runs the
+ * target version.
+ */
+export const runUpgradeRules = (upgrade: UpgradeContext): Finding[] =>
   upgrade.path?.length === 0
     ? []
-    : findAll(
-        upgradeRules.filter(({since}) => since === undefined || passes(upgrade, since)),
+    : runRules(
+        upgradeRules.filter(({since}) => since === undefined || crossesVersion(upgrade, since)),
         upgrade,
       )

@@ -1,50 +1,57 @@
-import {effectivePolicy} from '../../../client/api/effective_policy.js'
+import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import {type NamedPolicy, withoutMirroring} from '../../../client/api/policies.js'
-import {limits} from '../../../client/api/retention.js'
+import {retentionLimits} from '../../../client/api/retention.js'
 import {agree, groupsOf, listed} from '../../../lib/text.js'
-import {Cluster} from '../cluster.js'
+import {ClusterView} from '../cluster.js'
 import type {Finding} from '../finding.js'
-import {subjectText} from '../text.js'
-import type {Upgrade, UpgradeRule} from './facts.js'
-import {listMirrored} from './queues.js'
+import {formatSubjects} from '../text.js'
+import type {UpgradeContext, UpgradeRule} from './facts.js'
+import {listMirroredQueues} from './queues.js'
 
 const removeCommand = 'remove_classic_queue_mirroring_from_policies'
 
 const bootFailure = 'a node of 4.0 or later does not start in this cluster'
 
-/** The old nodes object to the new one, also for an operator policy and for a policy that matches no queue. */
-export const mirroringPolicies: UpgradeRule = {
+/** The old nodes reject the upgraded one, even for an operator policy or a policy that matches no queue. */
+export const mirroringPoliciesRule: UpgradeRule = {
   name: 'mirroring-policies',
   level: 'stops',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, seen from 3.13.7 to 4.2.5',
-  find: (upgrade) => (isSingleNode(upgrade) ? [] : describeMirroring(upgrade, bootFailure)),
+  find: (upgrade) => (isSingleNode(upgrade) ? [] : toMirroringFindings(upgrade, bootFailure)),
 }
 
-/** A single node starts, because no old node is left to object. */
-export const ignoredMirroringPolicies: UpgradeRule = {
+/** A single node does start, because no old node remains to reject it. */
+export const ignoredMirroringPoliciesRule: UpgradeRule = {
   name: 'ignored-mirroring-policies',
   level: 'changes',
   since: '4.0',
   source: 'release notes of 4.0.1, seen on 4.0.5',
   find: (upgrade) =>
-    isSingleNode(upgrade) ? describeMirroring(upgrade, '4.0 ignores it, and imports no definitions that have it') : [],
+    isSingleNode(upgrade)
+      ? toMirroringFindings(upgrade, '4.0 ignores it, and imports no definitions that have it')
+      : [],
 }
 
-/** A definitions file, or a user who may not see the nodes, has none: that counts as a cluster. */
-const isSingleNode = ({cluster}: Upgrade) => cluster.now.nodes.length === 1
+/**
+ * A snapshot has no nodes if it comes from a definitions file or the user cannot see them. That counts as a cluster.
+ */
+const isSingleNode = ({cluster}: UpgradeContext) => cluster.snapshot.nodes.length === 1
 
-function describeMirroring({cluster, deprecated}: Upgrade, consequence: string): ReturnType<UpgradeRule['find']> {
+function toMirroringFindings(
+  {cluster, usedDeprecatedFeatures}: UpgradeContext,
+  consequence: string,
+): ReturnType<UpgradeRule['find']> {
   const groups = [
-    ...groupMirroring('policy', cluster.now.policies),
-    ...groupMirroring('operator policy', cluster.now.operatorPolicies),
+    ...groupMirroringPolicies('policy', cluster.snapshot.policies),
+    ...groupMirroringPolicies('operator policy', cluster.snapshot.operatorPolicies),
   ]
   if (groups.length === 0) {
-    if (!deprecated?.includes('classic_queue_mirroring')) return []
+    if (!usedDeprecatedFeatures?.includes('classic_queue_mirroring')) return []
     const message = `a policy that this user may not see has ha-mode, so ${consequence}: check again with the administrator tag`
     return [{objects: [], message}]
   }
-  const advice = adviseRemoval(cluster)
+  const advice = buildRemovalAdvice(cluster)
   return groups.map((objects) => ({
     ...advice,
     objects,
@@ -52,23 +59,23 @@ function describeMirroring({cluster, deprecated}: Upgrade, consequence: string):
   }))
 }
 
-function groupMirroring(kind: 'policy' | 'operator policy', policies: readonly NamedPolicy[]) {
-  const mirroring = policies.filter(({definition}) => 'ha-mode' in definition)
-  return groupsOf(mirroring, ({vhost}) => vhost).map((group) => group.map(({vhost, name}) => ({kind, vhost, name})))
+function groupMirroringPolicies(kind: 'policy' | 'operator policy', policies: readonly NamedPolicy[]) {
+  const withHaMode = policies.filter(({definition}) => 'ha-mode' in definition)
+  return groupsOf(withHaMode, ({vhost}) => vhost).map((group) => group.map(({vhost, name}) => ({kind, vhost, name})))
 }
 
-/** The command changes all virtual hosts, so one queue that would lose messages is a reason not to suggest it. */
-function adviseRemoval(cluster: Cluster): Pick<Finding, 'message' | 'command'> {
-  const limited = findNewLimit(cluster)
-  if (limited) {
-    const {vhost, name, settings} = limited
-    const queue = subjectText([{kind: 'queue', vhost, name}])
+/** The removal command affects all virtual hosts, so it is not suggested if any queue could lose messages. */
+function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'command'> {
+  const affectedQueue = findNewLimit(cluster)
+  if (affectedQueue) {
+    const {vhost, name, settings} = affectedQueue
+    const queue = formatSubjects([{kind: 'queue', vhost, name}])
     return {
       message: `without the ha-* keys, ${queue} would get a new ${listed(settings)} and may lose messages, so adjust the policies before you run ${removeCommand}`,
       command: ['list_policies', '-p', vhost],
     }
   }
-  const hasMirrors = listMirrored(cluster).length > 0
+  const hasMirrors = listMirroredQueues(cluster).length > 0
   return {
     message: hasMirrors
       ? 'convert the mirrored queues first, then remove the ha-* keys, which ends all mirroring at once'
@@ -78,20 +85,21 @@ function adviseRemoval(cluster: Cluster): Pick<Finding, 'message' | 'command'> {
 }
 
 /**
- * Finds a queue that gets a new limit when mirroring is removed. A policy that only mirrors is deleted, so the next one
- * applies. Any other policy begins to apply to quorum queues and streams, which ignored it because of `ha-mode`.
+ * Finds a queue that would get a new limit if mirroring were removed. A policy with only `ha-*` keys is deleted, so the
+ * next matching policy applies. Any other policy starts to apply to quorum queues and streams, which ignored it because
+ * of `ha-mode`.
  */
-function findNewLimit(cluster: Cluster): {vhost: string; name: string; settings: string[]} | undefined {
-  const after = new Cluster({
-    ...cluster.now,
-    policies: stripMirroring(cluster.now.policies),
-    operatorPolicies: stripMirroring(cluster.now.operatorPolicies),
+function findNewLimit(cluster: ClusterView): {vhost: string; name: string; settings: string[]} | undefined {
+  const clusterWithoutMirroring = new ClusterView({
+    ...cluster.snapshot,
+    policies: stripMirroring(cluster.snapshot.policies),
+    operatorPolicies: stripMirroring(cluster.snapshot.operatorPolicies),
   })
-  for (const {vhost, name, type} of cluster.now.queues) {
+  for (const {vhost, name, type} of cluster.snapshot.queues) {
     const target = {queue: name, type}
-    const current = effectivePolicy(target, cluster.policyRules(vhost)).definition
-    const next = effectivePolicy(target, after.policyRules(vhost)).definition
-    const settings = limits.filter((setting) => setting in next && next[setting] !== current[setting])
+    const current = resolveEffectivePolicy(target, cluster.policyRules(vhost)).definition
+    const next = resolveEffectivePolicy(target, clusterWithoutMirroring.policyRules(vhost)).definition
+    const settings = retentionLimits.filter((setting) => setting in next && next[setting] !== current[setting])
     if (settings.length > 0) return {vhost, name, settings}
   }
   return undefined

@@ -1,9 +1,9 @@
 import {isAtLeast} from '../../../client/api/versions.js'
 import {agree, groupsOf} from '../../../lib/text.js'
 import type {UpgradeRule} from './facts.js'
-import {oldestErlang, oldestSeries, seriesOf} from './versions.js'
+import {minErlangVersion, oldestSeries, seriesOf} from './versions.js'
 
-export const noWay: UpgradeRule = {
+export const noUpgradePathRule: UpgradeRule = {
   name: 'no-way',
   level: 'stops',
   source: 'https://www.rabbitmq.com/docs/upgrade#rabbitmq-version-upgradability',
@@ -20,14 +20,14 @@ export const noWay: UpgradeRule = {
         ],
 }
 
-/** The metadata store of 3.13 was an experiment, which no later release can read. */
-export const earlyKhepri: UpgradeRule = {
+/** Khepri was experimental in 3.13, and no later version can read its data. */
+export const earlyKhepriRule: UpgradeRule = {
   name: 'early-khepri',
   level: 'stops',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/metadata-store/khepri-faq, release notes of 4.0.1',
-  find: ({flags = []}) =>
-    flags
+  find: ({featureFlags = []}) =>
+    featureFlags
       .filter(({name, state}) => name === 'khepri_db' && state === 'enabled')
       .map(({name}) => ({
         objects: [{kind: 'feature flag', name}],
@@ -36,13 +36,13 @@ export const earlyKhepri: UpgradeRule = {
       })),
 }
 
-/** From 4.0 on, a new node enables what it needs while it starts. */
-export const featureFlags: UpgradeRule = {
+/** From 4.0 on, an upgraded node enables the feature flags that it requires during boot. */
+export const featureFlagsRule: UpgradeRule = {
   name: 'feature-flags',
   level: 'stops',
   source: 'https://www.rabbitmq.com/docs/feature-flags, seen on 4.0.5 and 4.3.6',
-  find({from, flags = []}) {
-    const disabled = flags.filter(({state, stability}) => state === 'disabled' && stability === 'stable')
+  find({from, featureFlags = []}) {
+    const disabled = featureFlags.filter(({state, stability}) => state === 'disabled' && stability === 'stable')
     if (disabled.length === 0 || isAtLeast(from, '4.0')) return []
     return [
       {
@@ -54,48 +54,49 @@ export const featureFlags: UpgradeRule = {
   },
 }
 
-const isTooOld = (erlang: string | undefined, release: string) =>
-  erlang !== undefined && !isAtLeast(erlang, oldestErlang(release))
+const isErlangTooOld = (erlangVersion: string | undefined, version: string) =>
+  erlangVersion !== undefined && !isAtLeast(erlangVersion, minErlangVersion(version))
 
-export const erlangNow: UpgradeRule = {
+export const erlangFirstStepRule: UpgradeRule = {
   name: 'erlang',
   level: 'stops',
   source: 'https://www.rabbitmq.com/docs/which-erlang',
-  find({erlang, path}) {
-    const [next] = path ?? []
-    if (next === undefined || !isTooOld(erlang, next)) return []
+  find({erlangVersion, path}) {
+    const [nextVersion] = path ?? []
+    if (nextVersion === undefined || !isErlangTooOld(erlangVersion, nextVersion)) return []
     return [
       {
         objects: [],
-        message: `a node runs on Erlang ${erlang}, and ${next} does not start with less than ${oldestErlang(next)}: upgrade Erlang first, or together with RabbitMQ`,
+        message: `a node runs on Erlang ${erlangVersion}, and ${nextVersion} does not start with less than ${minErlangVersion(nextVersion)}: upgrade Erlang first, or together with RabbitMQ`,
         command: ['diagnostics', 'erlang_version'],
       },
     ]
   },
 }
 
-export const erlangLater: UpgradeRule = {
+export const erlangLaterStepsRule: UpgradeRule = {
   name: 'erlang-on-the-way',
   level: 'changes',
   source: 'https://www.rabbitmq.com/docs/which-erlang',
-  find({erlang, path = []}) {
-    const [, ...later] = path
-    const needs = later.filter(
-      (release, index) => isTooOld(erlang, release) && oldestErlang(release) !== oldestErlang(String(path[index])),
+  find({erlangVersion, path = []}) {
+    const [, ...laterVersions] = path
+    const versionsNeedingErlang = laterVersions.filter(
+      (version, index) =>
+        isErlangTooOld(erlangVersion, version) && minErlangVersion(version) !== minErlangVersion(String(path[index])),
     )
-    if (needs.length === 0) return []
-    const steps = needs.map((release) => `${oldestErlang(release)} for ${seriesOf(release)}`)
+    if (versionsNeedingErlang.length === 0) return []
+    const steps = versionsNeedingErlang.map((version) => `${minErlangVersion(version)} for ${seriesOf(version)}`)
     return [{objects: [], message: `Erlang has to be upgraded on the way too: ${steps.join(', ')}`}]
   },
 }
 
-export const majority: UpgradeRule = {
+export const majorityRule: UpgradeRule = {
   name: 'majority',
   level: 'changes',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store, seen on 4.3.6',
   find: ({cluster}) =>
-    cluster.now.nodes.length === 2
+    cluster.snapshot.nodes.length === 2
       ? [
           {
             objects: [],
@@ -107,13 +108,13 @@ export const majority: UpgradeRule = {
       : [],
 }
 
-export const khepri: UpgradeRule = {
+export const khepriRule: UpgradeRule = {
   name: 'khepri',
   level: 'changes',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store/how-to-enable-khepri, seen on 4.3.6',
-  find: ({from, flags = []}) =>
-    flags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')
+  find: ({from, featureFlags = []}) =>
+    featureFlags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')
       ? []
       : [
           {
@@ -125,13 +126,13 @@ export const khepri: UpgradeRule = {
         ],
 }
 
-export const ramNodes: UpgradeRule = {
+export const ramNodesRule: UpgradeRule = {
   name: 'ram-nodes',
   level: 'changes',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/deprecated-features, release notes of 4.3.0',
   find({cluster}) {
-    const nodes = cluster.now.nodes.filter(({type}) => type === 'ram')
+    const nodes = cluster.snapshot.nodes.filter(({type}) => type === 'ram')
     if (nodes.length === 0) return []
     return [
       {
@@ -143,25 +144,25 @@ export const ramNodes: UpgradeRule = {
   },
 }
 
-const delayedExchange = 'x-delayed-message'
+const delayedExchangeType = 'x-delayed-message'
 
-export const delayedMessages: UpgradeRule = {
+export const delayedMessagesRule: UpgradeRule = {
   name: 'delayed-messages',
   level: 'breaks',
   since: '4.3',
   source: 'https://github.com/rabbitmq/rabbitmq-delayed-message-exchange',
   find({cluster}) {
-    const exchanges = cluster.now.exchanges.filter(({type}) => type === delayedExchange)
-    return groupsOf(exchanges, ({vhost}) => vhost).map((own) => ({
-      objects: own.map(({vhost, name}) => ({kind: 'exchange', vhost, name})),
-      message: `${agree(own, 'delays', 'delay')} messages with a plugin that does not exist for 4.3: use queues with a TTL and a dead-letter exchange`,
-      command: ['list_bindings', '-p', own[0].vhost],
+    const exchanges = cluster.snapshot.exchanges.filter(({type}) => type === delayedExchangeType)
+    return groupsOf(exchanges, ({vhost}) => vhost).map((group) => ({
+      objects: group.map(({vhost, name}) => ({kind: 'exchange', vhost, name})),
+      message: `${agree(group, 'delays', 'delay')} messages with a plugin that does not exist for 4.3: use queues with a TTL and a dead-letter exchange`,
+      command: ['list_bindings', '-p', group[0].vhost],
     }))
   },
 }
 
-/** Plugins that come with RabbitMQ, in any release. */
-const included = new Set(
+/** The plugins that ship with any version of RabbitMQ. */
+const bundledPlugins = new Set(
   (
     'amqp1_0 auth_backend_cache auth_backend_http auth_backend_internal_loopback auth_backend_ldap auth_backend_oauth2 ' +
     'auth_mechanism_ssl consistent_hash_exchange event_exchange exchange_federation federation federation_management ' +
@@ -174,18 +175,18 @@ const included = new Set(
     .map((name) => `rabbitmq_${name}`),
 )
 
-export const otherPlugins: UpgradeRule = {
+export const thirdPartyPluginsRule: UpgradeRule = {
   name: 'other-plugins',
   level: 'unknown',
   source: 'https://www.rabbitmq.com/docs/plugins#plugin-list',
   find({cluster, to}) {
-    const enabled = new Set(cluster.now.nodes.flatMap(({enabled_plugins: plugins = []}) => plugins))
-    const others = [...enabled].filter((name) => !included.has(name))
-    if (others.length === 0) return []
+    const enabled = new Set(cluster.snapshot.nodes.flatMap(({enabled_plugins: plugins = []}) => plugins))
+    const thirdPartyPlugins = [...enabled].filter((name) => !bundledPlugins.has(name))
+    if (thirdPartyPlugins.length === 0) return []
     return [
       {
-        objects: others.map((name) => ({kind: 'plugin', name})),
-        message: `${agree(others, 'does', 'do')} not come with RabbitMQ: look for ${agree(others, 'a version', 'versions')} for ${seriesOf(to)}`,
+        objects: thirdPartyPlugins.map((name) => ({kind: 'plugin', name})),
+        message: `${agree(thirdPartyPlugins, 'does', 'do')} not come with RabbitMQ: look for ${agree(thirdPartyPlugins, 'a version', 'versions')} for ${seriesOf(to)}`,
         command: ['plugins', 'list', '--enabled'],
       },
     ]

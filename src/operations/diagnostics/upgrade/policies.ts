@@ -1,29 +1,29 @@
-import {effectivePolicy, findForeignSettings} from '../../../client/api/effective_policy.js'
+import {findUnsupportedSettings, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {agree, groupsOf, listed} from '../../../lib/text.js'
 import type {Finding} from '../finding.js'
-import {passes, type UpgradeRule} from './facts.js'
-import {listMirrored} from './queues.js'
+import {crossesVersion, type UpgradeRule} from './facts.js'
+import {listMirroredQueues} from './queues.js'
 
-const describePolicies = (
+const toPolicyFindings = (
   policies: readonly NamedPolicy[],
   describe: (policies: readonly [NamedPolicy, ...NamedPolicy[]]) => Pick<Finding, 'message' | 'command'>,
 ) =>
-  groupsOf(policies, ({vhost}) => vhost).map((own) => ({
-    objects: own.map(({vhost, name}) => ({kind: 'policy', vhost, name}) as const),
-    ...describe(own),
+  groupsOf(policies, ({vhost}) => vhost).map((group) => ({
+    objects: group.map(({vhost, name}) => ({kind: 'policy', vhost, name}) as const),
+    ...describe(group),
   }))
 
-export const locatorPolicies: UpgradeRule = {
+export const locatorPoliciesRule: UpgradeRule = {
   name: 'locator-policies',
   level: 'changes',
   since: '4.3',
   source: 'seen on 4.3.6',
-  find: ({cluster, permitted}) =>
-    permitted?.has('queue_master_locator')
+  find: ({cluster, permittedFeatures}) =>
+    permittedFeatures?.has('queue_master_locator')
       ? []
-      : describePolicies(
-          cluster.now.policies.filter(({definition}) => 'queue-master-locator' in definition),
+      : toPolicyFindings(
+          cluster.snapshot.policies.filter(({definition}) => 'queue-master-locator' in definition),
           (policies) => ({
             message: `${agree(policies, 'has', 'have')} queue-master-locator: 4.3 keeps such policies, but does not let you set or import them. Use queue-leader-locator`,
             command: ['list_policies', '-p', policies[0].vhost],
@@ -32,29 +32,31 @@ export const locatorPolicies: UpgradeRule = {
 }
 
 /**
- * One setting that a type of queue does not support switches the whole policy off for such queues. What a type supports
- * changes with the release, and a mirrored queue that becomes a quorum queue changes its type.
+ * A policy does not apply to a queue at all if it has one key that the queue type does not support. The supported keys
+ * vary by version, and a mirrored queue changes type when it is converted to a quorum queue.
  */
-export const endingPolicies: UpgradeRule = {
+export const inapplicablePoliciesRule: UpgradeRule = {
   name: 'ending-policies',
   level: 'changes',
   source: 'seen on 3.10.8, 4.0.5 and 4.3.6',
   find({cluster, from, to}) {
-    const converted = new Set(passes({from, to}, '4.0') ? listMirrored(cluster) : [])
-    const ending = cluster.now.queues.flatMap((queue) => {
+    const converted = new Set(crossesVersion({from, to}, '4.0') ? listMirroredQueues(cluster) : [])
+    const affected = cluster.snapshot.queues.flatMap((queue) => {
       const rules = cluster.policyRules(queue.vhost)
-      const {policy} = effectivePolicy({queue: queue.name, type: queue.type}, rules)
+      const {policy} = resolveEffectivePolicy({queue: queue.name, type: queue.type}, rules)
       if (!policy) return []
       const isConverted = converted.has(queue)
       const type = isConverted ? 'quorum' : queue.type
-      const foreign = findForeignSettings(policy, type, to)
-      if (foreign.length === 0) return []
-      // The policy that matches next takes its place.
-      const {definition: next} = effectivePolicy({queue: queue.name, type}, {...rules, release: to})
-      const lost = Object.keys(policy.definition).filter((name) => !foreign.includes(name) && !(name in next))
-      return lost.length > 0 ? [{policy, type, isConverted, foreign, lost}] : []
+      const unsupportedKeys = findUnsupportedSettings(policy, type, to)
+      if (unsupportedKeys.length === 0) return []
+      // The next matching policy applies instead.
+      const {definition: nextDefinition} = resolveEffectivePolicy({queue: queue.name, type}, {...rules, version: to})
+      const lostKeys = Object.keys(policy.definition).filter(
+        (name) => !unsupportedKeys.includes(name) && !(name in nextDefinition),
+      )
+      return lostKeys.length > 0 ? [{policy, type, isConverted, foreign: unsupportedKeys, lost: lostKeys}] : []
     })
-    return groupsOf(ending, ({policy, type, isConverted}) =>
+    return groupsOf(affected, ({policy, type, isConverted}) =>
       JSON.stringify([policy.vhost, policy.name, type, isConverted]),
     ).map(
       ([
@@ -62,18 +64,18 @@ export const endingPolicies: UpgradeRule = {
           policy: {vhost, name},
           type,
           isConverted,
-          foreign,
-          lost,
+          foreign: unsupportedKeys,
+          lost: lostKeys,
         },
       ]) => ({
         objects: [{kind: 'policy', vhost, name}],
         ...(isConverted
           ? {
-              message: `has no effect on quorum queues, because it has ${listed(foreign)}: convert_queues adds a policy with its ${listed(lost)}`,
+              message: `has no effect on quorum queues, because it has ${listed(unsupportedKeys)}: convert_queues adds a policy with its ${listed(lostKeys)}`,
               command: ['convert_queues', '-p', vhost, '--dry-run'],
             }
           : {
-              message: `will have no effect on ${type} queues, because it has ${listed(foreign)}: set ${listed(lost)} in another policy`,
+              message: `will have no effect on ${type} queues, because it has ${listed(unsupportedKeys)}: set ${listed(lostKeys)} in another policy`,
               command: ['list_policies', '-p', vhost],
             }),
       }),

@@ -1,167 +1,185 @@
-import {effectivePolicy} from '../../../client/api/effective_policy.js'
+import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {Queue} from '../../../client/api/queue.js'
-import {listRefusedArguments} from '../../../client/api/queue_arguments.js'
+import {listRejectedArguments} from '../../../client/api/queue_arguments.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import {byBytes} from '../../../lib/byte_order.js'
 import {agree, groupsOf, listed} from '../../../lib/text.js'
-import type {Cluster} from '../cluster.js'
-import {type Finding, onQueue} from '../finding.js'
-import type {Upgrade, UpgradeRule} from './facts.js'
+import type {ClusterView} from '../cluster.js'
+import {type Finding, queueCommandArgs} from '../finding.js'
+import type {UpgradeContext, UpgradeRule} from './facts.js'
 
-const byName = (one: Queue, other: Queue) => byBytes(one.vhost, other.vhost) || byBytes(one.name, other.name)
+const compareQueues = (a: Queue, b: Queue) => byBytes(a.vhost, b.vhost) || byBytes(a.name, b.name)
 
-/** Makes one finding of the queues of each virtual host, with the applications that consume from them. */
-export const describeQueues = (
-  cluster: Cluster,
+/**
+ * Groups queues by virtual host and returns one finding per group, with the applications that consume from its queues.
+ */
+export const toQueueFindings = (
+  cluster: ClusterView,
   queues: readonly Queue[],
   describe: (queues: readonly [Queue, ...Queue[]]) => Pick<Finding, 'message' | 'command'> & Partial<Finding>,
 ) =>
-  groupsOf(queues.toSorted(byName), ({vhost}) => vhost).map((own) => ({
-    objects: own.map(({vhost, name}) => ({kind: 'queue', vhost, name}) as const),
-    clients: cluster.consumersOf(own),
-    ...describe(own),
+  groupsOf(queues.toSorted(compareQueues), ({vhost}) => vhost).map((group) => ({
+    objects: group.map(({vhost, name}) => ({kind: 'queue', vhost, name}) as const),
+    clients: cluster.findConsumingApplications(group),
+    ...describe(group),
   }))
 
-const feature = 'transient_nonexcl_queues'
+const transientFeature = 'transient_nonexcl_queues'
 
-/** Up to 3.11, MQTT clients have such queues. Later they are exclusive. */
-const isOfMqtt = ({name}: Queue, release: string) =>
-  name.startsWith('mqtt-subscription-') && !isAtLeast(release, '3.12')
+/** Up to 3.11, MQTT subscription queues are transient and non-exclusive. Later versions make them exclusive. */
+const isLegacyMqttQueue = ({name}: Queue, version: string) =>
+  name.startsWith('mqtt-subscription-') && !isAtLeast(version, '3.12')
 
-const listTransient = ({cluster, from, permitted}: Upgrade): Queue[] =>
-  permitted?.has(feature)
+const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeContext): Queue[] =>
+  permittedFeatures?.has(transientFeature)
     ? []
-    : cluster.now.queues.filter(
-        (queue) => queue.type === 'classic' && !queue.durable && !queue.exclusive && !isOfMqtt(queue, from),
+    : cluster.snapshot.queues.filter(
+        (queue) => queue.type === 'classic' && !queue.durable && !queue.exclusive && !isLegacyMqttQueue(queue, from),
       )
 
-/** A node of 4.3 does not start if they are in Khepri. Mnesia forgets them when its node stops, so that only applications fail. */
-const problem = 'neither durable nor exclusive, but 4.3 accepts no such queues, and may not even start with them'
+/**
+ * A 4.3 node does not boot if such queues are stored in Khepri. Mnesia discards them when their node stops, so only
+ * applications fail.
+ */
+const transientProblem =
+  'neither durable nor exclusive, but 4.3 accepts no such queues, and may not even start with them'
 
-const isOfCelery = ({name}: Queue) => /^celeryev\.|\.celery\.pidbox$/.test(name)
+const isCeleryQueue = ({name}: Queue) => /^celeryev\.|\.celery\.pidbox$/.test(name)
 
 const transientSource = 'https://www.rabbitmq.com/docs/deprecated-features, release notes of 4.3.0, seen on 4.3.6'
 
-export const transientQueues: UpgradeRule = {
+export const transientQueuesRule: UpgradeRule = {
   name: 'transient-queues',
   level: 'stops',
   since: '4.3',
   source: transientSource,
   find(upgrade) {
-    const queues = listTransient(upgrade)
+    const queues = listTransientQueues(upgrade)
     const advice =
       'declare them as durable or exclusive, or set deprecated_features.permit.transient_nonexcl_queues = true in rabbitmq.conf'
-    if (queues.length === 0 && !upgrade.permitted?.has(feature) && upgrade.deprecated?.includes(feature))
+    if (
+      queues.length === 0 &&
+      !upgrade.permittedFeatures?.has(transientFeature) &&
+      upgrade.usedDeprecatedFeatures?.includes(transientFeature)
+    )
       return [
         {
           objects: [],
-          message: `some queues that this user may not see are ${problem}: ${advice}`,
+          message: `some queues that this user may not see are ${transientProblem}: ${advice}`,
         },
       ]
-    return describeQueues(
+    return toQueueFindings(
       upgrade.cluster,
-      queues.filter((queue) => !isOfCelery(queue)),
-      (own) => ({
-        message: `${agree(own, 'is', 'are')} ${problem}: ${advice}`,
-        command: onQueue('delete_queue', own[0], '--if-empty', '--if-unused'),
+      queues.filter((queue) => !isCeleryQueue(queue)),
+      (group) => ({
+        message: `${agree(group, 'is', 'are')} ${transientProblem}: ${advice}`,
+        command: queueCommandArgs('delete_queue', group[0], '--if-empty', '--if-unused'),
       }),
     )
   },
 }
 
-export const celeryQueues: UpgradeRule = {
+export const celeryQueuesRule: UpgradeRule = {
   name: 'celery-queues',
   level: 'stops',
   since: '4.3',
   source: `${transientSource}, https://github.com/celery/celery/pull/10290`,
   find: (upgrade) =>
-    describeQueues(upgrade.cluster, listTransient(upgrade).filter(isOfCelery), (queues) => ({
-      message: `${agree(queues, 'is', 'are')} ${problem}: set control_queue_exclusive and event_queue_exclusive in Celery 5.6 or later`,
+    toQueueFindings(upgrade.cluster, listTransientQueues(upgrade).filter(isCeleryQueue), (queues) => ({
+      message: `${agree(queues, 'is', 'are')} ${transientProblem}: set control_queue_exclusive and event_queue_exclusive in Celery 5.6 or later`,
     })),
 }
 
-/** Lists the mirrored queues that can become quorum queues. On a single node they have no mirrors yet. */
-export function listMirrored(cluster: Cluster): Queue[] {
-  if (cluster.now.nodes.length === 1) return []
-  return cluster.now.queues.filter(({vhost, name, type, exclusive, durable, auto_delete}) => {
+/**
+ * Lists the mirrored classic queues that can be converted to quorum queues. Returns an empty array for a single node,
+ * where queues have no mirrors.
+ */
+export function listMirroredQueues(cluster: ClusterView): Queue[] {
+  if (cluster.snapshot.nodes.length === 1) return []
+  return cluster.snapshot.queues.filter(({vhost, name, type, exclusive, durable, auto_delete}) => {
     if (type !== 'classic' || exclusive || !durable || auto_delete) return false
-    return 'ha-mode' in effectivePolicy({queue: name, type}, cluster.policyRules(vhost)).definition
+    return 'ha-mode' in resolveEffectivePolicy({queue: name, type}, cluster.policyRules(vhost)).definition
   })
 }
 
-export const mirroredQueues: UpgradeRule = {
+export const mirroredQueuesRule: UpgradeRule = {
   name: 'mirrored-queues',
   level: 'breaks',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/3.13/ha, release notes of 4.0.1',
   find: ({cluster}) =>
-    describeQueues(cluster, listMirrored(cluster), (queues) => ({
+    toQueueFindings(cluster, listMirroredQueues(cluster), (queues) => ({
       message: `${agree(queues, 'is', 'are')} mirrored, but 4.0 has no mirrors, and nobody can use ${agree(queues, 'it while its node is', 'them while their node is')} down: turn ${agree(queues, 'it into a quorum queue', 'them into quorum queues')}, at the latest on 3.13`,
       command: ['convert_queues', '-p', queues[0].vhost],
     })),
 }
 
-export const unsynchronisedMirrors: UpgradeRule = {
+export const unsynchronisedMirrorsRule: UpgradeRule = {
   name: 'unsynchronised-mirrors',
   level: 'breaks',
   source: 'https://www.rabbitmq.com/docs/3.13/ha#unsynchronised-mirrors',
-  find: ({cluster, unsynchronised = []}) =>
-    describeQueues(cluster, unsynchronised, ([{vhost, name}, ...more]) => ({
-      message: `${agree([name, ...more], 'has a mirror that lacks', 'have mirrors that lack')} messages: while the node of the queue restarts, nobody can use it, or messages are lost`,
-      command: onQueue('sync_queue', {vhost, name}),
+  find: ({cluster, unsynchronisedQueues = []}) =>
+    toQueueFindings(cluster, unsynchronisedQueues, ([{vhost, name}, ...otherQueues]) => ({
+      message: `${agree([name, ...otherQueues], 'has a mirror that lacks', 'have mirrors that lack')} messages: while the node of the queue restarts, nobody can use it, or messages are lost`,
+      command: queueCommandArgs('sync_queue', {vhost, name}),
     })),
 }
 
 /**
- * 4.3 looks at these arguments only when it creates a queue. If the queue exists, it compares them with those that the queue has.
+ * 4.3 validates these arguments only when it creates a queue. For an existing queue, it only checks that they are
+ * equivalent.
  */
-const listRefused = ({type, arguments: own}: Queue, {permitted}: Upgrade): string[] =>
-  listRefusedArguments(type, own, '4.3').filter(
-    (name) => name !== 'x-queue-master-locator' || !permitted?.has('queue_master_locator'),
+const listRejectedArgumentNames = (
+  {type, arguments: queueArguments}: Queue,
+  {permittedFeatures}: UpgradeContext,
+): string[] =>
+  listRejectedArguments(type, queueArguments, '4.3').filter(
+    (name) => name !== 'x-queue-master-locator' || !permittedFeatures?.has('queue_master_locator'),
   )
 
-/** Whether applications create a queue again and again. */
-const isShortLived = ({durable, exclusive, auto_delete, arguments: own}: Queue) =>
-  !durable || exclusive || auto_delete || 'x-expires' in own
+/** Returns whether applications have to recreate a queue repeatedly. */
+const isShortLived = ({durable, exclusive, auto_delete, arguments: queueArguments}: Queue) =>
+  !durable || exclusive || auto_delete || 'x-expires' in queueArguments
 
-const findRefused = (
-  upgrade: Upgrade,
-  isWanted: (queue: Queue) => boolean,
+const findRejectedArguments = (
+  upgrade: UpgradeContext,
+  isSelected: (queue: Queue) => boolean,
   consequence: (queues: readonly Queue[]) => string,
 ) =>
   groupsOf(
-    upgrade.cluster.now.queues.filter(isWanted).flatMap((queue) => {
-      const names = listRefused(queue, upgrade)
+    upgrade.cluster.snapshot.queues.filter(isSelected).flatMap((queue) => {
+      const names = listRejectedArgumentNames(queue, upgrade)
       return names.length > 0 ? [{queue, names}] : []
     }),
     ({queue, names}) => JSON.stringify([queue.vhost, names]),
-  ).flatMap((alike) =>
-    describeQueues(
+  ).flatMap((group) =>
+    toQueueFindings(
       upgrade.cluster,
-      alike.map(({queue}) => queue),
+      group.map(({queue}) => queue),
       (queues) => ({
-        message: `${agree(queues, 'has', 'have')} ${listed(alike[0].names)}, and 4.3 creates no ${queues[0].type} queue with that: ${consequence(queues)}`,
+        message: `${agree(queues, 'has', 'have')} ${listed(group[0].names)}, and 4.3 creates no ${queues[0].type} queue with that: ${consequence(queues)}`,
       }),
     ),
   )
 
-const sourceOfRefused = 'release notes of 4.3.0, seen on 4.3.6'
+const rejectedArgumentsSource = 'release notes of 4.3.0, seen on 4.3.6'
 
-export const refusedArguments: UpgradeRule = {
+export const rejectedArgumentsRule: UpgradeRule = {
   name: 'refused-arguments',
   level: 'breaks',
   since: '4.3',
-  source: sourceOfRefused,
-  find: (upgrade) => findRefused(upgrade, isShortLived, () => 'applications must declare their queues without it'),
+  source: rejectedArgumentsSource,
+  find: (upgrade) =>
+    findRejectedArguments(upgrade, isShortLived, () => 'applications must declare their queues without it'),
 }
 
-export const outdatedArguments: UpgradeRule = {
+export const outdatedArgumentsRule: UpgradeRule = {
   name: 'outdated-arguments',
   level: 'changes',
   since: '4.3',
-  source: sourceOfRefused,
+  source: rejectedArgumentsSource,
   find: (upgrade) =>
-    findRefused(
+    findRejectedArguments(
       upgrade,
       (queue) => !isShortLived(queue),
       (queues) =>
@@ -169,16 +187,16 @@ export const outdatedArguments: UpgradeRule = {
     ),
 }
 
-export const deliveryLimit: UpgradeRule = {
+export const deliveryLimitRule: UpgradeRule = {
   name: 'delivery-limit',
   level: 'changes',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling, release notes of 4.0.1',
   find: ({cluster}) =>
-    describeQueues(
+    toQueueFindings(
       cluster,
-      cluster.now.queues.filter(
-        (queue) => queue.type === 'quorum' && cluster.keeps(queue).get('delivery-limit') === undefined,
+      cluster.snapshot.queues.filter(
+        (queue) => queue.type === 'quorum' && cluster.retention(queue).get('delivery-limit') === undefined,
       ),
       (queues) => ({
         message: `${agree(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that comes back more often is dropped, or sent to the dead-letter exchange`,

@@ -9,49 +9,57 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {lookUp, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, TermMap} from '../../../lib/erlang/term.js'
 import {listed} from '../../../lib/text.js'
-import {Cluster} from '../cluster.js'
-import type {Upgrade} from './facts.js'
+import {ClusterView} from '../cluster.js'
+import type {UpgradeContext} from './facts.js'
 
-/** What a running cluster tells about itself. */
-export type Facts = Omit<Upgrade, 'to' | 'path'>
+/** The part of `UpgradeContext` that does not depend on the target version. */
+export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
 
-export async function readFacts(client: HttpClient): Promise<Facts> {
-  const hidden: string[] = []
+/**
+ * Fetches the state of a running cluster that the upgrade rules need. What the user is not allowed to see is reported
+ * in `skippedChecks`.
+ */
+export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgradeState> {
+  const inaccessible: string[] = []
   const {rabbitmq_version: from} = await overview.get(client)
-  const [snapshot, runtime, flags, deprecated, text, caller] = await Promise.all([
+  const [snapshot, runtime, featureFlags, deprecatedFeatures, environmentText, currentUser] = await Promise.all([
     takeSnapshot(client),
     overview.getRuntime(client),
-    findIfVisible('the feature flags', listFlags(client), hidden),
-    isAtLeast(from, '3.13') ? findIfVisible('deprecated features', listDeprecated(client, 'used'), hidden) : undefined,
-    environment.getTextIfAny(client),
+    findIfVisible('the feature flags', listFlags(client), inaccessible),
+    isAtLeast(from, '3.13')
+      ? findIfVisible('deprecated features', listDeprecated(client, 'used'), inaccessible)
+      : undefined,
+    environment.findText(client),
     session.whoami(client),
   ])
-  hidden.push(...snapshot.hidden)
-  if (!session.isAdministrator(caller)) hidden.unshift('virtual hosts that it has no access to')
+  inaccessible.push(...snapshot.hidden)
+  if (!session.isAdministrator(currentUser)) inaccessible.unshift('virtual hosts that it has no access to')
   return {
-    cluster: new Cluster(snapshot),
+    cluster: new ClusterView(snapshot),
     from,
-    erlang: runtime.erlang_version,
-    flags,
-    deprecated: deprecated?.map(({name}) => name),
-    ...readSettings(text),
-    unsynchronised: isAtLeast(from, '4.0') || snapshot.nodes.length === 1 ? [] : await listUnsynchronised(client),
-    gaps:
-      hidden.length > 0
-        ? [`user '${caller.name}' may not see ${listed(hidden)}: ask again with the administrator tag`]
+    erlangVersion: runtime.erlang_version,
+    featureFlags,
+    usedDeprecatedFeatures: deprecatedFeatures?.map(({name}) => name),
+    ...parseSettings(environmentText),
+    unsynchronisedQueues: isAtLeast(from, '4.0') || snapshot.nodes.length === 1 ? [] : await listUnsynchronised(client),
+    skippedChecks:
+      inaccessible.length > 0
+        ? [`user '${currentUser.name}' may not see ${listed(inaccessible)}: ask again with the administrator tag`]
         : [],
   }
 }
 
-/** Reads the settings that rules need from the application environment of a node. */
-function readSettings(text: string | undefined): Pick<Upgrade, 'largestMessage' | 'permitted'> {
-  if (text === undefined) return {}
-  const environment = parseTerm(text)
-  const largest = lookUp(environment, 'rabbit', 'max_message_size')
+/** Extracts the settings that the rules need from the application environment of a node. */
+function parseSettings(
+  environmentText: string | undefined,
+): Pick<UpgradeContext, 'maxMessageBytes' | 'permittedFeatures'> {
+  if (environmentText === undefined) return {}
+  const environment = parseTerm(environmentText)
+  const maxMessageSize = lookUp(environment, 'rabbit', 'max_message_size')
   const permits = lookUp(environment, 'rabbit', 'permit_deprecated_features')
   return {
-    largestMessage: largest === undefined ? undefined : Number(largest),
-    permitted: new Set(
+    maxMessageBytes: maxMessageSize === undefined ? undefined : Number(maxMessageSize),
+    permittedFeatures: new Set(
       permits instanceof TermMap
         ? permits.entries.flatMap(([name, isPermitted]) =>
             name instanceof Atom && isPermitted === true ? [name.name] : [],

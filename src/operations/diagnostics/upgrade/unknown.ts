@@ -1,15 +1,15 @@
 import {listed} from '../../../lib/text.js'
-import {passes, type UpgradeRule} from './facts.js'
+import {crossesVersion, type UpgradeRule} from './facts.js'
 
-const newLimit = 16 * 1024 ** 2
+const defaultMaxMessageBytes = 16 * 1024 ** 2
 
-export const messageSize: UpgradeRule = {
+export const messageSizeRule: UpgradeRule = {
   name: 'message-size',
   level: 'unknown',
   since: '4.0',
   source: 'release notes of 4.0.1',
-  find: ({largestMessage = Number.POSITIVE_INFINITY}) =>
-    largestMessage <= newLimit
+  find: ({maxMessageBytes = Number.POSITIVE_INFINITY}) =>
+    maxMessageBytes <= defaultMaxMessageBytes
       ? []
       : [
           {
@@ -20,8 +20,8 @@ export const messageSize: UpgradeRule = {
         ],
 }
 
-/** Settings of rabbitmq.conf with which a release does not start. From its schema files; seen on 4.0.5. */
-const goneSettings: Readonly<Record<string, readonly string[]>> = {
+/** The `rabbitmq.conf` settings that prevent each version from booting. Taken from its schema files; seen on 4.0.5. */
+const removedSettings: Readonly<Record<string, readonly string[]>> = {
   '3.12': ['management.enable_uaa', 'management.uaa_*'],
   '4.0': [
     'classic_queue.default_version = 1',
@@ -34,29 +34,31 @@ const goneSettings: Readonly<Record<string, readonly string[]>> = {
   '4.2': ['*.cacerts.*', 'federation.shutdown.*'],
 }
 
-export const settings: UpgradeRule = {
+export const removedSettingsRule: UpgradeRule = {
   name: 'settings',
   level: 'unknown',
   source: 'release notes of 3.12.0, 4.0.1, 4.1.0 and 4.2.0',
   find(upgrade) {
-    const gone = Object.entries(goneSettings).flatMap(([release, names]) => (passes(upgrade, release) ? names : []))
-    if (gone.length === 0) return []
+    const removed = Object.entries(removedSettings).flatMap(([version, names]) =>
+      crossesVersion(upgrade, version) ? names : [],
+    )
+    if (removed.length === 0) return []
     return [
       {
         objects: [],
-        message: `whether rabbitmq.conf has settings with which a new node does not start: ${listed(gone)}`,
+        message: `whether rabbitmq.conf has settings with which a new node does not start: ${listed(removed)}`,
       },
     ]
   },
 }
 
-export const countedDeaths: UpgradeRule = {
+export const xDeathRule: UpgradeRule = {
   name: 'x-death',
   level: 'unknown',
   since: '4.0',
   source: 'release notes of 4.0.1',
   find: ({cluster}) =>
-    cluster.now.queues.some((queue) => cluster.keeps(queue).get('dead-letter-exchange') !== undefined)
+    cluster.snapshot.queues.some((queue) => cluster.retention(queue).get('dead-letter-exchange') !== undefined)
       ? [
           {
             objects: [],
@@ -67,9 +69,9 @@ export const countedDeaths: UpgradeRule = {
       : [],
 }
 
-export const gaps: UpgradeRule = {
+export const skippedChecksRule: UpgradeRule = {
   name: 'not-looked-at',
   level: 'unknown',
   source: '',
-  find: ({gaps: all}) => all.map((message) => ({objects: [], message})),
+  find: ({skippedChecks: messages}) => messages.map((message) => ({objects: [], message})),
 }

@@ -1,20 +1,20 @@
 import {isAtLeast} from '../../../client/api/versions.js'
 
-interface Series {
-  /** The oldest releases that a cluster can be upgraded from in place. */
+interface SeriesRequirements {
+  /** The minimum versions from which an in-place upgrade is supported. */
   from: readonly string[]
-  /** The oldest Erlang that it starts with. */
+  /** The minimum Erlang version. */
   erlang: string
 }
 
-/** Where the first way begins. */
+/** The oldest release series that has a known upgrade path. */
 export const oldestSeries = '3.10'
 
 /**
- * The series that a cluster can be upgraded to, in their order. From https://www.rabbitmq.com/docs/upgrade,
- * https://www.rabbitmq.com/docs/which-erlang and the release notes.
+ * The release series that a cluster can be upgraded to, in ascending order. Sources:
+ * https://www.rabbitmq.com/docs/upgrade, https://www.rabbitmq.com/docs/which-erlang and the release notes.
  */
-const series: Readonly<Record<string, Series>> = {
+const requirementsBySeries: Readonly<Record<string, SeriesRequirements>> = {
   '3.11': {from: [oldestSeries], erlang: '25.0'},
   '3.12': {from: ['3.11.18'], erlang: '25.0'},
   '3.13': {from: ['3.12'], erlang: '26.0'},
@@ -24,28 +24,37 @@ const series: Readonly<Record<string, Series>> = {
   '4.3': {from: ['4.2'], erlang: '27.0'},
 }
 
-export const knownSeries: readonly string[] = Object.keys(series)
+export const knownSeries: readonly string[] = Object.keys(requirementsBySeries)
 
-/** Such as `4.3` for `4.3.6`. */
-export const seriesOf = (release: string): string => release.split('.', 2).join('.')
+/** Returns the release series of a version, such as `4.3` for `4.3.6`. */
+export const seriesOf = (version: string): string => version.split('.', 2).join('.')
 
-export const isKnown = (release: string): boolean => /^\d+\.\d+(\.\d+)?$/.test(release) && seriesOf(release) in series
+/** Returns whether a string has the form `4.3` or `4.3.6` and belongs to one of the `knownSeries`. */
+export const isKnownVersion = (version: string): boolean =>
+  /^\d+\.\d+(\.\d+)?$/.test(version) && seriesOf(version) in requirementsBySeries
 
-/** The oldest Erlang that a release starts with. */
-export const oldestErlang = (release: string): string => String(series[seriesOf(release)]?.erlang)
+/** Returns the minimum Erlang version for a RabbitMQ version, which must belong to one of the `knownSeries`. */
+export const minErlangVersion = (version: string): string => String(requirementsBySeries[seriesOf(version)]?.erlang)
 
 /**
- * Finds the shortest way from one release to another: the releases to install, one after the other.
- * @returns nothing if there is no way, as to an older release
+ * Finds the shortest upgrade path between two versions.
+ *
+ * @returns the versions to install, in order; an empty array if `from` is at least `to` in the same series; `undefined`
+ *   if there is no path, as for a downgrade to an older series
+ * @see https://www.rabbitmq.com/docs/upgrade
  */
-export function findPath(from: string, to: string): string[] | undefined {
+export function findUpgradePath(from: string, to: string): string[] | undefined {
   if (seriesOf(from) === seriesOf(to)) return isAtLeast(from, to) ? [] : [to]
-  for (const before of series[seriesOf(to)]?.from ?? []) {
-    const way = findPath(from, seriesOf(from) === seriesOf(before) ? before : seriesOf(before))
-    if (way) return [...way, to]
+  for (const predecessor of requirementsBySeries[seriesOf(to)]?.from ?? []) {
+    const path = findUpgradePath(from, seriesOf(from) === seriesOf(predecessor) ? predecessor : seriesOf(predecessor))
+    if (path) return [...path, to]
   }
   return undefined
 }
 
-/** The first release on the way to the newest one. Nothing if the cluster has the newest one, or if there is no way. */
-export const findNext = (from: string): string | undefined => findPath(from, String(knownSeries.at(-1)))?.[0]
+/**
+ * Returns the first version on the upgrade path to the newest known series, or `undefined` if the cluster already runs
+ * that series or there is no path.
+ */
+export const findNextVersion = (from: string): string | undefined =>
+  findUpgradePath(from, String(knownSeries.at(-1)))?.[0]

@@ -1,69 +1,76 @@
-import {whyNotRestorable} from '../../../client/api/message_losses.js'
-import type {Received} from '../../../client/api/messages.js'
+import {findRestoreBlocker} from '../../../client/api/message_losses.js'
+import type {ReceivedMessage} from '../../../client/api/messages.js'
 import * as session from '../../../client/api/session.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {counted} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
 import {flushDurably} from '../../../output/delivery.js'
 import type {Io} from '../../../output/io.js'
-import {type Order, Taking} from './drain.js'
+import {Drain, type DrainOptions} from './drain.js'
 
-export interface Wish extends Omit<Order, 'save' | 'findObstacle'> {
-  print: (messages: Received[]) => Promise<void>
-  /** Whether to stop before a message that could not be restored. */
+export interface BackupOptions extends Omit<DrainOptions, 'save' | 'findBlocker'> {
+  print: (messages: ReceivedMessage[]) => Promise<void>
+  /** Whether to stop at the first message that could not be restored from the output. */
   isBackup: boolean
-  /** Whether to stop before a message that has others behind it, since those would be removed in its place. */
+  /**
+   * Whether the queue requeues at its tail. If so, stops at a message that is not the last one, because later messages
+   * would be removed in its place.
+   */
   isOrderUnsafe: boolean
 }
 
-/** Takes messages out of a queue, each of them after it was printed, and says what was taken if it ends early. */
-export async function withdraw(
+/**
+ * Prints messages and then removes them from the queue. If the process is interrupted, reports how many were removed.
+ *
+ * @throws ToolError (65) at a message that `isBackup` or `isOrderUnsafe` excludes; see also `Drain.run`
+ */
+export async function backUpMessages(
   client: HttpClient,
   context: Context,
-  {print, isBackup, isOrderUnsafe, ...wish}: Wish,
+  {print, isBackup, isOrderUnsafe, ...options}: BackupOptions,
 ): Promise<void> {
   const {io, shutdown} = context
-  const {name} = wish
-  const taking = new Taking(client, {
-    ...wish,
-    save: (found) => print(found).then(() => flushDurably(context)),
-    findObstacle: async (message) => {
+  const {name} = options
+  const drain = new Drain(client, {
+    ...options,
+    save: (batch) => print(batch).then(() => flushDurably(context)),
+    findBlocker: async (message) => {
       if (isOrderUnsafe && message.message_count > 0)
         return `the quorum queue '${name}' has no delivery limit, so it requeues messages at its tail, and others would be removed before they are printed. Move them to a classic queue with move_messages, set a delivery-limit, or add --allow-data-loss.`
-      const why = isBackup && (await whyNotRestorable(message, async () => (await session.whoami(client)).name))
-      return why
-        ? `the next message of '${name}' could not be restored: ${why}. It stays there: keep it in the broker with move_messages, or add --allow-data-loss.`
+      const reason = isBackup && (await findRestoreBlocker(message, async () => (await session.whoami(client)).name))
+      return reason
+        ? `the next message of '${name}' could not be restored: ${reason}. It stays there: keep it in the broker with move_messages, or add --allow-data-loss.`
         : undefined
     },
   })
-  const release = shutdown.addHook(() => reportEnd(io, taking, name))
+  const removeShutdownHook = shutdown.addHook(() => reportInterruption(io, drain, name))
   try {
-    await taking.run()
+    await drain.run()
   } finally {
-    release()
+    removeShutdownHook()
   }
-  if (taking.missed > 0)
+  if (drain.missedCount > 0)
     io.warn(
-      `Warning: ${taking.missed} of these messages had left '${name}' before they could be removed, so somebody else may have them too.`,
+      `Warning: ${drain.missedCount} of these messages had left '${name}' before they could be removed, so somebody else may have them too.`,
     )
 }
 
-/** Says what was taken before the end of the program, which a signal or the output has caused. */
-async function reportEnd(io: Io, taking: Taking, name: string): Promise<void> {
-  await taking.end()
-  const unread = await taking.keepsakes.write()
-  const {removed} = taking
-  const rest = `are still in '${name}', also if the output has more.`
+/** Reports what was removed before a signal or an output failure ended the process. */
+async function reportInterruption(io: Io, drain: Drain, name: string): Promise<void> {
+  await drain.stop()
+  const recovered = await drain.recoveryBuffer.writeToFile()
+  const {removed} = drain
+  const remainderText = `are still in '${name}', also if the output has more.`
   io.error(
     removed === 0
-      ? `No message was taken: all ${rest}`
-      : `${counted(removed, 'message')} ${removed === 1 ? 'was' : 'were'} taken. All others ${rest}`,
+      ? `No message was taken: all ${remainderText}`
+      : `${counted(removed, 'message')} ${removed === 1 ? 'was' : 'were'} taken. All others ${remainderText}`,
   )
-  if (!unread) return
-  const {count, file, lines} = unread
-  const copy =
+  if (!recovered) return
+  const {count, file, lines} = recovered
+  const recoveryText =
     file === undefined
       ? `No disk takes them, so here they are:\n${lines}`
       : `They are also in ${file}, which publish_message --from restores.`
-  io.error(`The reader of the pipe may have missed the last ${count} of them. ${copy}`)
+  io.error(`The reader of the pipe may have missed the last ${count} of them. ${recoveryText}`)
 }

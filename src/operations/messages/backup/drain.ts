@@ -1,150 +1,155 @@
 import {createHash} from 'node:crypto'
-import {propertiesOf} from '../../../client/api/message_losses.js'
+import {getProperties} from '../../../client/api/message_losses.js'
 import * as messages from '../../../client/api/messages.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {canonical, type Json} from '../../../lib/json.js'
 import {counted} from '../../../lib/text.js'
-import {Keepsakes} from './recovery_buffer.js'
+import {RecoveryBuffer} from './recovery_buffer.js'
 
-type Received = messages.Received
+type Received = messages.ReceivedMessage
 
-export interface Order {
+export interface DrainOptions {
   vhost: string
   name: string
   count: number
-  fate: Exclude<messages.Fate, 'keep'>
-  /** Whether to save some messages at a time. Else all of them are saved together. */
-  isInParts: boolean
-  /** Writes messages, and returns when they have arrived. */
+  ackMode: Exclude<messages.AckMode, 'keep'>
+  /** Whether to save messages in chunks instead of all at once. */
+  isChunked: boolean
+  /** Writes messages, and resolves once the write is complete. */
   save: (messages: Received[]) => Promise<void>
-  /** Says why a message has to stay in the queue. */
-  findObstacle: (message: Received) => Promise<string | undefined>
+  /** Returns the reason why a message must stay in the queue, or `undefined` if it may be removed. */
+  findBlocker: (message: Received) => Promise<string | undefined>
 }
 
-/** The most that is taken at a time. */
-const most = {messages: 100, bytes: 8_000_000}
+const chunkLimits = {messages: 100, bytes: 8_000_000}
 
 /**
- * Takes messages out of a queue, some at a time. The API has no request that gives messages and removes them later. So
- * they are read first, which leaves them in the queue, then saved, and only then removed.
+ * Removes messages from a queue in chunks. The HTTP API cannot fetch messages and acknowledge them in a later request,
+ * so each chunk is first fetched and requeued, then saved, and only then removed.
  *
- * If others read from the queue too, other messages than those that were saved may be removed. They are saved afterwards.
+ * With competing consumers, the removed messages may differ from the saved ones. Such messages are saved after their
+ * removal.
  */
-export class Taking {
+export class Drain {
   removed = 0
-  /** How many of those that were saved are not removed yet, by what identifies them. */
-  readonly #saved = new Map<string, number>()
-  readonly keepsakes = new Keepsakes()
-  /** The last request that removes messages. */
-  #removal: Promise<Received[]> | undefined
-  #isOver = false
+  /** The number of messages that are saved but not yet removed, by fingerprint. */
+  readonly #pendingRemoval = new Map<string, number>()
+  readonly recoveryBuffer = new RecoveryBuffer()
+  /** The most recent request that removes messages. */
+  #removalRequest: Promise<Received[]> | undefined
+  #isStopped = false
 
   constructor(
     private readonly client: HttpClient,
-    private readonly order: Order,
+    private readonly options: DrainOptions,
   ) {}
 
-  /** How many messages were saved, and then taken by somebody else. */
-  get missed(): number {
-    return [...this.#saved.values()].reduce((sum, count) => sum + count, 0)
+  /** The number of messages that were saved but then taken by another consumer. */
+  get missedCount(): number {
+    return [...this.#pendingRemoval.values()].reduce((sum, count) => sum + count, 0)
   }
 
-  /** Ends after the request that is under way, so that it is known what it has done. The command never returns then. */
-  async end(): Promise<void> {
-    this.#isOver = true
-    await this.#removal?.catch(() => {})
+  /**
+   * Stops the drain and waits for the removal in flight, so that its outcome is known. `run` never resolves if it has
+   * more to remove.
+   */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    await this.#removalRequest?.catch(() => {})
   }
 
-  /** @throws ToolError that says what has become of the messages */
+  /** @throws ToolError whose message states how many messages were removed, or may have been */
   async run(): Promise<void> {
-    const {count, isInParts} = this.order
-    let size = isInParts ? 1 : count
+    const {count, isChunked} = this.options
+    let chunkSize = isChunked ? 1 : count
     while (this.removed < count) {
-      const portion = await this.#read(Math.min(size, count - this.removed))
-      if (portion === 'too large') {
-        size = 1
+      const chunk = await this.#peek(Math.min(chunkSize, count - this.removed))
+      if (chunk === 'too large') {
+        chunkSize = 1
         continue
       }
-      if (portion.length === 0) return
-      await this.#save(portion)
-      if (this.#isOver) await new Promise(() => {})
-      if ((await this.#remove(portion.length)) === 0) return
-      size = isInParts ? nextSize(size, portion) : count
+      if (chunk.length === 0) return
+      await this.#save(chunk)
+      if (this.#isStopped) await new Promise(() => {})
+      if ((await this.#remove(chunk.length)) === 0) return
+      chunkSize = isChunked ? nextChunkSize(chunkSize, chunk) : count
     }
   }
 
-  /** Reads messages, up to the first one that has to stay. */
-  async #read(count: number): Promise<Received[] | 'too large'> {
-    const {isInParts, findObstacle} = this.order
+  /** Fetches and requeues messages, and returns those before the first one that has a blocker. */
+  async #peek(count: number): Promise<Received[] | 'too large'> {
+    const {isChunked, findBlocker} = this.options
     try {
-      const found = await messages.get(this.client, this.order, {count, fate: 'keep'})
-      for (const [at, message] of found.entries()) {
-        const obstacle = await findObstacle(message)
-        if (obstacle && at > 0) return found.slice(0, at)
-        if (obstacle) throw new ToolError(obstacle, 'dataError')
+      const peeked = await messages.get(this.client, this.options, {count, ackMode: 'keep'})
+      for (const [index, message] of peeked.entries()) {
+        const blocker = await findBlocker(message)
+        if (blocker && index > 0) return peeked.slice(0, index)
+        if (blocker) throw new ToolError(blocker, 'dataError')
       }
-      return found
+      return peeked
     } catch (error) {
-      if (error instanceof TooLarge && isInParts && count > 1) return 'too large'
-      throw this.#withResult(error)
+      if (error instanceof TooLarge && isChunked && count > 1) return 'too large'
+      throw this.#addProgressToError(error)
     }
   }
 
-  /** Saves those that were not saved before, when somebody else took them and gave them back. */
-  async #save(portion: readonly Received[]): Promise<void> {
-    const before = new Map(this.#saved)
-    const fresh = portion.filter((message) => !takeOne(before, identityOf(message)))
-    if (fresh.length > 0) await this.order.save(fresh)
-    for (const message of fresh) addOne(this.#saved, identityOf(message))
+  /**
+   * Saves a chunk, skipping messages that were saved earlier and that another consumer has since taken and requeued.
+   */
+  async #save(chunk: readonly Received[]): Promise<void> {
+    const alreadySaved = new Map(this.#pendingRemoval)
+    const unsaved = chunk.filter((message) => !decrement(alreadySaved, fingerprintMessage(message)))
+    if (unsaved.length > 0) await this.options.save(unsaved)
+    for (const message of unsaved) increment(this.#pendingRemoval, fingerprintMessage(message))
   }
 
-  /** @returns how many there were */
+  /** @returns the number of messages removed */
   async #remove(count: number): Promise<number> {
-    const {name, fate} = this.order
-    this.#removal = messages.get(this.client, this.order, {count, fate})
-    const gone = await this.#removal.catch((error) => {
-      const isUnknown = UnknownOutcome.findBehind(error) || (error instanceof HttpError && error.status >= 500)
-      if (!isUnknown) throw this.#withResult(error)
+    const {name, ackMode} = this.options
+    this.#removalRequest = messages.get(this.client, this.options, {count, ackMode})
+    const removedMessages = await this.#removalRequest.catch((error) => {
+      const isOutcomeUnknown = UnknownOutcome.findBehind(error) || (error instanceof HttpError && error.status >= 500)
+      if (!isOutcomeUnknown) throw this.#addProgressToError(error)
       const {message, exit} = (UnknownOutcome.findBehind(error)?.cause ?? error) as ToolError
       throw new ToolError(
         `${message} The last ${count === 1 ? 'message' : counted(count, 'message')} of the output may still be in '${name}' too: look there before you use them.`,
         exit,
       )
     })
-    this.removed += gone.length
-    this.keepsakes.add(gone)
-    const unsaved = gone.filter((message) => !takeOne(this.#saved, identityOf(message)))
-    if (unsaved.length > 0) await this.order.save(unsaved)
-    this.keepsakes.release()
-    return gone.length
+    this.removed += removedMessages.length
+    this.recoveryBuffer.add(removedMessages)
+    const unsaved = removedMessages.filter((message) => !decrement(this.#pendingRemoval, fingerprintMessage(message)))
+    if (unsaved.length > 0) await this.options.save(unsaved)
+    this.recoveryBuffer.trim()
+    return removedMessages.length
   }
 
-  #withResult(error: unknown): unknown {
+  #addProgressToError(error: unknown): unknown {
     if (this.removed === 0 || !(error instanceof ToolError)) return error
     const {message, exit} = error
     return new ToolError(`${this.removed} messages were taken, then: ${message}`, exit, {cause: error})
   }
 }
 
-/** The next portion may be twice as large, if its messages are not larger than those before. */
-function nextSize(size: number, portion: readonly Received[]): number {
-  const largest = Math.max(...portion.map(({payload}) => payload.length), 1)
-  return Math.max(1, Math.min(2 * size, most.messages, Math.floor(most.bytes / largest)))
+/** Doubles the chunk size up to `chunkLimits`, assuming that later messages are no larger than those of this chunk. */
+function nextChunkSize(chunkSize: number, chunk: readonly Received[]): number {
+  const maxPayloadLength = Math.max(...chunk.map(({payload}) => payload.length), 1)
+  return Math.max(1, Math.min(2 * chunkSize, chunkLimits.messages, Math.floor(chunkLimits.bytes / maxPayloadLength)))
 }
 
-/** The same text for the same message, how often it may have been delivered. */
-function identityOf(message: Received): string {
-  const {headers, ...properties} = propertiesOf(message)
+/** Returns a hash of a message that does not depend on how often it was delivered. */
+function fingerprintMessage(message: Received): string {
+  const {headers, ...properties} = getProperties(message)
   const {exchange, routing_key, payload} = message
-  const whole = [exchange, routing_key, payload, properties, messages.withoutCounts(headers)] as Json
-  return createHash('sha256').update(canonical(whole)).digest('base64')
+  const content = [exchange, routing_key, payload, properties, messages.omitDeliveryCounts(headers)] as Json
+  return createHash('sha256').update(canonical(content)).digest('base64')
 }
 
-const addOne = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1)
+const increment = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1)
 
-/** @returns whether there was one */
-function takeOne(counts: Map<string, number>, key: string): boolean {
+/** @returns whether the count was above zero */
+function decrement(counts: Map<string, number>, key: string): boolean {
   const count = counts.get(key) ?? 0
   if (count > 1) counts.set(key, count - 1)
   else counts.delete(key)

@@ -2,43 +2,49 @@ import {mkdtemp, writeFile} from 'node:fs/promises'
 import {homedir, tmpdir} from 'node:os'
 import {join} from 'node:path'
 
-import type {Received} from '../../../client/api/messages.js'
+import type {ReceivedMessage} from '../../../client/api/messages.js'
 import {stringify} from '../../../lib/json.js'
 import {isStdoutPiped} from '../../../output/signals.js'
 
-/** As much as a pipe and its reader may hold, in characters of payload. A reader that sends them on may hold megabytes. */
-const mostHeld = 16_000_000
+/**
+ * The payload characters that a pipe and its reader are assumed to buffer at most. A reader that forwards its input may
+ * buffer megabytes.
+ */
+const maxBufferedChars = 16_000_000
 
 /**
- * Messages that were removed from their queue and may be lost: the reader of a pipe can end before it has read them, and a
- * file may take no more.
+ * Holds messages that were removed from their queue and could still be lost: the reader of a pipe may exit before
+ * reading them, and a write to a file may fail.
  */
-export class Keepsakes {
-  #messages: Received[] = []
+export class RecoveryBuffer {
+  #messages: ReceivedMessage[] = []
 
-  add(messages: readonly Received[]): void {
+  add(messages: readonly ReceivedMessage[]): void {
     for (const message of messages) this.#messages.push(message)
   }
 
-  /** Forgets those that have arrived. */
-  release(): void {
-    let room = isStdoutPiped() ? mostHeld : 0
-    let kept = this.#messages.length
-    for (; kept > 0 && room > 0; kept--) room -= this.#messages[kept - 1]?.payload.length ?? 0
-    this.#messages = this.#messages.slice(kept)
+  /** Discards the messages that have reached their destination. For a pipe, keeps those that may still be buffered. */
+  trim(): void {
+    let remainingChars = isStdoutPiped() ? maxBufferedChars : 0
+    let startIndex = this.#messages.length
+    for (; startIndex > 0 && remainingChars > 0; startIndex--)
+      remainingChars -= this.#messages[startIndex - 1]?.payload.length ?? 0
+    this.#messages = this.#messages.slice(startIndex)
   }
 
   /**
-   * Writes them to a file that only the user can read, also if the disk with temporary files is full.
-   * @returns how many there are, and the file or else their lines; nothing if there are none
+   * Writes the messages as JSON Lines to a file that only the user can read, in the temporary directory or, failing
+   * that, the home directory.
+   *
+   * @returns the count, the lines and, unless both writes failed, the file; `undefined` if the buffer is empty
    */
-  async write(): Promise<{count: number; file?: string; lines: string} | undefined> {
+  async writeToFile(): Promise<{count: number; file?: string; lines: string} | undefined> {
     const count = this.#messages.length
     if (count === 0) return undefined
     const lines = (await Promise.all(this.#messages.map(stringify))).join('\n')
-    for (const folder of [tmpdir(), homedir()])
+    for (const directory of [tmpdir(), homedir()])
       try {
-        const file = join(await mkdtemp(join(folder, 'rmqctl-')), 'messages.jsonl')
+        const file = join(await mkdtemp(join(directory, 'rmqctl-')), 'messages.jsonl')
         await writeFile(file, `${lines}\n`, {mode: 0o600})
         return {count, file, lines}
       } catch {}

@@ -3,54 +3,56 @@ import {createHash} from 'node:crypto'
 import * as bindings from '../../../client/api/bindings.js'
 import {ExchangeNotFound} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
-import {propertiesOf} from '../../../client/api/message_losses.js'
+import {getProperties} from '../../../client/api/message_losses.js'
 import * as messages from '../../../client/api/messages.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {Route} from '../move/route.js'
-import {Intake} from './capacity_check.js'
+import {TemporaryRoute} from '../move/route.js'
+import {CapacityCheck} from './capacity_check.js'
 
 /**
- * Puts messages back into the queues that they come from, with their routing keys. No other queue gets a copy: a message
- * goes through its old exchange only if that leads nowhere else, and else through an exchange of our own.
+ * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the
+ * original exchange is used only if it routes nowhere else, and a temporary exchange otherwise.
  */
-export class Restoration {
-  /** The exchange to use, by the queue and the exchange of a message. */
-  readonly #ways = new Map<string, Promise<string>>()
-  /** Those through our own exchanges. */
-  readonly #opened: Promise<Route>[] = []
-  readonly #intakes = new Map<string, Promise<Intake>>()
+export class MessageRestorer {
+  /** The exchange to publish to, by the original exchange and queue of a message. */
+  readonly #exchangesByOrigin = new Map<string, Promise<string>>()
+  readonly #temporaryRoutes: Promise<TemporaryRoute>[] = []
+  readonly #capacityChecks = new Map<string, Promise<CapacityCheck>>()
   #closing: Promise<void> | undefined
 
-  /** @param isLossAllowed whether a full queue may drop its oldest messages for those that come back */
+  /** @param isLossAllowed whether a full queue may drop its oldest messages to accept restored ones */
   constructor(
     private readonly client: HttpClient,
     private readonly vhost: string,
     private readonly isLossAllowed: boolean,
   ) {}
 
-  /** @throws ToolError as `publish` does, (65) if there is no such queue, and (2) if it would drop another message */
+  /**
+   * @throws ToolError as `messages.publish` does, (65) if the queue does not exist, (2) if it would drop another
+   *   message
+   */
   async publish(queue: string, message: messages.Message): Promise<void> {
-    if (!this.isLossAllowed) await this.#expectRoom(queue, message)
+    if (!this.isLossAllowed) await this.#assertCapacity(queue, message)
     const {exchange, routing_key: key} = message
-    const isSentToQueue = exchange === '' && key === queue && !('CC' in (propertiesOf(message).headers ?? {}))
-    if (await this.#send(message, isSentToQueue ? '' : await this.#findWay(exchange, queue))) return
-    // Somebody has deleted the exchange, the binding or the queue.
-    const own = this.#open(queue)
-    this.#ways.set(wayOf(exchange, queue), own)
-    if (!(await this.#send(message, await own))) throw queues.missing(this.vhost, queue)
+    const isSentToQueue = exchange === '' && key === queue && !('CC' in (getProperties(message).headers ?? {}))
+    if (await this.#send(message, isSentToQueue ? '' : await this.#resolveExchange(exchange, queue))) return
+    // Unroutable: the exchange, the binding or the queue has been deleted.
+    const temporaryExchange = this.#openTemporaryRoute(queue)
+    this.#exchangesByOrigin.set(originKey(exchange, queue), temporaryExchange)
+    if (!(await this.#send(message, await temporaryExchange))) throw queues.notFoundError(this.vhost, queue)
   }
 
-  async #expectRoom(queue: string, message: messages.Message): Promise<void> {
-    const intake = this.#intakes.get(queue) ?? Intake.open(this.client, this.vhost, queue)
-    this.#intakes.set(queue, intake)
-    await (await intake).expectRoom(message)
+  async #assertCapacity(queue: string, message: messages.Message): Promise<void> {
+    const capacityCheck = this.#capacityChecks.get(queue) ?? CapacityCheck.open(this.client, this.vhost, queue)
+    this.#capacityChecks.set(queue, capacityCheck)
+    await (await capacityCheck).assertCapacity(message)
   }
 
-  /** @returns whether a queue took it; an exchange that does not exist has no queue */
+  /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */
   async #send(message: messages.Message, exchange: string): Promise<boolean> {
-    if (this.#closing) await endOfProgram()
+    if (this.#closing) await waitForExit()
     try {
       return await messages.publish(this.client, this.vhost, {...message, exchange})
     } catch (error) {
@@ -59,45 +61,51 @@ export class Restoration {
     }
   }
 
-  #findWay(exchange: string, queue: string): Promise<string> {
-    const key = wayOf(exchange, queue)
-    const found =
-      this.#ways.get(key) ??
-      this.#leadsOnlyTo(queue, exchange).then((isOnly) => (isOnly ? exchange : this.#open(queue)))
-    this.#ways.set(key, found)
-    return found
+  #resolveExchange(exchange: string, queue: string): Promise<string> {
+    const key = originKey(exchange, queue)
+    const resolved =
+      this.#exchangesByOrigin.get(key) ??
+      this.#routesOnlyTo(queue, exchange).then((isSoleDestination) =>
+        isSoleDestination ? exchange : this.#openTemporaryRoute(queue),
+      )
+    this.#exchangesByOrigin.set(key, resolved)
+    return resolved
   }
 
-  async #leadsOnlyTo(queue: string, name: string): Promise<boolean> {
+  async #routesOnlyTo(queue: string, name: string): Promise<boolean> {
     const exchange = name === '' ? undefined : await exchanges.find(this.client, this.vhost, name)
-    // A policy may name an alternate exchange, which gets what no binding matches.
+    // A policy may set an alternate exchange, which receives unroutable messages.
     if (!exchange || exchange.internal || exchange.policy || exchange.arguments['alternate-exchange']) return false
-    const all = await bindings.listOf(this.client, this.vhost, name)
+    const outgoing = await bindings.listBySource(this.client, this.vhost, name)
     return (
-      all.length > 0 && all.every(({destination, destination_type: type}) => destination === queue && type === 'queue')
+      outgoing.length > 0 &&
+      outgoing.every(({destination, destination_type: type}) => destination === queue && type === 'queue')
     )
   }
 
-  async #open(queue: string): Promise<string> {
+  async #openTemporaryRoute(queue: string): Promise<string> {
     const {client, vhost} = this
-    if (!(await queues.exists(client, vhost, queue))) throw queues.missing(vhost, queue)
-    if (this.#closing) await endOfProgram()
-    // The same name each time, so that the next command removes what a killed one has left.
+    if (!(await queues.exists(client, vhost, queue))) throw queues.notFoundError(vhost, queue)
+    if (this.#closing) await waitForExit()
+    // The name is deterministic, so that the next run deletes an exchange left behind by a killed one.
     const name = `rmqctl-restore-${createHash('sha256').update(queue).digest('hex').slice(0, 16)}`
-    const route = Route.toQueue(client, undefined, {vhost, name: queue}, name)
-    this.#opened.push(route)
+    const route = TemporaryRoute.toQueue(client, undefined, {vhost, name: queue}, name)
+    this.#temporaryRoutes.push(route)
     return (await route).exchange
   }
 
-  /** Deletes our own exchanges. If an interruption calls it, `publish` sends nothing more. */
+  /**
+   * Deletes the temporary exchanges. Once this is called, for example by a shutdown hook, `publish` sends no more
+   * messages.
+   */
   close(): Promise<void> {
     this.#closing ??= this.#closeRoutes()
     return this.#closing
   }
 
   async #closeRoutes(): Promise<void> {
-    for (const opened of this.#opened) {
-      const route = await opened.catch(() => undefined)
+    for (const pendingRoute of this.#temporaryRoutes) {
+      const route = await pendingRoute.catch(() => undefined)
       await route?.close().catch(() => {
         this.client.warn(
           `the exchange ${route.exchange} could not be deleted and is of no more use: run delete_exchange.`,
@@ -107,6 +115,6 @@ export class Restoration {
   }
 }
 
-const endOfProgram = () => new Promise<never>(() => {})
+const waitForExit = () => new Promise<never>(() => {})
 
-const wayOf = (exchange: string, queue: string) => JSON.stringify([exchange, queue])
+const originKey = (exchange: string, queue: string) => JSON.stringify([exchange, queue])

@@ -1,81 +1,93 @@
-import {effectivePolicy} from '../../../client/api/effective_policy.js'
+import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
 import * as policies from '../../../client/api/policies.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {type Count, QueueUnavailable, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
-import {Retention, waitingLimits} from '../../../client/api/retention.js'
+import {backlogLimits, Retention} from '../../../client/api/retention.js'
 import {Routing} from '../../../client/api/routing.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {duration, size} from '../../../lib/numbers.js'
-import {countNow} from './counts.js'
+import {fetchFreshDepth} from './counts.js'
 
-/** A queue and the messages that it keeps. It need not exist. */
-export interface Keeper {
+/** A queue, which need not exist yet, with the limits that its arguments and policies set. */
+export interface QueueLimits {
   vhost: string
   name: string
-  keeps: Retention
+  retention: Retention
 }
 
-/** Finds out which messages queues keep. The broker itself may tell that of a new queue only after some seconds. */
-export async function findKeepers(
+/**
+ * Computes the limits of queues from their arguments and the policies of the virtual host, in the order of the input.
+ * The broker may take several seconds to report the effective policy of a new queue.
+ */
+export async function fetchQueueLimits(
   client: HttpClient,
   vhost: string,
-  all: readonly Pick<Queue, 'name' | 'type' | 'arguments'>[],
-): Promise<Keeper[]> {
-  const [{rabbitmq_version: release}, own, ofOperator] = await Promise.all([
+  queueDefinitions: readonly Pick<Queue, 'name' | 'type' | 'arguments'>[],
+): Promise<QueueLimits[]> {
+  const [{rabbitmq_version: version}, userPolicies, operatorPolicies] = await Promise.all([
     overview.get(client),
     policies.listInVhost(client, 'policies', vhost),
     policies.listInVhost(client, 'operator-policies', vhost),
   ])
-  const rules = {policies: own, operatorPolicies: ofOperator, release}
-  return all.map((queue) => {
-    const policy = effectivePolicy({queue: queue.name, type: queue.type}, rules)
-    return {vhost, name: queue.name, keeps: new Retention(queue, policy, release)}
+  const rules = {policies: userPolicies, operatorPolicies, version}
+  return queueDefinitions.map((queue) => {
+    const policy = resolveEffectivePolicy({queue: queue.name, type: queue.type}, rules)
+    return {vhost, name: queue.name, retention: new Retention(queue, policy, version)}
   })
 }
 
-/** Messages in a queue, or on their way to it. */
-export interface Load {
+/** The number and size of the messages in a queue, or of those to be moved to it. */
+export interface MessageVolume {
   messages: Count
-  /** See countBytes. It is asked only if the bytes matter. */
+  /** Called only if the size matters, because it is slow. See `fetchMessageBytes`. */
   bytes: () => Promise<Count>
 }
 
-export const noLoad: Load = {messages: 0, bytes: async () => 0}
+export const emptyVolume: MessageVolume = {messages: 0, bytes: async () => 0}
 
 /**
- * How many messages can come without that one of these queues refuses any. A shovel puts a refused message back, which a
- * quorum queue counts as a delivery: after some of them it would drop the message.
+ * Returns how many messages can be published before any of these queues rejects one; `Infinity` if there is no such
+ * limit. A shovel requeues a rejected message, and a quorum queue counts that toward its delivery limit, at which it
+ * drops the message.
  *
- * @param losing queues that must not drop their oldest messages either
+ * @param lossyQueues queues with `drop-head` overflow that must not overflow either
  */
-export async function roomInAll(
+export async function fetchMinCapacity(
   client: HttpClient,
-  all: readonly Keeper[],
-  losing: ReadonlySet<Keeper> = new Set(),
+  receivers: readonly QueueLimits[],
+  lossyQueues: ReadonlySet<QueueLimits> = new Set(),
 ): Promise<number> {
-  const limited = all.filter(
-    (queue) => (!queue.keeps.dropsOldest || losing.has(queue)) && Number.isFinite(queue.keeps.limit('max-length')),
+  const limitedQueues = receivers.filter(
+    (queue) =>
+      (!queue.retention.dropsOldest || lossyQueues.has(queue)) && Number.isFinite(queue.retention.limit('max-length')),
   )
-  const rooms = limited.map(async (queue) => {
-    const {messages} = await countNow(client, queue)
-    return Math.max(0, queue.keeps.limit('max-length') - messages)
+  const capacities = limitedQueues.map(async (queue) => {
+    const {messages} = await fetchFreshDepth(client, queue)
+    return Math.max(0, queue.retention.limit('max-length') - messages)
   })
-  return Math.min(...(await Promise.all(rooms)))
-}
-
-/** The queues that may get the dead letters of another one. */
-export function deadLetterQueues({keeps}: Keeper, routing: Routing): Set<string> {
-  const exchange = keeps.get('dead-letter-exchange')
-  const key = keeps.get('dead-letter-routing-key')?.toString()
-  return exchange === undefined ? new Set() : routing.queuesBehind(String(exchange), key)
+  return Math.min(...(await Promise.all(capacities)))
 }
 
 /**
- * Checks that the dead letters of a queue would arrive: the broker drops those for a queue that is down.
- * @throws QueueUnavailable
+ * Returns the names of the queues that may receive the dead letters of a queue; empty if it has no dead-letter
+ * exchange.
+ *
+ * @see https://www.rabbitmq.com/docs/dlx
+ */
+export function findDeadLetterQueues({retention}: QueueLimits, routing: Routing): Set<string> {
+  const exchange = retention.get('dead-letter-exchange')
+  const key = retention.get('dead-letter-routing-key')?.toString()
+  return exchange === undefined ? new Set() : routing.findReachableQueues(String(exchange), key)
+}
+
+/**
+ * Checks that the dead-letter queues of a queue are available. The broker drops dead letters routed to a queue that is
+ * down.
+ *
+ * @throws QueueUnavailable (69) if one of them is not
  */
 export async function assertDeadLettersArrive(
   client: HttpClient,
@@ -84,84 +96,109 @@ export async function assertDeadLettersArrive(
 ): Promise<void> {
   const unavailable = await listUnavailable(client, vhost)
   if (unavailable.length === 0) return
-  const [[keeper], routing] = await Promise.all([findKeepers(client, vhost, [queue]), Routing.read(client, vhost)])
-  const receivers = deadLetterQueues(keeper as Keeper, routing)
-  const down = unavailable.find(({name}) => receivers.has(name))
-  if (down) throw new QueueUnavailable(down)
+  const [[limits], routing] = await Promise.all([
+    fetchQueueLimits(client, vhost, [queue]),
+    Routing.fetch(client, vhost),
+  ])
+  const receivers = findDeadLetterQueues(limits as QueueLimits, routing)
+  const unavailableReceiver = unavailable.find(({name}) => receivers.has(name))
+  if (unavailableReceiver) throw new QueueUnavailable(unavailableReceiver)
 }
 
-/** Finds out whether dead letters of a queue come to one that keeps them, perhaps through others. */
-export async function findLetterBoxes(client: HttpClient, vhost: string): Promise<(queue: Keeper) => boolean> {
-  const [routing, all, unavailable] = await Promise.all([
-    Routing.read(client, vhost),
+/**
+ * Returns a predicate that tests whether the dead letters of a queue reach a queue without limits, directly or through
+ * other queues.
+ */
+export async function fetchDeadLetterPredicate(
+  client: HttpClient,
+  vhost: string,
+): Promise<(queue: QueueLimits) => boolean> {
+  const [routing, allQueues, unavailable] = await Promise.all([
+    Routing.fetch(client, vhost),
     queues.list(client, vhost, ['name', 'type', 'arguments']),
     listUnavailable(client, vhost),
   ])
-  const keepers = new Map((await findKeepers(client, vhost, all)).map((queue) => [queue.name, queue]))
-  // Dead letters for a queue that is down are dropped.
-  for (const {name} of unavailable) keepers.delete(name)
-  const keepsLetters = (queue: Keeper, passed: readonly string[] = []): boolean =>
-    [...deadLetterQueues(queue, routing)].some((name) => {
-      const next = keepers.get(name)
-      if (!next || passed.includes(name)) return false
-      return !isLimited(next) || keepsLetters(next, [...passed, name])
+  const limitsByName = new Map((await fetchQueueLimits(client, vhost, allQueues)).map((queue) => [queue.name, queue]))
+  // The broker drops dead letters routed to a queue that is down.
+  for (const {name} of unavailable) limitsByName.delete(name)
+  const retainsDeadLetters = (queue: QueueLimits, visited: readonly string[] = []): boolean =>
+    [...findDeadLetterQueues(queue, routing)].some((name) => {
+      const next = limitsByName.get(name)
+      if (!next || visited.includes(name)) return false
+      return !hasLimits(next) || retainsDeadLetters(next, [...visited, name])
     })
-  return (queue) => keepsLetters(queue)
+  return (queue) => retainsDeadLetters(queue)
 }
 
-/** Whether a queue may refuse or lose messages at all. */
-export const isLimited = ({keeps}: Keeper): boolean =>
-  waitingLimits.some((limit) => Number.isFinite(keeps.limit(limit)))
+/** Returns whether a queue has any limit that can make it reject or drop messages. */
+export const hasLimits = ({retention}: QueueLimits): boolean =>
+  backlogLimits.some((limit) => Number.isFinite(retention.limit(limit)))
 
 /**
- * Says in a clause why a queue would lose messages that are moved there; nothing if it keeps them. What becomes a dead
- * letter is not lost if another queue keeps it.
+ * Returns, as a clause, why a queue would lose messages that are moved to it, or `undefined` if it would keep them. A
+ * dead-lettered message does not count as lost if another queue retains it.
  *
- * @param isIdle whether nobody consumes from the queue
+ * @param isIdle whether the queue has no consumers
  */
-export async function whyLost(
+export async function findLossReason(
   client: HttpClient,
-  queue: Keeper,
-  coming: Load,
-  {isIdle, ...present}: Load & {isIdle: boolean},
+  queue: QueueLimits,
+  incoming: MessageVolume,
+  {isIdle, ...current}: MessageVolume & {isIdle: boolean},
 ): Promise<string | undefined> {
-  const {name, vhost, keeps} = queue
-  const expires = keeps.limit('expires')
+  const {name, vhost, retention} = queue
+  const expires = retention.limit('expires')
   if (isIdle && Number.isFinite(expires))
     return `'${name}' is deleted with its messages when nobody has used it for ${duration(expires)}`
-  const ttl = keeps.limit('message-ttl')
+  const ttl = retention.limit('message-ttl')
   const reason =
     isIdle && Number.isFinite(ttl)
       ? `'${name}' has no consumer and deletes messages after ${duration(ttl)}`
-      : await whyDropped(queue, coming, present)
-  if (reason === undefined || (await findLetterBoxes(client, vhost))(queue)) return undefined
+      : await findDropReason(queue, incoming, current)
+  if (reason === undefined || (await fetchDeadLetterPredicate(client, vhost))(queue)) return undefined
   return reason
 }
 
-/** Says in a clause why a queue would drop its oldest messages, which may become dead letters; nothing if it keeps all. */
-export async function whyDropped({name, keeps}: Keeper, coming: Load, present: Load): Promise<string | undefined> {
-  if (!keeps.dropsOldest) return undefined
-  const [maxLength, total] = [keeps.limit('max-length'), sumOf([coming.messages, present.messages])]
+/**
+ * Returns, as a clause, why a queue would drop or dead-letter its oldest messages, or `undefined` if it would keep all
+ * of them.
+ *
+ * @see https://www.rabbitmq.com/docs/maxlength
+ */
+export async function findDropReason(
+  {name, retention}: QueueLimits,
+  incoming: MessageVolume,
+  current: MessageVolume,
+): Promise<string | undefined> {
+  if (!retention.dropsOldest) return undefined
+  const [maxLength, total] = [retention.limit('max-length'), sumOf([incoming.messages, current.messages])]
   if (mayExceed(total, maxLength)) {
     const effect =
       total === 'unknown' ? ', and the message count is unknown' : ` and would drop ${total - maxLength} of ${total}`
     return `'${name}' keeps at most ${maxLength} messages${effect}`
   }
-  const [maxBytes, bytes] = [keeps.limit('max-length-bytes'), await bytesIfLimited(keeps, coming, present)]
+  const [maxBytes, bytes] = [retention.limit('max-length-bytes'), await sumBytesIfLimited(retention, incoming, current)]
   if (!mayExceed(bytes, maxBytes)) return undefined
   const effect = bytes === 'unknown' ? ', and their size is unknown' : ' and would drop the rest'
   return `'${name}' keeps at most ${size(maxBytes)} of messages${effect}`
 }
 
-/** Whether the messages of two queues together may exceed the limit in bytes. */
-export const mayBeTooLarge = async (keeps: Retention, coming: Load, present: Load): Promise<boolean> =>
-  mayExceed(await bytesIfLimited(keeps, coming, present), keeps.limit('max-length-bytes'))
+/** Returns whether the incoming and current messages together may exceed `max-length-bytes`. */
+export const mayExceedByteLimit = async (
+  retention: Retention,
+  incoming: MessageVolume,
+  current: MessageVolume,
+): Promise<boolean> =>
+  mayExceed(await sumBytesIfLimited(retention, incoming, current), retention.limit('max-length-bytes'))
 
 const mayExceed = (count: Count, limit: number): boolean =>
   count === 'unknown' ? Number.isFinite(limit) : count > limit
 
-/** Counting bytes takes seconds, so it is done only for a queue that limits them. An empty queue may have no statistics yet. */
-async function bytesIfLimited(keeps: Retention, ...loads: Load[]): Promise<Count> {
-  if (!Number.isFinite(keeps.limit('max-length-bytes'))) return 'unknown'
-  return sumOf(await Promise.all(loads.filter(({messages}) => messages !== 0).map(({bytes}) => bytes())))
+/**
+ * Counting bytes takes seconds, so it is done only if the queue has a byte limit. Empty queues are skipped: they may
+ * have no statistics yet.
+ */
+async function sumBytesIfLimited(retention: Retention, ...volumes: MessageVolume[]): Promise<Count> {
+  if (!Number.isFinite(retention.limit('max-length-bytes'))) return 'unknown'
+  return sumOf(await Promise.all(volumes.filter(({messages}) => messages !== 0).map(({bytes}) => bytes())))
 }

@@ -4,30 +4,35 @@ import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../.
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 
-/** A queue by its name. */
-export interface Place {
+/** Identifies a queue, an exchange or a shovel. */
+export interface ResourceRef {
   vhost: string
   name: string
 }
 
-/** The known counts of a queue. */
+/** The message counts of a queue, all of them known. */
 export type QueueDepth = Pick<Required<Queue>, 'type' | 'messages' | 'messages_ready' | 'messages_unacknowledged'>
 
 /**
- * Counts the messages of a classic or quorum queue.
- * @throws ToolError (65) if the queue does not exist; QueueUnavailable if it has no count
+ * Fetches the message counts of a classic or quorum queue. Those of a quorum queue may be stale; see `fetchFreshDepth`.
+ *
+ * @throws ToolError (65) if the queue does not exist
+ * @throws QueueUnavailable (69) if it reports no counts
  */
-export async function count(client: HttpClient, {vhost, name}: Place): Promise<QueueDepth> {
-  const queue = await queues.findCounted(client, vhost, name)
-  if (!queue) throw queues.missing(vhost, name)
+export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef): Promise<QueueDepth> {
+  const queue = await queues.findWithCounts(client, vhost, name)
+  if (!queue) throw queues.notFoundError(vhost, name)
   const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]
   if (messages === 'unknown' || ready === 'unknown') throw new QueueUnavailable(queue)
   return {type: queue.type, messages, messages_ready: ready, messages_unacknowledged: messages - ready}
 }
 
-/** Like `countNow`, for a report or a queue of any type: a stream and a queue that is unavailable have no count. */
-export const countIfKnown = (client: HttpClient, place: Place): Promise<Count> =>
-  countNow(client, place).then(
+/**
+ * Fetches the up-to-date message count of a queue of any type. Returns `'unknown'` for a stream or an unavailable
+ * queue.
+ */
+export const fetchCountIfKnown = (client: HttpClient, queueRef: ResourceRef): Promise<Count> =>
+  fetchFreshDepth(client, queueRef).then(
     ({messages}) => messages,
     (error) => {
       if (error instanceof QueueUnavailable) return 'unknown'
@@ -35,46 +40,56 @@ export const countIfKnown = (client: HttpClient, place: Place): Promise<Count> =
     },
   )
 
-/** Quorum queues tell their numbers every 5 seconds. */
-const ageMs = 5500
+/** Quorum queues refresh their counts every 5 seconds. */
+const quorumRefreshMs = 5500
 
 /**
- * Counts messages. The numbers of a quorum queue are old until they change, or until they have had the time to.
- * @param isEnough ends the wait earlier
+ * Fetches up-to-date message counts. For a quorum queue, polls until the counts change or the refresh interval has
+ * passed.
+ *
+ * @param isSufficient ends the polling early
+ * @throws ToolError as `fetchDepth` does
  */
-export async function countNow(
+export async function fetchFreshDepth(
   client: HttpClient,
-  place: Place,
-  isEnough = (_: QueueDepth) => false,
+  queueRef: ResourceRef,
+  isSufficient = (_: QueueDepth) => false,
 ): Promise<QueueDepth> {
-  const first = await count(client, place)
-  if (first.type !== 'quorum') return first
-  let last = first
-  for (const end = Date.now() + ageMs; Date.now() < end && !isEnough(last) && isSame(first, last); ) {
+  const initial = await fetchDepth(client, queueRef)
+  if (initial.type !== 'quorum') return initial
+  let latest = initial
+  for (
+    const deadline = Date.now() + quorumRefreshMs;
+    Date.now() < deadline && !isSufficient(latest) && isSameDepth(initial, latest);
+  ) {
     await setTimeout(250)
-    last = await count(client, place)
+    latest = await fetchDepth(client, queueRef)
   }
-  return last
+  return latest
 }
 
-/** The bytes of messages are in the statistics, and those of new messages come after this many milliseconds. */
-const bytesAgeMs = 10_500
+/** How long new messages take to appear in the `message_bytes` statistic. */
+const byteStatsDelayMs = 10_500
 
-/** Adds up the bytes of the messages in a queue, once the statistics know all that are there now. Streams do not report them. */
-export async function countBytes(client: HttpClient, {vhost, name}: Place): Promise<Count> {
-  await setTimeout(bytesAgeMs)
+/**
+ * Fetches the total size in bytes of the messages in a queue, after waiting about 10 seconds for the statistics to
+ * include all of them. Returns `'unknown'` for a stream, which does not report it.
+ */
+export async function fetchMessageBytes(client: HttpClient, {vhost, name}: ResourceRef): Promise<Count> {
+  await setTimeout(byteStatsDelayMs)
   return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
 }
 
-export const isSame = (one: QueueDepth, other: QueueDepth) =>
-  one.messages === other.messages && one.messages_ready === other.messages_ready
+/** Returns whether the total and ready counts are both equal. */
+export const isSameDepth = (a: QueueDepth, b: QueueDepth) =>
+  a.messages === b.messages && a.messages_ready === b.messages_ready
 
-/** How many messages there are to move, at most as many as wanted. */
-export async function countWanted(
+/** Returns the number of ready messages in a queue, capped at `max`. */
+export async function fetchMovableCount(
   client: HttpClient,
-  place: Place,
-  wanted = Number.POSITIVE_INFINITY,
+  queueRef: ResourceRef,
+  max = Number.POSITIVE_INFINITY,
 ): Promise<number> {
-  const {messages_ready: ready} = await countNow(client, place, (now) => now.messages_ready >= wanted)
-  return Math.min(wanted, ready)
+  const {messages_ready: ready} = await fetchFreshDepth(client, queueRef, (depth) => depth.messages_ready >= max)
+  return Math.min(max, ready)
 }

@@ -4,106 +4,117 @@ import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Io} from '../../../output/io.js'
-import {count, type Place} from './counts.js'
-import {countRefused} from './rejected_count.js'
-import type {Route} from './route.js'
-import {type End, mostAhead, movePortion} from './shovel.js'
-import type {Source} from './source_destination.js'
+import {fetchDepth, type ResourceRef} from './counts.js'
+import {fetchRejectedCount} from './rejected_count.js'
+import type {TemporaryRoute} from './route.js'
+import {maxPrefetchCount, moveChunk, type ShovelOutcome} from './shovel.js'
+import type {MoveSource} from './source_destination.js'
 
-export interface Order {
-  source: Source
-  /** The exchanges that the messages go through. */
-  route: Route
-  /** The queue that they go to, if it is only one. */
-  queue?: Place | undefined
-  /** The names of all queues that may get messages, in the virtual host of the route. */
+export interface MoveOptions {
+  source: MoveSource
+  route: TemporaryRoute
+  /** The destination queue, if there is exactly one. */
+  queue?: ResourceRef | undefined
+  /** The names of all queues that may receive messages, in the virtual host of the route. */
   receivers: readonly string[]
-  /** How many messages can be moved now without that a queue refuses any. */
-  room: () => Promise<number>
-  /** Whether messages may come back all the same: refused, or because no binding matches. */
-  mayReturn: boolean
-  /** How many to move. */
+  /** Returns how many messages can be moved now without any queue rejecting one. */
+  fetchCapacity: () => Promise<number>
+  /** Whether messages may still return to the source, because they are rejected or unroutable. */
+  mayRequeue: boolean
+  /** The number of messages to move. */
   total: number
   /** Ends the move after the messages in flight. */
   signal: AbortSignal
 }
 
-export interface Moved extends End {
+export interface MoveResult extends ShovelOutcome {
   moved: number
-  /** How many came back because a queue refused them, or because no binding matched. */
-  refused: number
+  /**
+   * The number of messages left in the source because they were rejected or unroutable, or because a receiver is full.
+   */
+  rejected: number
 }
 
 /**
- * How many messages a shovel moves. They are moved also if the command is interrupted. If the shovel starts again, because a
- * node or a connection was lost, it begins to count anew, so that as many may be moved in addition.
+ * The number of messages that one shovel moves, even if the command is interrupted. A shovel that restarts after a node
+ * or connection failure resets its count, so it may move up to this many extra messages.
  */
-const portionSize = 1000
+const defaultChunkSize = 1000
 
 /**
- * If a receiver goes down, the shovel puts the messages that it holds back again and again, and counts each time as a move. So it
- * has to end before they reach the delivery limit. Half of that limit is a margin, since they do not take exact turns.
+ * If a receiver goes down, the shovel repeatedly requeues its prefetched messages and counts each attempt as a move, so
+ * it must end before they reach the delivery limit. Using half of the limit leaves a margin, since redeliveries are not
+ * evenly distributed.
  */
-const maxPortionOf = (source: Source): number =>
-  Math.min(portionSize, mostAhead(source) * Math.max(1, Math.floor(source.returnsLeft / 2)))
+const maxChunkSize = (source: MoveSource): number =>
+  Math.min(defaultChunkSize, maxPrefetchCount(source) * Math.max(1, Math.floor(source.remainingRequeues / 2)))
 
-/** Moves messages, one portion after the other, so that it can end between two of them. */
-export async function move(client: HttpClient, io: Io, order: Order): Promise<Moved> {
-  const {source, queue, total} = order
-  const result: Moved = {moved: 0, refused: 0, isStarved: false, wasLost: false}
-  const start = {
-    source: await count(client, source),
-    destination: queue && order.mayReturn ? await count(client, queue) : undefined,
+/**
+ * Moves messages in chunks, with one shovel per chunk, so that the move can be cancelled between chunks.
+ *
+ * @throws ToolError (65) if the source or the destination queue is deleted, (3) if a receiver becomes unavailable; see
+ *   also `moveChunk`
+ */
+export async function moveMessages(client: HttpClient, io: Io, options: MoveOptions): Promise<MoveResult> {
+  const {source, queue, total} = options
+  const result: MoveResult = {moved: 0, rejected: 0, isStarved: false, wasDisrupted: false}
+  const initialDepths = {
+    source: await fetchDepth(client, source),
+    destination: queue && options.mayRequeue ? await fetchDepth(client, queue) : undefined,
   }
-  const most = source.isFragile ? total : maxPortionOf(source)
-  let gone = 0
-  let room = 0
-  const describe = () => `${gone} of ${total} messages moved`
-  await io.withProgress({kind: 'work', describe}, async () => {
-    while (result.moved < total && !order.signal.aborted) {
-      if (room === 0) room = await order.room()
-      const size = Math.min(most, room, total - result.moved)
+  const maxSize = source.mayDropOnRequeue ? total : maxChunkSize(source)
+  let progressCount = 0
+  let capacity = 0
+  const describeProgress = () => `${progressCount} of ${total} messages moved`
+  await io.withProgress({kind: 'work', describe: describeProgress}, async () => {
+    while (result.moved < total && !options.signal.aborted) {
+      if (capacity === 0) capacity = await options.fetchCapacity()
+      const size = Math.min(maxSize, capacity, total - result.moved)
       if (size === 0) break
-      const before = await count(client, source)
-      const watch = (ready: number) => {
-        gone = result.moved + Math.min(size, Math.max(0, before.messages_ready - ready))
+      const initialDepth = await fetchDepth(client, source)
+      const onProgress = (ready: number) => {
+        progressCount = result.moved + Math.min(size, Math.max(0, initialDepth.messages_ready - ready))
       }
-      const end = await movePortion(client, {...order, size, watch, before}).catch(async (error) => {
-        // Without the queue, the error would only name the exchange before it.
+      const outcome = await moveChunk(client, {...options, size, onProgress, initialDepth}).catch(async (error) => {
+        // If the queue was deleted, the original error names only the temporary exchange in front of it.
         if (queue && !(await queues.exists(client, queue.vhost, queue.name)))
-          throw queues.missing(queue.vhost, queue.name)
+          throw queues.notFoundError(queue.vhost, queue.name)
         throw error
       })
-      Object.assign(result, end, {moved: result.moved + size})
-      gone = result.moved
-      room -= size
-      if (end.wasLost) return
-      await assertReceived(client, order, result.moved - size)
-      if (end.isStarved) return
+      Object.assign(result, outcome, {moved: result.moved + size})
+      progressCount = result.moved
+      capacity -= size
+      if (outcome.wasDisrupted) return
+      await assertReceiversAvailable(client, options, result.moved - size)
+      if (outcome.isStarved) return
     }
-    const isFull = room === 0 && result.moved < total && !order.signal.aborted
-    const back = order.mayReturn
-      ? await countRefused(client, {source, destination: queue, size: result.moved}, start)
+    const isFull = capacity === 0 && result.moved < total && !options.signal.aborted
+    const requeued = options.mayRequeue
+      ? await fetchRejectedCount(client, {source, destination: queue, size: result.moved}, initialDepths)
       : 0
-    result.moved -= back
-    result.refused = isFull ? total - result.moved : back
+    result.moved -= requeued
+    result.rejected = isFull ? total - result.moved : requeued
   })
   return result
 }
 
 /**
- * A queue that goes down rejects messages. The shovel returns them to the source, but counts them as moved.
+ * A queue that goes down rejects messages. The shovel requeues them in the source, but counts them as moved.
  *
- * @param moved how many messages had arrived before the last shovel
+ * @param moved the number of messages moved before the last shovel started
  * @throws ToolError (3) if a receiver is unavailable
  */
-async function assertReceived(client: HttpClient, {source, route, receivers}: Order, moved: number): Promise<void> {
+async function assertReceiversAvailable(
+  client: HttpClient,
+  {source, route, receivers}: MoveOptions,
+  moved: number,
+): Promise<void> {
   await assertAvailable(client, route.vhost, receivers).catch((error) => {
     if (!(error instanceof QueueUnavailable)) throw error
-    const start = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
-    const rest = source.isFragile
+    const summary = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'
+    const remainderText = source.mayDropOnRequeue
       ? `'${source.name}' has dropped or dead-lettered those that reached its delivery limit meanwhile, and has the rest.`
       : `The rest is still in '${source.name}'.`
-    throw new ToolError(`${start}, since ${error.message} ${rest}`, 'partial')
+    throw new ToolError(`${summary}, since ${error.message} ${remainderText}`, 'partial')
   })
 }

@@ -1,30 +1,34 @@
 import * as queues from '../../../client/api/queues.js'
-import {hidesDownQueues} from '../../../client/api/unavailable_queues.js'
+import {treatsDownQueuesAsMissing} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import type {Place} from './counts.js'
-import {longestUseMs} from './temporary.js'
+import type {ResourceRef} from './counts.js'
+import {maxTemporaryAgeMs} from './temporary.js'
 
-// Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms the messages of a shovel and drops
-// them (seen on 3.10.8). Later versions reject them.
+// Before 3.13, a classic queue loses its bindings while its node is down. The broker then confirms a shovel's publishes
+// and drops the messages (seen on 3.10.8). Later versions reject them.
 
 /**
- * Finds one or two nodes of a shovel's source. After the failure of any node, one of them runs or the source is down too.
- * @returns none from 3.13 on, where no queue is exposed
+ * Returns up to two nodes that host the source queue of a shovel. After any single node failure, either one of them is
+ * running or the source is down too.
+ *
+ * @returns an empty array from 3.13 on, where a node failure makes no queue unroutable
  */
-export async function findSourceNodes(client: HttpClient, {vhost, name}: Place): Promise<string[]> {
-  if (!(await hidesDownQueues(client))) return []
+export async function fetchSourceNodes(client: HttpClient, {vhost, name}: ResourceRef): Promise<string[]> {
+  if (!(await treatsDownQueuesAsMissing(client))) return []
   const {node, online, slave_nodes: mirrors} = await queues.get(client, vhost, name, ['node', 'online', 'slave_nodes'])
-  return [...new Set([node, online, mirrors].flatMap((each) => each || []))].slice(0, 2)
+  return [...new Set([node, online, mirrors].flatMap((names) => names || []))].slice(0, 2)
 }
 
 /**
- * Whether the failure of one node can make a queue unroutable while the source still runs.
- * @param sourceNodes from `findSourceNodes`
- * @throws QueueNotFound; QueueUnavailable
+ * Returns whether a single node failure can make a queue unroutable while the source keeps running.
+ *
+ * @param sourceNodes the result of `fetchSourceNodes`
+ * @throws QueueNotFound
+ * @throws QueueUnavailable
  */
-export async function isExposed(
+export async function mayBecomeUnroutable(
   client: HttpClient,
-  {vhost, name}: Place,
+  {vhost, name}: ResourceRef,
   sourceNodes: readonly string[],
 ): Promise<boolean> {
   if (sourceNodes.length === 0) return false
@@ -33,14 +37,21 @@ export async function isExposed(
   return !isReplicated && sourceNodes.some((node) => node !== queue.node)
 }
 
-/** Declares a queue on a node that rejects every message. If rmqctl cannot delete it, it ends with its node or after a day. */
-export async function declareRejecting(client: HttpClient, {vhost, name}: Place, node: string): Promise<void> {
-  const settings = {
+/**
+ * Declares, on the given node, a queue that rejects every publish. If rmqctl fails to delete it, it expires after a day
+ * or disappears when its node stops.
+ */
+export async function declareRejectingQueue(
+  client: HttpClient,
+  {vhost, name}: ResourceRef,
+  node: string,
+): Promise<void> {
+  const queueArguments = {
     'x-queue-type': 'classic',
     'x-queue-master-locator': 'client-local',
     'x-max-length': 0,
     'x-overflow': 'reject-publish',
-    'x-expires': longestUseMs,
+    'x-expires': maxTemporaryAgeMs,
   }
-  await queues.declare(client, vhost, name, {node, durable: false, auto_delete: false, arguments: settings})
+  await queues.declare(client, vhost, name, {node, durable: false, auto_delete: false, arguments: queueArguments})
 }

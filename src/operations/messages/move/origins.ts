@@ -3,51 +3,57 @@ import * as queues from '../../../client/api/queues.js'
 import {Routing} from '../../../client/api/routing.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {deadLetterQueues, findKeepers, type Keeper} from './capacity.js'
-import type {Place} from './counts.js'
+import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from './capacity.js'
+import type {ResourceRef} from './counts.js'
 
-/** The queues that dead letters come from. */
-export interface Origins {
-  queues: readonly Keeper[]
+/** The queues that dead letters may come from. */
+export interface DeadLetterOrigins {
+  queues: readonly QueueLimits[]
   /**
-   * Where messages go that became dead letters first in a queue. That need not be the last one: after a delay queue comes
-   * the one that rejected them. A queue is missing if its messages may come from several.
+   * Maps the queue in which a message was first dead-lettered to the queue to return it to. The two can differ: after a
+   * delay queue comes the queue that rejected the message. There is no entry if several queues qualify.
    */
-  byFirst: ReadonlyMap<string, string>
+  byFirstDeathQueue: ReadonlyMap<string, string>
 }
 
-const members = ['name', 'type', 'exclusive', 'arguments']
+const fields = ['name', 'type', 'exclusive', 'arguments']
 
 /**
- * Finds the queues that have a dead-letter exchange and are available, except the one that the messages are in.
- * @throws QueueUnavailable for one whose dead letters go to that queue
+ * Finds the available, non-exclusive queues that have a dead-letter exchange, other than the source queue.
+ *
+ * @throws QueueUnavailable (69) if a queue that dead-letters to the source is unavailable
  */
-export async function findOrigins(client: HttpClient, {vhost, name: source}: Place): Promise<Origins> {
-  const [all, routing, unavailable] = await Promise.all([
-    queues.list(client, vhost, members),
-    Routing.read(client, vhost),
+export async function fetchDeadLetterOrigins(
+  client: HttpClient,
+  {vhost, name: source}: ResourceRef,
+): Promise<DeadLetterOrigins> {
+  const [allQueues, routing, unavailable] = await Promise.all([
+    queues.list(client, vhost, fields),
+    Routing.fetch(client, vhost),
     listUnavailable(client, vhost),
   ])
-  const others = all.filter(({name, exclusive}) => name !== source && !exclusive)
-  const keepers = await findKeepers(client, vhost, others)
-  const origins = keepers.filter(({keeps}) => keeps.get('dead-letter-exchange') !== undefined)
-  const next = new Map(origins.map((queue) => [queue.name, deadLetterQueues(queue, routing)]))
-  const needed = unavailable.find(({name}) => next.get(name)?.has(source))
-  if (needed) throw new QueueUnavailable(needed)
+  const candidates = allQueues.filter(({name, exclusive}) => name !== source && !exclusive)
+  const limits = await fetchQueueLimits(client, vhost, candidates)
+  const origins = limits.filter(({retention}) => retention.get('dead-letter-exchange') !== undefined)
+  const deadLetterTargets = new Map(origins.map((queue) => [queue.name, findDeadLetterQueues(queue, routing)]))
+  const unavailableOrigin = unavailable.find(({name}) => deadLetterTargets.get(name)?.has(source))
+  if (unavailableOrigin) throw new QueueUnavailable(unavailableOrigin)
   const isAvailable = (name: string) => !unavailable.some((queue) => queue.name === name)
-  const byFirst = origins.flatMap(({name}): [string, string][] => {
-    const last = [...following(name, next)].filter((each) => next.get(each)?.has(source))
-    return last.length > 1 ? [] : [[name, last[0] ?? name]]
+  const byFirstDeathQueue = origins.flatMap(({name}): [string, string][] => {
+    const lastHops = [...findReachableQueues(name, deadLetterTargets)].filter((queueName) =>
+      deadLetterTargets.get(queueName)?.has(source),
+    )
+    return lastHops.length > 1 ? [] : [[name, lastHops[0] ?? name]]
   })
   return {
     queues: origins.filter(({name}) => isAvailable(name)),
-    byFirst: new Map(byFirst.filter(([, to]) => isAvailable(to))),
+    byFirstDeathQueue: new Map(byFirstDeathQueue.filter(([, target]) => isAvailable(target))),
   }
 }
 
-/** A queue and all that its dead letters may come to, one queue after the other. */
-function following(name: string, next: ReadonlyMap<string, ReadonlySet<string>>): Set<string> {
-  const found = new Set([name])
-  for (const each of found) for (const other of next.get(each) ?? []) found.add(other)
-  return found
+/** Returns a queue and all queues that its dead letters can reach, transitively. */
+function findReachableQueues(name: string, deadLetterTargets: ReadonlyMap<string, ReadonlySet<string>>): Set<string> {
+  const reachable = new Set([name])
+  for (const queueName of reachable) for (const target of deadLetterTargets.get(queueName) ?? []) reachable.add(target)
+  return reachable
 }

@@ -1,27 +1,30 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {countNow, type Place, type QueueDepth} from './counts.js'
+import {fetchFreshDepth, type QueueDepth, type ResourceRef} from './counts.js'
 
-/** The numbers of both ends before a move. */
-export interface Before {
+/** The message counts of the source and the destination before a move. */
+export interface InitialDepths {
   source: QueueDepth
-  /** Missing if the messages go to an exchange. */
+  /** `undefined` if the destination is an exchange. */
   destination?: QueueDepth | undefined
 }
 
 /**
- * Counts the messages that did not get to their destination. They are in the source again. Clients may change the numbers of
- * one of the ends at the same time, so that both have to say it.
+ * Counts the messages that did not reach the destination and were requeued in the source. Clients may change the count
+ * of either queue during the move, so the result is the smaller of the source's surplus and the destination's
+ * shortfall.
+ *
+ * @param size the number of messages that the shovels counted as moved
  */
-export async function countRefused(
+export async function fetchRejectedCount(
   client: HttpClient,
-  {source, destination, size}: {source: Place; destination?: Place | undefined; size: number},
-  before: Before,
+  {source, destination, size}: {source: ResourceRef; destination?: ResourceRef | undefined; size: number},
+  initial: InitialDepths,
 ): Promise<number> {
-  const surplus = ({messages}: QueueDepth) => messages - (before.source.messages - size)
-  const kept = surplus(await countNow(client, source, (now) => surplus(now) <= 0))
-  if (kept <= 0 || !destination || !before.destination) return Math.min(size, Math.max(0, kept))
-  const {messages: had} = before.destination
-  const lack = ({messages}: QueueDepth) => had + size - messages
-  const missing = lack(await countNow(client, destination, (now) => lack(now) <= 0))
-  return Math.max(0, Math.min(size, kept, missing))
+  const surplus = ({messages}: QueueDepth) => messages - (initial.source.messages - size)
+  const sourceSurplus = surplus(await fetchFreshDepth(client, source, (depth) => surplus(depth) <= 0))
+  if (sourceSurplus <= 0 || !destination || !initial.destination) return Math.min(size, Math.max(0, sourceSurplus))
+  const {messages: initialCount} = initial.destination
+  const shortfall = ({messages}: QueueDepth) => initialCount + size - messages
+  const destinationShortfall = shortfall(await fetchFreshDepth(client, destination, (depth) => shortfall(depth) <= 0))
+  return Math.max(0, Math.min(size, sourceSurplus, destinationShortfall))
 }

@@ -1,123 +1,146 @@
 import {setTimeout} from 'node:timers/promises'
-import {ifThere} from '../../../client/api/broker_errors.js'
+import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import {countOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import * as releases from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll} from '../../../lib/parallel.js'
-import type {Place} from './counts.js'
-import type {Origins} from './origins.js'
-import {Route} from './route.js'
+import type {ResourceRef} from './counts.js'
+import type {DeadLetterOrigins} from './origins.js'
+import {TemporaryRoute} from './route.js'
 
-/** After this many milliseconds the broker removes a counter, if nobody else does. */
-const counterMs = 3_600_000
+/** The TTL of a counter queue, after which the broker deletes it if rmqctl has not. */
+const counterExpiryMs = 3_600_000
 
-/** How long to wait for statistics, which are taken every 5 seconds. */
-const patienceMs = 15_000
+/** How long to wait for statistics, which refresh every 5 seconds. */
+const statsTimeoutMs = 15_000
 
-/** Why a message became a dead letter, as its header `x-last-death-reason` says it. */
-const reasons = ['rejected', 'expired', 'maxlen', 'delivery_limit']
+/** The values of the `x-last-death-reason` header. */
+const deathReasons = ['rejected', 'expired', 'maxlen', 'delivery_limit']
 
 /**
- * The way of dead letters back to the queues that they come from. From 4.0 on, a header of each message names the queue in
- * which it became a dead letter last. Older ones have only the first such queue. What belongs to no queue goes back to the
- * source.
+ * Temporary exchanges that route dead letters back to the queues that they came from. From 4.0 on, a header names the
+ * queue that last dead-lettered a message; older messages name only the first such queue. Messages that match no queue
+ * return to the source.
  *
- * Beside each queue there is a short one that counts how many messages went there: few by its length, and many by its statistics.
- * The statistics alone would not do, since they sometimes miss a shovel that has run only for a moment.
+ * Each queue is paired with a length-limited counter queue, whose length gives small counts and whose statistics give
+ * large ones. Statistics alone are not enough, because they sometimes miss a short-lived shovel.
  */
-export class Detour {
-  readonly route: Route
+export class RequeueTopology {
+  readonly route: TemporaryRoute
   readonly #counters: ReadonlyMap<string, string>
 
   private constructor(
     private readonly client: HttpClient,
-    private readonly source: Place,
-    origins: Origins,
+    private readonly source: ResourceRef,
+    origins: DeadLetterOrigins,
   ) {
-    this.route = new Route(client, source, source.vhost)
+    this.route = new TemporaryRoute(client, source, source.vhost)
     const names = [source.name, ...origins.queues.map(({name}) => name)]
-    this.#counters = new Map(names.map((name, at) => [name, `${this.route.exchange}-${at}`]))
+    this.#counters = new Map(names.map((name, index) => [name, `${this.route.exchange}-${index}`]))
   }
 
-  static async open(client: HttpClient, source: Place, origins: Origins): Promise<Detour> {
-    const detour = new Detour(client, source, origins)
-    const knowsLast = await releases.isSince(client, '4.0')
-    await detour.route
-      .open(() => detour.#build(origins, knowsLast))
+  static async open(client: HttpClient, source: ResourceRef, origins: DeadLetterOrigins): Promise<RequeueTopology> {
+    const topology = new RequeueTopology(client, source, origins)
+    const hasLastDeathHeaders = await releases.isBrokerAtLeast(client, '4.0')
+    await topology.route
+      .open(() => topology.#build(origins, hasLastDeathHeaders))
       .catch(async (error) => {
-        await detour.close()
+        await topology.close()
         throw error
       })
-    return detour
+    return topology
   }
 
-  async #build({queues: all, byFirst}: Origins, knowsLast: boolean): Promise<void> {
+  async #build(
+    {queues: originQueues, byFirstDeathQueue}: DeadLetterOrigins,
+    hasLastDeathHeaders: boolean,
+  ): Promise<void> {
     const {route, source} = this
-    await awaitAll([...this.#counters.values()].map((name) => this.#addCounter(name)))
-    const rest = await route.add('fanout', {part: 'rest'})
-    await this.#lead(rest, source.name)
-    const first = await route.add('headers', {rest, ...(knowsLast && {part: 'first'})})
-    await awaitAll([...byFirst].map(([name, to]) => this.#lead(first, to, matching('x-first-death-queue', name))))
-    if (!knowsLast) return
-    const last = await route.add('headers', {rest, part: 'last'})
-    await awaitAll(all.map(({name}) => this.#lead(last, name, matching('x-last-death-queue', name))))
-    const entry = await route.add('headers', {rest: first})
-    for (const reason of reasons)
-      await route.bind(entry, {name: last, type: 'exchange'}, '', matching('x-last-death-reason', reason))
+    await awaitAll([...this.#counters.values()].map((name) => this.#declareCounter(name)))
+    const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
+    await this.#bindWithCounter(fallbackExchange, source.name)
+    const firstDeathExchange = await route.addExchange('headers', {
+      alternateExchange: fallbackExchange,
+      ...(hasLastDeathHeaders && {suffix: 'first'}),
+    })
+    await awaitAll(
+      [...byFirstDeathQueue].map(([name, target]) =>
+        this.#bindWithCounter(firstDeathExchange, target, matchHeader('x-first-death-queue', name)),
+      ),
+    )
+    if (!hasLastDeathHeaders) return
+    const lastDeathExchange = await route.addExchange('headers', {alternateExchange: fallbackExchange, suffix: 'last'})
+    await awaitAll(
+      originQueues.map(({name}) =>
+        this.#bindWithCounter(lastDeathExchange, name, matchHeader('x-last-death-queue', name)),
+      ),
+    )
+    const entryExchange = await route.addExchange('headers', {alternateExchange: firstDeathExchange})
+    for (const reason of deathReasons)
+      await route.bind(
+        entryExchange,
+        {name: lastDeathExchange, type: 'exchange'},
+        '',
+        matchHeader('x-last-death-reason', reason),
+      )
   }
 
-  /** The arguments of a counter count more than a policy for all queues, which would make dead letters of what it drops. */
-  async #addCounter(name: string): Promise<void> {
-    const limits = {
+  /** The queue arguments override any catch-all policy, which would dead-letter the messages that the counter drops. */
+  async #declareCounter(name: string): Promise<void> {
+    const queueArguments = {
       'x-queue-type': 'classic',
-      'x-expires': counterMs,
+      'x-expires': counterExpiryMs,
       'x-max-length': 1000,
       'x-max-length-bytes': 10_000_000,
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
-    await queues.declare(this.client, this.source.vhost, name, {durable: true, auto_delete: false, arguments: limits})
+    await queues.declare(this.client, this.source.vhost, name, {
+      durable: true,
+      auto_delete: false,
+      arguments: queueArguments,
+    })
   }
 
-  /** Binds a queue and its counter. */
-  async #lead(exchange: string, queue: string, match: JsonObject = {}): Promise<void> {
-    for (const name of [queue, this.#counterOf(queue)])
-      await this.route.bind(exchange, {name, type: 'queue'}, '', match)
+  async #bindWithCounter(exchange: string, queue: string, bindingArguments: JsonObject = {}): Promise<void> {
+    for (const name of [queue, this.#counterName(queue)])
+      await this.route.bind(exchange, {name, type: 'queue'}, '', bindingArguments)
   }
 
-  #counterOf = (queue: string): string => this.#counters.get(queue) as string
+  #counterName = (queue: string): string => this.#counters.get(queue) as string
 
   /**
-   * How many messages each queue was given, the source too. The statistics know it after some seconds.
-   * @param total how many there are in all
-   * @returns nothing if the broker keeps no statistics
+   * Returns the number of messages routed to each queue, including the source. Waits for the statistics to refresh.
+   *
+   * @param total the number of messages moved
+   * @returns `undefined` if the counts do not reach the total in time, as when the broker collects no statistics
    */
-  async count(total: number): Promise<Map<string, number> | undefined> {
-    for (const end = Date.now() + patienceMs; Date.now() < end; await setTimeout(250)) {
+  async fetchCounts(total: number): Promise<Map<string, number> | undefined> {
+    for (const deadline = Date.now() + statsTimeoutMs; Date.now() < deadline; await setTimeout(250)) {
       const stats = await queues.list(this.client, this.source.vhost, ['name', 'messages', 'message_stats'])
-      // These are lower bounds, which are right once they add up to the total.
-      const given = new Map(stats.map((queue) => [queue.name, leastReceived(queue)]))
-      const all = [...this.#counters].map(([name, counter]) => [name, given.get(counter) ?? 0] as const)
-      if (all.reduce((sum, [, count]) => sum + count, 0) >= total) return new Map(all)
+      // These are lower bounds, and are exact once they add up to the total.
+      const receivedCounts = new Map(stats.map((queue) => [queue.name, minReceivedCount(queue)]))
+      const counts = [...this.#counters].map(([name, counter]) => [name, receivedCounts.get(counter) ?? 0] as const)
+      if (counts.reduce((sum, [, count]) => sum + count, 0) >= total) return new Map(counts)
     }
     return undefined
   }
 
   async close(): Promise<void> {
     await this.route.close()
-    await awaitAll([...this.#counters.values()].map((name) => this.#removeCounter(name)))
+    await awaitAll([...this.#counters.values()].map((name) => this.#deleteCounter(name)))
   }
 
-  async #removeCounter(name: string): Promise<void> {
-    await ifThere(queues.remove(this.client, this.source.vhost, name, []))
+  async #deleteCounter(name: string): Promise<void> {
+    await ignoreNotFound(queues.remove(this.client, this.source.vhost, name, []))
   }
 }
 
-function leastReceived(counter: queues.Queue): number {
+function minReceivedCount(counter: queues.Queue): number {
   const length = countOf(counter)
   return Math.max(length === 'unknown' ? 0 : length, counter.message_stats?.publish ?? 0)
 }
 
-const matching = (header: string, value: string): JsonObject => ({'x-match': 'all-with-x', [header]: value})
+const matchHeader = (header: string, value: string): JsonObject => ({'x-match': 'all-with-x', [header]: value})

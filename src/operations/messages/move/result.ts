@@ -3,38 +3,45 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {counted} from '../../../lib/text.js'
 import type {Cancellation} from './cancellation.js'
-import {countIfKnown, type Place} from './counts.js'
-import type {Moved} from './move.js'
-import type {Destination} from './source_destination.js'
+import {fetchCountIfKnown, type ResourceRef} from './counts.js'
+import type {MoveResult} from './move.js'
+import type {MoveDestination} from './source_destination.js'
 
-interface Ended {
-  result: Moved
-  source: Place
-  /** How many were to be moved. */
+interface MoveReport {
+  result: MoveResult
+  source: ResourceRef
+  /** The number of messages that were to be moved. */
   total: number
   cancellation: Cancellation
-  /** The queue or exchange that they went to; missing if there are several. */
-  destination?: Pick<Destination, 'name' | 'queue'>
+  /** The destination queue or exchange; `undefined` if there are several. */
+  destination?: Pick<MoveDestination, 'name' | 'queue'>
 }
 
 /**
- * Says how a move ended.
- * @throws ToolError (3) if messages were refused or the broker was away, (75) if the time is over
+ * Returns the summary of a move. If the move was interrupted, prints the summary, exits the process and returns
+ * `undefined`.
+ *
+ * @throws ToolError (3) if messages were rejected or the broker was unavailable during the move, (75) if the timeout
+ *   expired
  */
-export async function resultOf(client: HttpClient, ended: Ended): Promise<string | undefined> {
-  const {result, source, total, cancellation, destination} = ended
-  const {moved, refused, isStarved, wasLost} = result
+export async function summarizeMove(client: HttpClient, report: MoveReport): Promise<string | undefined> {
+  const {result, source, total, cancellation, destination} = report
+  const {moved, rejected, isStarved, wasDisrupted} = result
   const {name, queue} = destination ?? {}
   const target = name === undefined ? '' : ` to '${name}'`
-  if (wasLost) {
-    const [here, there] = [await countIfKnown(client, source), queue && (await countIfKnown(client, queue))]
-    const other = there === undefined ? '' : ` and ${describeMessages(there)} in '${name}'`
+  if (wasDisrupted) {
+    const [sourceCount, destinationCount] = [
+      await fetchCountIfKnown(client, source),
+      queue && (await fetchCountIfKnown(client, queue)),
+    ]
+    const destinationText =
+      destinationCount === undefined ? '' : ` and ${describeMessages(destinationCount)} in '${name}'`
     throw new ToolError(
-      `the broker was away during the move. There are ${describeMessages(here)} in '${source.name}'${other} now. Those that were on their way may be in both.`,
+      `the broker was away during the move. There are ${describeMessages(sourceCount)} in '${source.name}'${destinationText} now. Those that were on their way may be in both.`,
       'partial',
     )
   }
-  if (refused > 0) {
+  if (rejected > 0) {
     const reason = queue
       ? `'${name}' takes no more`
       : destination

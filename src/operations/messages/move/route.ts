@@ -1,65 +1,65 @@
 import * as bindings from '../../../client/api/bindings.js'
-import {ifThere} from '../../../client/api/broker_errors.js'
+import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import type {Place} from './counts.js'
-import {declareRejecting, findSourceNodes, isExposed} from './node_failures.js'
-import {isAbandoned, temporaryName} from './temporary.js'
+import type {ResourceRef} from './counts.js'
+import {declareRejectingQueue, fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
+import {generateTemporaryName, isAbandoned} from './temporary.js'
 
-/** Where a binding leads. */
-export interface Target {
+export interface BindingDestination {
   name: string
   type: 'queue' | 'exchange'
 }
 
 /**
- * Temporary exchanges that messages go through when a shovel moves them. A shovel that publishes to a queue replaces the
- * routing key, and a header `CC` sends copies to other queues. A fanout exchange does neither.
+ * Temporary exchanges that a shovel publishes through. Publishing directly to a queue would replace the routing key,
+ * and a `CC` header would send copies to other queues. A fanout exchange avoids both.
  *
- * If the queue behind a fanout exchange is deleted, the exchange goes too. The shovel then fails, and the messages stay
- * where they are. They also stay if the node of the queue goes down: see `#guard`.
+ * If the queue behind a fanout exchange is deleted, the exchange is auto-deleted, the shovel fails, and the messages
+ * stay in the source. They also stay there if the node of the queue goes down; see `#ensureGuard`.
  */
-export class Route {
-  readonly #made: string[] = []
-  readonly #madeQueues: string[] = []
+export class TemporaryRoute {
+  readonly #declaredExchanges: string[] = []
+  readonly #declaredQueues: string[] = []
   #sourceNodes: readonly string[] = []
-  /** By the name of an exposed queue, the exchange before it. */
+  /** The guard exchange of each queue that may become unroutable, by queue name. */
   readonly #guards = new Map<string, Promise<string>>()
-  #rejecting: Promise<string> | undefined
+  #rejectingExchange: Promise<string> | undefined
 
   /**
-   * @param source the queue that the shovel reads; none for a publisher that is told about unroutable messages
-   * @param exchange the name of the first one, to which the shovel publishes
+   * @param source the queue that the shovel consumes from; `undefined` for a publisher that is notified of unroutable
+   *   messages
+   * @param exchange the name of the entry exchange, to which the shovel publishes
    */
   constructor(
     private readonly client: HttpClient,
-    private readonly source: Place | undefined,
+    private readonly source: ResourceRef | undefined,
     readonly vhost: string,
-    readonly exchange = temporaryName('move'),
+    readonly exchange = generateTemporaryName('move'),
   ) {}
 
-  /** Makes a route to one queue. */
+  /** Opens a route to a single queue. */
   static async toQueue(
     client: HttpClient,
-    source: Place | undefined,
-    {vhost, name}: Place,
+    source: ResourceRef | undefined,
+    {vhost, name}: ResourceRef,
     exchange?: string,
-  ): Promise<Route> {
-    const route = new Route(client, source, vhost, exchange)
-    await route.open(async () => route.bind(await route.add('fanout'), {name, type: 'queue'}))
+  ): Promise<TemporaryRoute> {
+    const route = new TemporaryRoute(client, source, vhost, exchange)
+    await route.open(async () => route.bind(await route.addExchange('fanout'), {name, type: 'queue'}))
     return route
   }
 
-  /** Makes the exchanges. Removes them again if that fails, and also those of commands that were killed. */
-  async open(make: () => Promise<unknown>): Promise<void> {
-    const all = await exchanges.list(this.client, this.vhost, ['name'])
-    for (const {name} of all) if (isAbandoned(name, 'move')) await this.remove(name)
-    if (this.source) this.#sourceNodes = await findSourceNodes(this.client, this.source)
+  /** Deletes exchanges abandoned by killed runs, then calls `declare` to build the route. Rolls back if that fails. */
+  async open(declare: () => Promise<unknown>): Promise<void> {
+    const existing = await exchanges.list(this.client, this.vhost, ['name'])
+    for (const {name} of existing) if (isAbandoned(name, 'move')) await this.deleteExchange(name)
+    if (this.source) this.#sourceNodes = await fetchSourceNodes(this.client, this.source)
     try {
-      await make()
+      await declare()
     } catch (error) {
       await this.close()
       throw error
@@ -67,81 +67,104 @@ export class Route {
   }
 
   /**
-   * Adds an exchange.
-   * @param part tells it from the first one
-   * @param rest the exchange that gets the messages which no binding matches
+   * Declares an auto-delete exchange and returns its name.
+   *
+   * @param suffix appended to the name of the entry exchange; omit it to declare the entry exchange itself
    */
-  async add(type: string, {part, rest}: {part?: string; rest?: string} = {}): Promise<string> {
-    const name = part === undefined ? this.exchange : `${this.exchange}-${part}`
-    this.#made.push(name)
-    const more = rest === undefined ? {} : {'alternate-exchange': rest}
-    const properties = {type, durable: true, auto_delete: true, internal: false, arguments: more}
+  async addExchange(
+    type: string,
+    {suffix, alternateExchange}: {suffix?: string; alternateExchange?: string} = {},
+  ): Promise<string> {
+    const name = suffix === undefined ? this.exchange : `${this.exchange}-${suffix}`
+    this.#declaredExchanges.push(name)
+    const exchangeArguments = alternateExchange === undefined ? {} : {'alternate-exchange': alternateExchange}
+    const properties = {type, durable: true, auto_delete: true, internal: false, arguments: exchangeArguments}
     await exchanges.declare(this.client, this.vhost, name, properties)
     return name
   }
 
-  async bind(source: string, target: Target, key = '', match: JsonObject = {}): Promise<void> {
-    const {name, type} = target
-    // A queue that is named after the route only counts messages.
+  async bind(
+    source: string,
+    destination: BindingDestination,
+    routingKey = '',
+    bindingArguments: JsonObject = {},
+  ): Promise<void> {
+    const {name, type} = destination
+    // A queue named after the route is only a counter.
     const isReceiver = type === 'queue' && !name.startsWith(this.exchange)
-    const needsGuard = isReceiver && (await isExposed(this.client, {vhost: this.vhost, name}, this.#sourceNodes))
-    await this.#bind(source, needsGuard ? {name: await this.#guard(target), type: 'exchange'} : target, key, match)
+    const needsGuard =
+      isReceiver && (await mayBecomeUnroutable(this.client, {vhost: this.vhost, name}, this.#sourceNodes))
+    await this.#createBinding(
+      source,
+      needsGuard ? {name: await this.#ensureGuard(destination), type: 'exchange'} : destination,
+      routingKey,
+      bindingArguments,
+    )
   }
 
   /**
-   * Puts an exchange before a queue that may become unroutable. Its alternate exchange leads to queues that reject every message, so
-   * that the shovel returns them to the source.
+   * Puts a guard exchange in front of a queue that may become unroutable. Its alternate exchange routes to queues that
+   * reject every publish, so that the shovel requeues the messages in the source.
    */
-  #guard(queue: Target): Promise<string> {
-    const add = async (part: string) => {
-      this.#rejecting ??= this.#addRejecting()
-      const guard = await this.add('fanout', {part, rest: await this.#rejecting})
-      await this.#bind(guard, queue)
+  #ensureGuard(queue: BindingDestination): Promise<string> {
+    const addGuard = async (suffix: string) => {
+      this.#rejectingExchange ??= this.#addRejectingExchange()
+      const guard = await this.addExchange('fanout', {suffix, alternateExchange: await this.#rejectingExchange})
+      await this.#createBinding(guard, queue)
       return guard
     }
-    const guard = this.#guards.get(queue.name) ?? add(`guard-${this.#guards.size}`)
+    const guard = this.#guards.get(queue.name) ?? addGuard(`guard-${this.#guards.size}`)
     this.#guards.set(queue.name, guard)
     return guard
   }
 
-  async #addRejecting(): Promise<string> {
-    const exchange = await this.add('fanout', {part: 'reject'})
+  async #addRejectingExchange(): Promise<string> {
+    const exchange = await this.addExchange('fanout', {suffix: 'reject'})
     for (const [index, node] of this.#sourceNodes.entries()) {
       const name = `${exchange}-${index}`
-      this.#madeQueues.push(name)
-      await declareRejecting(this.client, {vhost: this.vhost, name}, node)
-      await this.#bind(exchange, {name, type: 'queue'})
+      this.#declaredQueues.push(name)
+      await declareRejectingQueue(this.client, {vhost: this.vhost, name}, node)
+      await this.#createBinding(exchange, {name, type: 'queue'})
     }
     return exchange
   }
 
-  #bind(source: string, {name, type}: Target, key = '', match: JsonObject = {}): Promise<void> {
-    const ends = {vhost: this.vhost, source, destination: name, destination_type: type}
-    return bindings.create(this.client, {...ends, routing_key: key, arguments: match})
+  #createBinding(
+    source: string,
+    {name, type}: BindingDestination,
+    routingKey = '',
+    bindingArguments: JsonObject = {},
+  ): Promise<void> {
+    const binding = {vhost: this.vhost, source, destination: name, destination_type: type}
+    return bindings.create(this.client, {...binding, routing_key: routingKey, arguments: bindingArguments})
   }
 
   async close(): Promise<void> {
-    for (const name of this.#made.splice(0)) await this.remove(name)
-    for (const name of this.#madeQueues.splice(0)) await ifThere(queues.remove(this.client, this.vhost, name, []))
+    for (const name of this.#declaredExchanges.splice(0)) await this.deleteExchange(name)
+    for (const name of this.#declaredQueues.splice(0))
+      await ignoreNotFound(queues.remove(this.client, this.vhost, name, []))
   }
 
-  private async remove(name: string): Promise<void> {
-    await ifThere(exchanges.remove(this.client, this.vhost, name))
+  private async deleteExchange(name: string): Promise<void> {
+    await ignoreNotFound(exchanges.remove(this.client, this.vhost, name))
   }
 }
 
-/** The broker is away, and will go on with a move when it is back. */
-export class StillMoving extends ToolError {}
+/** The broker is unavailable, and will resume the move when it recovers. */
+export class MoveInProgressError extends ToolError {}
 
-/** Runs a move, and then removes what was made for it, unless the broker still needs it. */
-export async function through<T>(way: {close: () => Promise<void>}, run: () => Promise<T>): Promise<T> {
+/**
+ * Runs a move and then closes its route. Leaves the route open after a `MoveInProgressError`, because the shovel still
+ * needs it.
+ */
+export async function withRouteCleanup<T>(route: {close: () => Promise<void>}, run: () => Promise<T>): Promise<T> {
   try {
     const result = await run()
-    await way.close()
+    await route.close()
     return result
   } catch (error) {
-    // The error of the move says more than that of the clean-up.
-    if (!(error instanceof StillMoving)) await way.close().catch(() => {})
+    // The error of the move is more useful than a cleanup error.
+    if (!(error instanceof MoveInProgressError)) await route.close().catch(() => {})
     throw error
   }
 }

@@ -1,5 +1,5 @@
 import * as bindings from '../../../client/api/bindings.js'
-import {ifThere, QueueNotFound} from '../../../client/api/broker_errors.js'
+import {ignoreNotFound, QueueNotFound} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import type {Queue} from '../../../client/api/queue.js'
 import * as queues from '../../../client/api/queues.js'
@@ -8,214 +8,258 @@ import * as session from '../../../client/api/session.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {findKeepers, isLimited, type Keeper, mayBeTooLarge, roomInAll, whyLost} from './capacity.js'
-import {countBytes, countIfKnown, type Place} from './counts.js'
-import {findSourceNodes, isExposed} from './node_failures.js'
-import {Route} from './route.js'
+import {
+  fetchMinCapacity,
+  fetchQueueLimits,
+  findLossReason,
+  hasLimits,
+  mayExceedByteLimit,
+  type QueueLimits,
+} from './capacity.js'
+import {fetchCountIfKnown, fetchMessageBytes, type ResourceRef} from './counts.js'
+import {fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
+import {TemporaryRoute} from './route.js'
 
-const members = ['name', 'type', 'auto_delete', 'arguments', 'messages', 'consumers', 'message_stats']
+const fields = ['name', 'type', 'auto_delete', 'arguments', 'messages', 'consumers', 'message_stats']
 
-/** A queue that messages are taken from. */
-export interface Source extends Place {
+/** The queue that messages are moved from. */
+export interface MoveSource extends ResourceRef {
   type: string
   /**
-   * Whether messages may be lost that a shovel takes too much and puts back: a quorum queue counts that as a delivery, and
-   * drops what was delivered too often.
+   * Whether messages that a shovel prefetches and then requeues may be lost: a quorum queue counts each requeue toward
+   * its delivery limit, at which it drops the message.
    */
-  isFragile: boolean
-  /** How often each message can at least be put back before the queue drops it. Infinity without a delivery limit. */
-  returnsLeft: number
+  mayDropOnRequeue: boolean
+  /**
+   * A lower bound on how often each message can be requeued before it is dropped; `Infinity` without a delivery limit.
+   */
+  remainingRequeues: number
 }
 
-/** @throws ToolError (65) if the queue does not exist; QueueUnavailable */
-async function find(client: HttpClient, {vhost, name}: Place): Promise<Queue> {
-  session.expectOneLine(name)
+/**
+ * @throws ToolError (65) if the queue does not exist
+ * @throws QueueUnavailable
+ */
+async function fetchAvailableQueue(client: HttpClient, {vhost, name}: ResourceRef): Promise<Queue> {
+  session.assertNoNewline(name)
   await assertAvailable(client, vhost, [name])
-  return queues.get(client, vhost, name, members).catch(async (error) => {
-    throw error instanceof QueueNotFound ? await queues.missingHere(client, vhost, name) : error
+  return queues.get(client, vhost, name, fields).catch(async (error) => {
+    throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(client, vhost, name) : error
   })
 }
 
 /**
- * Checks a queue that gives messages.
- * @throws ToolError (65) if it does not exist, (69) for a stream and for a queue that ends with the shovel
+ * Fetches the source queue of a move and checks that a shovel can consume from it.
+ *
+ * @throws ToolError (65) if it does not exist, (69) if it is unavailable, a stream or an auto-delete queue
  */
-export async function sourceOf(client: HttpClient, place: Place): Promise<Source> {
-  const queue = await find(client, place)
-  const {type, auto_delete: endsWithConsumer} = queue
+export async function fetchMoveSource(client: HttpClient, queueRef: ResourceRef): Promise<MoveSource> {
+  const queue = await fetchAvailableQueue(client, queueRef)
+  const {type, auto_delete: isAutoDelete} = queue
   if (type === 'stream')
     throw new ToolError(
-      `'${place.name}' is a stream: its messages can be read again and again, but not moved.`,
+      `'${queueRef.name}' is a stream: its messages can be read again and again, but not moved.`,
       'unavailable',
     )
-  if (endsWithConsumer)
+  if (isAutoDelete)
     throw new ToolError(
-      `'${place.name}' is an auto-delete queue: it would end with the move, and lose the messages that are left.`,
+      `'${queueRef.name}' is an auto-delete queue: it would end with the move, and lose the messages that are left.`,
       'unavailable',
     )
-  const returnsLeft = type === 'quorum' ? await countReturnsLeft(client, place.vhost, queue) : Number.POSITIVE_INFINITY
-  return {...place, type, isFragile: returnsLeft <= 0, returnsLeft}
+  const remainingRequeues =
+    type === 'quorum' ? await fetchRemainingRequeues(client, queueRef.vhost, queue) : Number.POSITIVE_INFINITY
+  return {...queueRef, type, mayDropOnRequeue: remainingRequeues <= 0, remainingRequeues}
 }
 
-/** The statistics count redeliveries for the whole queue, so all may have been of one message. */
-async function countReturnsLeft(client: HttpClient, vhost: string, queue: Queue): Promise<number> {
-  const [{keeps}] = (await findKeepers(client, vhost, [queue])) as [Keeper]
-  return keeps.limit('delivery-limit') - (queue.message_stats?.redeliver ?? 0)
+/** Redeliveries are counted per queue, so this assumes the worst case: that all of them were of the same message. */
+async function fetchRemainingRequeues(client: HttpClient, vhost: string, queue: Queue): Promise<number> {
+  const [{retention}] = (await fetchQueueLimits(client, vhost, [queue])) as [QueueLimits]
+  return retention.limit('delivery-limit') - (queue.message_stats?.redeliver ?? 0)
 }
 
-/** Where messages go. */
-export interface Destination {
+/** The queue or exchange that messages are moved to. */
+export interface MoveDestination {
   name: string
-  route: Route
-  /** Missing if the messages go to an exchange. */
-  queue?: Place
-  /** The names of all queues that may get messages. */
+  route: TemporaryRoute
+  /** `undefined` if the destination is an exchange. */
+  queue?: ResourceRef
+  /** The names of all queues that may receive messages. */
   receivers: readonly string[]
-  /** How many messages it takes now. */
-  room: () => Promise<number>
-  /** Whether messages may come back, because a queue refuses them or no binding matches. */
-  mayReturn: boolean
+  /** Returns how many messages the destination can accept now. */
+  fetchCapacity: () => Promise<number>
+  /** Whether messages may return to the source, because they are rejected or unroutable. */
+  mayRequeue: boolean
 }
 
 /**
- * Checks a queue that gets messages, and opens the way to it.
- * @param total how many are to come
- * @throws ToolError (65) if it does not exist, (2) if messages would be lost
+ * Checks a destination queue and opens a route to it. The caller must close the route.
+ *
+ * @param total the number of messages to move
+ * @throws ToolError (65) if the queue does not exist, (69) if it is unavailable, (2) if messages would be lost
  */
-export async function openQueue(
+export async function openQueueDestination(
   client: HttpClient,
-  place: Place,
-  source: Source,
+  queueRef: ResourceRef,
+  source: MoveSource,
   total: number,
   isLossAllowed: boolean,
-): Promise<Destination> {
-  const {vhost, name} = place
-  const queue = await find(client, place)
-  const [keeper] = (await findKeepers(client, vhost, [queue])) as [Keeper]
-  if (!isLossAllowed) await expectRoom(client, keeper, queue, source, total)
+): Promise<MoveDestination> {
+  const {vhost, name} = queueRef
+  const queue = await fetchAvailableQueue(client, queueRef)
+  const [limits] = (await fetchQueueLimits(client, vhost, [queue])) as [QueueLimits]
+  if (!isLossAllowed) await assertCapacity(client, limits, queue, source, total)
   return {
     name,
-    queue: place,
+    queue: queueRef,
     receivers: [name],
-    room: () => roomInAll(client, [keeper]),
-    mayReturn: !keeper.keeps.dropsOldest,
-    route: await Route.toQueue(client, source, place),
+    fetchCapacity: () => fetchMinCapacity(client, [limits]),
+    mayRequeue: !limits.retention.dropsOldest,
+    route: await TemporaryRoute.toQueue(client, source, queueRef),
   }
 }
 
-/** @throws ToolError (2) if a queue would lose messages that come to it, or the source those that it refuses */
-async function expectRoom(
+/**
+ * @throws ToolError (2) if the queue would lose incoming messages, or the source would drop those that the queue
+ *   rejects
+ */
+async function assertCapacity(
   client: HttpClient,
-  keeper: Keeper,
+  limits: QueueLimits,
   queue: Queue,
-  source: Source,
+  source: MoveSource,
   total: number,
 ): Promise<void> {
-  if (!isLimited(keeper)) return
-  const messages = await countIfKnown(client, keeper)
-  const coming = {messages: total, bytes: () => countBytes(client, source)}
-  const present = {messages, bytes: () => countBytes(client, keeper), isIdle: !queue.consumers}
-  const reason = await whyLost(client, keeper, coming, present)
-  if (reason !== undefined) throw lossError(reason)
-  if (source.type === 'quorum' && !keeper.keeps.dropsOldest && (await mayBeTooLarge(keeper.keeps, coming, present)))
-    throw lossError(
+  if (!hasLimits(limits)) return
+  const messages = await fetchCountIfKnown(client, limits)
+  const incoming = {messages: total, bytes: () => fetchMessageBytes(client, source)}
+  const current = {messages, bytes: () => fetchMessageBytes(client, limits), isIdle: !queue.consumers}
+  const reason = await findLossReason(client, limits, incoming, current)
+  if (reason !== undefined) throw dataLossError(reason)
+  if (
+    source.type === 'quorum' &&
+    !limits.retention.dropsOldest &&
+    (await mayExceedByteLimit(limits.retention, incoming, current))
+  )
+    throw dataLossError(
       `'${queue.name}' has no room for all messages, and the quorum queue '${source.name}' drops those that were refused too often`,
     )
 }
 
-const lossError = (reason: string) =>
+const dataLossError = (reason: string) =>
   new ToolError(`nothing was moved: ${reason}. To move them all the same, add --allow-data-loss.`, 'differs')
 
 /**
- * @throws ToolError (2) if the source would drop messages that come back. A shovel holds more messages than it is to move, and gives the
- * others back.
+ * Checks that the source would not drop requeued messages. A shovel prefetches more messages than it is to move, and
+ * requeues the surplus.
+ *
+ * @throws ToolError (2) if messages may be requeued and may have reached the delivery limit of the source
  */
-export function expectNoReturns({name, isFragile}: Source, {mayReturn}: Destination): void {
-  if (isFragile && mayReturn)
-    throw lossError(`some messages may come back, and '${name}' drops them, since it has delivered them too often`)
+export function assertRequeueIsSafe({name, mayDropOnRequeue}: MoveSource, {mayRequeue}: MoveDestination): void {
+  if (mayDropOnRequeue && mayRequeue)
+    throw dataLossError(`some messages may come back, and '${name}' drops them, since it has delivered them too often`)
 }
 
-/** A route cannot guard the queues behind somebody else's exchange. @throws ToolError (2) if one of them needs it */
-async function assertNotExposed(
+/**
+ * A route cannot guard queues behind an exchange that it does not own.
+ *
+ * @throws ToolError (2) if one of the queues needs a guard
+ */
+async function assertStaysRoutable(
   client: HttpClient,
-  source: Source,
+  source: MoveSource,
   vhost: string,
   names: Iterable<string>,
 ): Promise<void> {
-  const nodes = await findSourceNodes(client, source)
+  const nodes = await fetchSourceNodes(client, source)
   for (const name of names)
-    if (await ifThere(isExposed(client, {vhost, name}, nodes)))
-      throw lossError(`before 3.13, RabbitMQ drops the messages for '${name}' if its node stops during the move`)
+    if (await ignoreNotFound(mayBecomeUnroutable(client, {vhost, name}, nodes)))
+      throw dataLossError(`before 3.13, RabbitMQ drops the messages for '${name}' if its node stops during the move`)
 }
 
-/** Of these types a copy routes as the original does. */
-const copied = ['direct', 'fanout', 'topic', 'headers']
+/** The exchange types for which a copy with the same bindings routes identically. */
+const copyableExchangeTypes = ['direct', 'fanout', 'topic', 'headers']
 
 /**
- * Checks an exchange that gets messages, and opens the way to it. Messages that it would drop, because no binding matches,
- * stay in the source.
+ * Checks a destination exchange and opens a route to it. Unroutable messages stay in the source. The caller must close
+ * the route.
  *
- * @param total how many are to come
- * @throws ToolError (65) if it does not exist, (69) if it has no bindings, (2) if it or a queue behind it may drop messages
+ * @param total the number of messages to move
+ * @throws ToolError (65) if the exchange does not exist, (69) if it has no bindings or a queue behind it is
+ *   unavailable, (2) if it or a queue behind it may drop messages
  */
-export async function openExchange(
+export async function openExchangeDestination(
   client: HttpClient,
-  place: Place,
-  source: Source,
+  exchangeRef: ResourceRef,
+  source: MoveSource,
   total: number,
   isLossAllowed: boolean,
-): Promise<Destination> {
-  const {vhost, name} = place
+): Promise<MoveDestination> {
+  const {vhost, name} = exchangeRef
   const exchange = await exchanges.find(client, vhost, name)
   if (!exchange) throw new ToolError(`there is no exchange '${name}' in vhost '${vhost}'.`, 'dataError')
-  const own = (
+  const outgoingBindings = (
     await bindings.list(client, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments'])
   ).filter((binding) => binding.source === name)
-  const alternate = await exchanges.alternateOf(client, vhost, exchange)
-  const routing = await Routing.read(client, vhost)
-  const behind = new Set([name, alternate ?? name].flatMap((each) => [...routing.queuesBehind(each)]))
-  await assertAvailable(client, vhost, [...behind])
-  if (own.length === 0 && alternate === undefined)
+  const alternate = await exchanges.findAlternateExchange(client, vhost, exchange)
+  const routing = await Routing.fetch(client, vhost)
+  const receiverNames = new Set(
+    [name, alternate ?? name].flatMap((exchangeName) => [...routing.findReachableQueues(exchangeName)]),
+  )
+  await assertAvailable(client, vhost, [...receiverNames])
+  if (outgoingBindings.length === 0 && alternate === undefined)
     throw new ToolError(
       `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
       'unavailable',
     )
-  const reached = (
+  const receiverQueues = (
     await queues.list(client, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
-  ).filter((queue) => behind.has(queue.name))
-  const keepers = await findKeepers(client, vhost, reached)
+  ).filter((queue) => receiverNames.has(queue.name))
+  const receiverLimits = await fetchQueueLimits(client, vhost, receiverQueues)
   if (!isLossAllowed)
-    await Promise.all(keepers.map((keeper, at) => expectRoom(client, keeper, reached[at] as Queue, source, total)))
-  const route = new Route(client, source, vhost)
-  const mayRefuse = keepers.some(({keeps}) => !keeps.dropsOldest)
+    await Promise.all(
+      receiverLimits.map((limits, index) =>
+        assertCapacity(client, limits, receiverQueues[index] as Queue, source, total),
+      ),
+    )
+  const route = new TemporaryRoute(client, source, vhost)
+  const mayReject = receiverLimits.some(({retention}) => !retention.dropsOldest)
   const destination = {
     name,
     route,
-    receivers: [...behind],
-    room: () => roomInAll(client, keepers),
-    mayReturn: mayRefuse,
+    receivers: [...receiverNames],
+    fetchCapacity: () => fetchMinCapacity(client, receiverLimits),
+    mayRequeue: mayReject,
   }
-  const passesOn = own.every(({destination: to, destination_type: type}) => type === 'queue' || routing.passesAll(to))
-  const isCaught = alternate !== undefined && routing.passesAll(alternate) && passesOn
-  // The last subscriber may go in the middle, and its queue with it.
-  const isKept = routing.passesAll(name) && reached.some(({auto_delete, exclusive}) => !auto_delete && !exclusive)
-  if (isCaught || isKept || isLossAllowed) {
-    if (!isLossAllowed) await assertNotExposed(client, source, vhost, behind)
-    await route.open(async () => route.bind(await route.add('fanout'), {name, type: 'exchange'}))
+  const doDownstreamExchangesRouteAll = outgoingBindings.every(
+    ({destination: target, destination_type: type}) => type === 'queue' || routing.routesEveryMessage(target),
+  )
+  const isCaughtByAlternate =
+    alternate !== undefined && routing.routesEveryMessage(alternate) && doDownstreamExchangesRouteAll
+  // An auto-delete or exclusive queue can disappear with its consumer during the move.
+  const isAlwaysRouted =
+    routing.routesEveryMessage(name) && receiverQueues.some(({auto_delete, exclusive}) => !auto_delete && !exclusive)
+  if (isCaughtByAlternate || isAlwaysRouted || isLossAllowed) {
+    if (!isLossAllowed) await assertStaysRoutable(client, source, vhost, receiverNames)
+    await route.open(async () => route.bind(await route.addExchange('fanout'), {name, type: 'exchange'}))
     return destination
   }
-  if (vhost !== source.vhost || !copied.includes(exchange.type) || !passesOn)
-    throw lossError(`exchange '${name}' drops messages that none of its bindings matches`)
-  const indirect = own.flatMap(({destination: to, destination_type: type}) =>
-    type === 'queue' ? [] : [...routing.queuesBehind(to)],
+  if (vhost !== source.vhost || !copyableExchangeTypes.includes(exchange.type) || !doDownstreamExchangesRouteAll)
+    throw dataLossError(`exchange '${name}' drops messages that none of its bindings matches`)
+  const indirectReceivers = outgoingBindings.flatMap(({destination: target, destination_type: type}) =>
+    type === 'queue' ? [] : [...routing.findReachableQueues(target)],
   )
-  await assertNotExposed(client, source, vhost, indirect)
+  await assertStaysRoutable(client, source, vhost, indirectReceivers)
   await route.open(async () => {
-    const rest = await route.add('fanout', {part: 'rest'})
-    await route.bind(rest, {name: source.name, type: 'queue'})
-    const copy = await route.add(exchange.type, {rest})
-    for (const {destination: to, destination_type: type, routing_key: key, arguments: match} of own)
-      await route.bind(copy, {name: to, type}, key, match)
+    const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
+    await route.bind(fallbackExchange, {name: source.name, type: 'queue'})
+    const exchangeCopy = await route.addExchange(exchange.type, {alternateExchange: fallbackExchange})
+    for (const {
+      destination: target,
+      destination_type: type,
+      routing_key: routingKey,
+      arguments: bindingArguments,
+    } of outgoingBindings)
+      await route.bind(exchangeCopy, {name: target, type}, routingKey, bindingArguments)
   })
-  return {...destination, mayReturn: true}
+  return {...destination, mayRequeue: true}
 }

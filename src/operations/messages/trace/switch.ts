@@ -3,32 +3,34 @@ import * as vhosts from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 
-/** The names of queues begin with this if tracing is to be turned off with the last of them. */
-export const temporary = 'rmqctl-trace-off-'
-export const lasting = 'rmqctl-trace-'
+/** The name prefix of tap queues if tracing is to be disabled when the last of them is deleted. */
+export const autoDisableTapPrefix = 'rmqctl-trace-off-'
+/** The name prefix of all tap queues. */
+export const tapPrefix = 'rmqctl-trace-'
 
 /**
- * Turns tracing on if it is off and may be turned on.
+ * Enables tracing in a virtual host if it is off and `mayEnable` is set.
  *
- * @returns the beginning of the name for a queue that follows messages
- * @throws ToolError (69) if it is off and has to stay so
+ * @returns the name prefix for the tap queue: `autoDisableTapPrefix` if this or a concurrent run enabled tracing,
+ *   otherwise `tapPrefix`
+ * @throws ToolError (69) if tracing is off and may not be enabled
  */
-export async function expectTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {
-  const isOn = (await vhosts.list(client, ['name', 'tracing'])).find(({name}) => name === vhost)?.tracing
-  if (isOn) return (await listTemporary(client, vhost)).length > 0 ? temporary : lasting
+export async function ensureTracing(client: HttpClient, vhost: string, mayEnable: boolean): Promise<string> {
+  const isEnabled = (await vhosts.list(client, ['name', 'tracing'])).find(({name}) => name === vhost)?.tracing
+  if (isEnabled) return (await listAutoDisableTaps(client, vhost)).length > 0 ? autoDisableTapPrefix : tapPrefix
   if (!mayEnable)
     throw new ToolError(
       `tracing is off in vhost '${vhost}': run trace_on first, or give --enable to turn it on for as long as this command runs.`,
       'unavailable',
     )
   await vhosts.update(client, vhost, {tracing: true})
-  return temporary
+  return autoDisableTapPrefix
 }
 
-/** Turns tracing off again, unless another rmqctl still follows messages. */
-export async function endTracing(client: HttpClient, vhost: string): Promise<void> {
-  if ((await listTemporary(client, vhost)).length === 0) await vhosts.update(client, vhost, {tracing: false})
+/** Disables tracing in a virtual host, unless another rmqctl process still has a tap queue that needs it. */
+export async function disableTracingIfUnused(client: HttpClient, vhost: string): Promise<void> {
+  if ((await listAutoDisableTaps(client, vhost)).length === 0) await vhosts.update(client, vhost, {tracing: false})
 }
 
-const listTemporary = async (client: HttpClient, vhost: string) =>
-  (await queues.list(client, vhost, ['name'])).filter(({name}) => name.startsWith(temporary))
+const listAutoDisableTaps = async (client: HttpClient, vhost: string) =>
+  (await queues.list(client, vhost, ['name'])).filter(({name}) => name.startsWith(autoDisableTapPrefix))

@@ -6,12 +6,12 @@ import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 
-/** How many messages wait for us at most; older ones are dropped. */
-const length = 10_000
+/** The length limit of a tap queue. Beyond it, the oldest copies are dropped. */
+const maxLength = 10_000
 const expiryMs = 60_000
 
-/** A queue that copies of messages go to. The broker removes it if nobody asks it for a minute. */
-export class Tap {
+/** A temporary queue that receives copies of messages. It expires if it is not polled for a minute. */
+export class TapQueue {
   readonly name: string
 
   constructor(
@@ -24,15 +24,15 @@ export class Tap {
 
   async open(exchange: string, keys: readonly string[]): Promise<void> {
     const {client, vhost, name} = this
-    const own: JsonObject = {
+    const queueArguments: JsonObject = {
       'x-queue-type': 'classic',
       'x-expires': expiryMs,
-      'x-max-length': length,
-      // These override a policy for all queues, by which a full tap would reject publishes or dead-letter its copies.
+      'x-max-length': maxLength,
+      // These override any catch-all policy that would make a full tap reject publishes or dead-letter its copies.
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
-    await queues.declare(client, vhost, name, {durable: true, auto_delete: false, arguments: own})
+    await queues.declare(client, vhost, name, {durable: true, auto_delete: false, arguments: queueArguments})
     for (const key of keys)
       await bindings.create(client, {
         vhost,
@@ -44,10 +44,10 @@ export class Tap {
       })
   }
 
-  /** Takes the next messages, if there are any. */
-  take = (count: number) => messages.get(this.client, this, {count, fate: 'remove'})
+  /** Fetches and removes up to `count` messages. */
+  fetchMessages = (count: number) => messages.get(this.client, this, {count, ackMode: 'remove'})
 
-  /** If this fails, the broker deletes the queue later by itself. */
+  /** Deletes the queue. Errors are ignored, because the queue expires anyway. */
   async close(): Promise<void> {
     await queues.remove(this.client, this.vhost, this.name, []).catch(() => {})
   }

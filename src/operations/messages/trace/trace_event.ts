@@ -1,12 +1,14 @@
-import type {Received} from '../../../client/api/messages.js'
+import type {ReceivedMessage} from '../../../client/api/messages.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 
-/** A message on its way, as `trace_tail` prints it. */
-export interface Passing {
+/** A publish or a delivery, as `trace_tail` prints it. */
+export interface TraceEvent {
   event: 'published' | 'delivered'
   exchange: string
   routing_key: string
-  /** The queues that it was routed to, or the one that it came from; unknown to `--exchange`. */
+  /**
+   * The queues that the message was routed to, or the queue that it was delivered from; `undefined` with `--exchange`.
+   */
   queues?: string[]
   user?: string
   connection?: string
@@ -17,16 +19,25 @@ export interface Passing {
   payload_encoding: 'string' | 'base64'
 }
 
-/** Reads a copy that the exchange `amq.rabbitmq.trace` has made. The original is described in its headers. */
-export function passingOf({routing_key: key, properties, payload, payload_encoding}: Received): Passing {
+/**
+ * Converts a message from `amq.rabbitmq.trace`, whose headers describe the traced message, to an event.
+ *
+ * @see https://www.rabbitmq.com/docs/firehose
+ */
+export function parseFirehoseMessage({
+  routing_key: key,
+  properties,
+  payload,
+  payload_encoding,
+}: ReceivedMessage): TraceEvent {
   const {headers = {}} = properties as {headers?: JsonObject}
   const isDelivery = key.startsWith('deliver.')
-  const {exchange_name: exchange, routing_keys: keys, routed_queues: routed, user, connection, node} = headers
+  const {exchange_name: exchange, routing_keys: keys, routed_queues: routedQueues, user, connection, node} = headers
   return {
     event: isDelivery ? 'delivered' : 'published',
     exchange: String(exchange ?? ''),
     routing_key: String((keys as Json[] | undefined)?.[0] ?? ''),
-    queues: isDelivery ? [key.slice('deliver.'.length)] : ((routed ?? []) as string[]),
+    queues: isDelivery ? [key.slice('deliver.'.length)] : ((routedQueues ?? []) as string[]),
     user: String(user ?? ''),
     connection: String(connection ?? ''),
     node: String(node ?? ''),
@@ -37,8 +48,14 @@ export function passingOf({routing_key: key, properties, payload, payload_encodi
   }
 }
 
-/** Reads a message of a queue that is bound to the exchange itself. */
-export const passingExchange = ({exchange, routing_key, properties, payload, payload_encoding}: Received): Passing => ({
+/** Converts a message from a tap queue that is bound directly to the traced exchange to an event. */
+export const parseExchangeMessage = ({
+  exchange,
+  routing_key,
+  properties,
+  payload,
+  payload_encoding,
+}: ReceivedMessage): TraceEvent => ({
   event: 'published',
   exchange,
   routing_key,
@@ -47,20 +64,23 @@ export const passingExchange = ({exchange, routing_key, properties, payload, pay
   payload_encoding,
 })
 
-/** Such as `published  events  invoice.created  -> invoices, audit  {"id": 7}`. */
-export function lineOf({
+/** Formats an event as one line, such as `published  events  invoice.created  -> invoices, audit  {"id": 7}`. */
+export function formatTraceEvent({
   event,
   exchange,
   routing_key: key,
   queues,
   payload,
   payload_encoding: encoding,
-}: Passing): string {
+}: TraceEvent): string {
   const names = queues?.join(', ')
   const route = names === undefined ? [] : [`${event === 'published' ? '->' : '<-'} ${names || 'no queue'}`]
-  const text = encoding === 'base64' ? `${Buffer.from(payload, 'base64').length} bytes` : onOneLine(payload)
-  return [event, exchange || '(default)', onOneLine(key), ...route.map(onOneLine), text].join('  ')
+  const payloadText =
+    encoding === 'base64' ? `${Buffer.from(payload, 'base64').length} bytes` : escapeControlChars(payload)
+  return [event, exchange || '(default)', escapeControlChars(key), ...route.map(escapeControlChars), payloadText].join(
+    '  ',
+  )
 }
 
-/** A text with control characters is shown as JSON shows it. */
-const onOneLine = (text: string) => (/\p{Cc}/u.test(text) ? JSON.stringify(text) : text)
+/** Returns text that contains control characters as a JSON string, and other text unchanged. */
+const escapeControlChars = (text: string) => (/\p{Cc}/u.test(text) ? JSON.stringify(text) : text)

@@ -1,7 +1,7 @@
 import Table from 'cli-table3'
 import {describe, expect, it, vi} from 'vitest'
 import {convertBytes, isUnit} from '../../../../src/cli/views/units.js'
-import {isCore} from '../../../../src/client/api/erlang_applications.js'
+import {isCoreApplication} from '../../../../src/client/api/erlang_applications.js'
 import {isAtLeast} from '../../../../src/client/api/versions.js'
 import {Float} from '../../../../src/lib/float.js'
 import {boxed} from '../../../../src/output/box.js'
@@ -46,12 +46,12 @@ describe('applications of the core', () => {
   it('are the applications of every node', () => {
     const names = ['rabbit', 'rabbitmq_prelaunch', 'rabbitmq_shovel', 'cowboy', 'ddskerl', 'mnesia', 'my_plugin']
     const others = ['rabbitmq_shovel', 'cowboy', 'ddskerl', 'my_plugin']
-    expect(names.filter((name) => !isCore(name, '4.3.6'))).toEqual(others)
+    expect(names.filter((name) => !isCoreApplication(name, '4.3.6'))).toEqual(others)
   })
 
   it('include cowlib from 4.1 on', () => {
-    expect(isCore('cowlib', '4.0.5')).toBe(false)
-    expect(isCore('cowlib', '4.1.0')).toBe(true)
+    expect(isCoreApplication('cowlib', '4.0.5')).toBe(false)
+    expect(isCoreApplication('cowlib', '4.1.0')).toBe(true)
   })
 })
 

@@ -13,7 +13,7 @@ async function headerOn(release: string, explanation: string) {
     response.writeHead(200, json).end(JSON.stringify({node: 'rabbit@one', rabbitmq_version: release}))
   })
   const client = open(`http://127.0.0.1:${port}`)
-  const reason = await connections.reason(client, explanation)
+  const reason = await connections.toCloseReason(client, explanation)
   await connections.close(client, 'name', reason)
   return {header: headers[0], text: reason.text}
 }

@@ -1,6 +1,10 @@
 import {describe, expect, it} from 'vitest'
 
-import {effectivePolicy, possiblePolicies, type Target} from '../../../../src/client/api/effective_policy.js'
+import {
+  type PolicyTarget,
+  resolveEffectivePolicy,
+  resolvePossiblePolicies,
+} from '../../../../src/client/api/effective_policy.js'
 import type {NamedPolicy} from '../../../../src/client/api/policies.js'
 
 /** A policy that every queue and exchange matches, unless `more` says otherwise. */
@@ -15,8 +19,8 @@ const policy = (name: string, definition: NamedPolicy['definition'], more: Parti
 })
 
 const orders = {queue: 'orders', type: 'classic'}
-const nameFor = (target: Target, policies: NamedPolicy[], release = '4.0.5') =>
-  effectivePolicy(target, {policies, operatorPolicies: [], release}).policy?.name
+const nameFor = (target: PolicyTarget, policies: NamedPolicy[], release = '4.0.5') =>
+  resolveEffectivePolicy(target, {policies, operatorPolicies: [], version: release}).policy?.name
 
 describe('the effective policy', () => {
   it('is the one with the highest priority that matches', () => {
@@ -32,7 +36,7 @@ describe('the effective policy', () => {
   })
 
   it('depends on what the policy is for', () => {
-    const fitting = (target: Target) =>
+    const fitting = (target: PolicyTarget) =>
       ['all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams'].filter((to) =>
         nameFor(target, [policy('p', {'max-length-bytes': 1}, {'apply-to': to})]),
       )
@@ -60,7 +64,7 @@ describe('the effective policy', () => {
     const operatorPolicies = [
       policy('o', {'max-length': 5, 'message-ttl': 20, overflow: 'reject-publish', 'max-length-bytes': 9}),
     ]
-    expect(effectivePolicy(orders, {policies, operatorPolicies, release: '4.0.5'})).toEqual({
+    expect(resolveEffectivePolicy(orders, {policies, operatorPolicies, version: '4.0.5'})).toEqual({
       policy: policies[0],
       operatorPolicy: operatorPolicies[0],
       definition: {'max-length': 5, 'message-ttl': 10, overflow: 'reject-publish', expires: 5, 'max-length-bytes': 9},
@@ -73,21 +77,25 @@ describe('the effective policy', () => {
         policies: [policy('p', {'delivery-limit': own})],
         operatorPolicies: [policy('o', {'delivery-limit': operator})],
       }
-      return effectivePolicy({queue: 'q', type: 'quorum'}, {...rules, release: '4.0.5'}).definition['delivery-limit']
+      return resolveEffectivePolicy({queue: 'q', type: 'quorum'}, {...rules, version: '4.0.5'}).definition[
+        'delivery-limit'
+      ]
     }
     expect([limit(3, 5), limit(-1, 5), limit(3, -1)]).toEqual([3, 5, 3])
   })
 
   it('may be any of those with the same priority', () => {
     const all = [policy('b', {expires: 2}), policy('a', {expires: 1}), policy('low', {expires: 3}, {priority: -1})]
-    const possible = possiblePolicies(orders, {policies: all, operatorPolicies: [], release: '4.0.5'})
+    const possible = resolvePossiblePolicies(orders, {policies: all, operatorPolicies: [], version: '4.0.5'})
     expect(possible.map(({definition}) => definition)).toEqual([{expires: 1}, {expires: 2}])
   })
 
   it('may be one whose pattern cannot be read, or the next one', () => {
     const all = [policy('odd', {expires: 1}, {pattern: '(?R)', priority: 1}), policy('next', {expires: 2})]
     const possible = (policies: NamedPolicy[]) =>
-      possiblePolicies(orders, {policies, operatorPolicies: [], release: '4.0.5'}).map((each) => each.policy?.name)
+      resolvePossiblePolicies(orders, {policies, operatorPolicies: [], version: '4.0.5'}).map(
+        (each) => each.policy?.name,
+      )
     expect(possible(all)).toEqual(['odd', 'next'])
     expect(possible(all.slice(0, 1))).toEqual(['odd', undefined])
   })

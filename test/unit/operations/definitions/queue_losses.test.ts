@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import type {Queue} from '../../../../src/client/api/queue.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
-import {lossOf} from '../../../../src/operations/definitions/plan/queue_losses.js'
+import {findQueueLoss} from '../../../../src/operations/definitions/plan/queue_losses.js'
 
 /** What a queue of this type loses if its policy changes. */
 function lossFrom(before: JsonObject, after: JsonObject, more: Partial<Queue> = {}, release = '4.0.5') {
@@ -11,7 +11,7 @@ function lossFrom(before: JsonObject, after: JsonObject, more: Partial<Queue> = 
     queue,
     policies: [{policy: undefined, operatorPolicy: undefined, definition}],
   })
-  return lossOf(ruled(before), ruled(after), {release, isNamed: () => false})
+  return findQueueLoss(ruled(before), ruled(after), {version: release, isSetByPlan: () => false})
 }
 
 describe('a queue', () => {

@@ -3,25 +3,25 @@ import {describe, expect, it} from 'vitest'
 import type {Connection} from '../../../../src/client/api/connections.js'
 import type {Exchange} from '../../../../src/client/api/exchanges.js'
 import type {NamedPolicy} from '../../../../src/client/api/policies.js'
-import type {SeenChannel, SeenQueue} from '../../../../src/client/api/recent.js'
+import type {ChannelSnapshot, QueueSnapshot} from '../../../../src/client/api/recent.js'
 import type {Snapshot} from '../../../../src/client/api/snapshot.js'
-import {Cluster} from '../../../../src/operations/diagnostics/cluster.js'
-import {findAll} from '../../../../src/operations/diagnostics/finding.js'
+import {ClusterView} from '../../../../src/operations/diagnostics/cluster.js'
+import {runRules} from '../../../../src/operations/diagnostics/finding.js'
 import {healthRules} from '../../../../src/operations/diagnostics/health/index.js'
-import {findingsText, sentenceOf} from '../../../../src/operations/diagnostics/text.js'
+import {formatFindingSentence, formatFindings} from '../../../../src/operations/diagnostics/text.js'
 
 const empty: Snapshot = {
-  release: '4.3.6',
+  version: '4.3.6',
   ...{alarms: [], nodes: [], queues: [], consumers: [], channels: [], connections: [], exchanges: [], bindings: []},
   ...{policies: [], operatorPolicies: [], shovels: [], links: [], hidden: []},
 }
 
-const find = (facts: Partial<Snapshot>) => findAll(healthRules, new Cluster({...empty, ...facts}))
+const find = (facts: Partial<Snapshot>) => runRules(healthRules, new ClusterView({...empty, ...facts}))
 
 /** What is found, in sentences. */
-const say = (facts: Partial<Snapshot>) => find(facts).map(sentenceOf)
+const say = (facts: Partial<Snapshot>) => find(facts).map(formatFindingSentence)
 
-const queue = (name: string, more: Partial<SeenQueue> = {}): SeenQueue => ({
+const queue = (name: string, more: Partial<QueueSnapshot> = {}): QueueSnapshot => ({
   ...{name, vhost: '/', type: 'classic', state: 'running', durable: true, auto_delete: false, exclusive: false},
   ...{arguments: {}, messages: 0, messages_ready: 0, consumers: 0},
   ...more,
@@ -65,13 +65,13 @@ describe('the rules of doctor', () => {
     ])
   })
 
-  const held = (messages: number, limit: number, ack: number[], got: number[]): SeenChannel => ({
+  const held = (messages: number, limit: number, ack: number[], got: number[]): ChannelSnapshot => ({
     ...{name: 'c (1)', number: 1, node: 'a', user: 'billing', vhost: '/', connection_details: {name: 'c'}},
     ...{messages_unacknowledged: messages, prefetch_count: limit},
     message_stats: {ack_details: samples(...ack), deliver_get_details: samples(...got)},
   })
   const minutes = (count: number, value: number) => Array.from({length: 6 * count + 1}, () => value)
-  it.each<[string, SeenChannel, string | undefined]>([
+  it.each<[string, ChannelSnapshot, string | undefined]>([
     ['has never acknowledged', held(50, 50, minutes(1, 0), [50, 50, 50, 50, 20, 0, 0]), '50 messages for 30 seconds'],
     ['has just begun', held(50, 50, minutes(1, 0), [50, 50, 50, 0, 0, 0, 0]), undefined],
     ['is not counted yet', held(50, 50, minutes(9, 0), minutes(9, 0)), undefined],
@@ -147,7 +147,7 @@ describe('the rules of doctor', () => {
 
   it('name the exchange that loses messages, but not topics without subscribers', () => {
     const losing = {publish_details: {avg_rate: 5}, drop_unroutable_details: {avg_rate: 5}}
-    const channels: SeenChannel[] = [{...held(0, 0, [], []), message_stats: losing}]
+    const channels: ChannelSnapshot[] = [{...held(0, 0, [], []), message_stats: losing}]
     expect(say({channels, connections: [connection]})).toEqual([
       'vhost "/" gets 5.0 messages a second that reach no queue',
     ])
@@ -168,7 +168,8 @@ describe('the text of findings', () => {
   it('has the applications and the command below each finding, and a few of each kind', () => {
     const queues = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => queue(name, {messages: 1, messages_ready: 1}))
     const found = find({nodes: [{name: 'a@one', running: false}], queues})
-    const text = (showsAll: boolean) => findingsText(found, {width: 80, paint: (level) => `<${level}>`, showsAll})
+    const text = (showsAll: boolean) =>
+      formatFindings(found, {width: 80, colorize: (level) => `<${level}>`, isVerbose: showsAll})
     expect(text(false).split('\n').slice(0, 4)).toEqual([
       '<down>  node a@one does not run',
       '        rmqctl cluster_status',
@@ -177,6 +178,6 @@ describe('the text of findings', () => {
     ])
     expect(text(false)).toMatch(/ … and 2 more like these: --verbose shows all\n$/)
     expect(text(true)).toContain('queue "g"')
-    expect(findingsText([], {width: 80, paint: (level) => level, showsAll: true})).toBe('')
+    expect(formatFindings([], {width: 80, colorize: (level) => level, isVerbose: true})).toBe('')
   })
 })

@@ -5,17 +5,17 @@ import type {FeatureFlag} from '../../../../src/client/api/features.js'
 import type {MonitoredNode} from '../../../../src/client/api/monitor.js'
 import type {NamedPolicy} from '../../../../src/client/api/policies.js'
 import type {Queue} from '../../../../src/client/api/queue.js'
-import type {SeenChannel} from '../../../../src/client/api/recent.js'
-import type {SeenConsumer, SeenExchange, Snapshot} from '../../../../src/client/api/snapshot.js'
+import type {ChannelSnapshot} from '../../../../src/client/api/recent.js'
+import type {ConsumerSnapshot, ExchangeSnapshot, Snapshot} from '../../../../src/client/api/snapshot.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
-import {Cluster} from '../../../../src/operations/diagnostics/cluster.js'
-import {sentenceOf} from '../../../../src/operations/diagnostics/text.js'
-import type {Upgrade} from '../../../../src/operations/diagnostics/upgrade/facts.js'
-import {examineUpgrade, upgradeRules} from '../../../../src/operations/diagnostics/upgrade/index.js'
-import {findPath} from '../../../../src/operations/diagnostics/upgrade/versions.js'
+import {ClusterView} from '../../../../src/operations/diagnostics/cluster.js'
+import {formatFindingSentence} from '../../../../src/operations/diagnostics/text.js'
+import type {UpgradeContext} from '../../../../src/operations/diagnostics/upgrade/facts.js'
+import {runUpgradeRules, upgradeRules} from '../../../../src/operations/diagnostics/upgrade/index.js'
+import {findUpgradePath} from '../../../../src/operations/diagnostics/upgrade/versions.js'
 
 const nothing: Snapshot = {
-  release: '',
+  version: '',
   ...{alarms: [], nodes: [], queues: [], consumers: [], channels: [], connections: [], exchanges: [], bindings: []},
   ...{policies: [], operatorPolicies: [], shovels: [], links: [], hidden: []},
 }
@@ -42,19 +42,19 @@ const consumer = (name: string, connection: string) =>
   ({
     queue: {name, vhost: '/'},
     channel_details: {name: `${connection} (1)`, connection_name: connection},
-  }) as SeenConsumer
+  }) as ConsumerSnapshot
 const globally = (connection: string) =>
   ({
     vhost: '/',
     name: `${connection} (1)`,
     global_prefetch_count: 4,
     connection_details: {name: connection},
-  }) as SeenChannel
+  }) as ChannelSnapshot
 
 /** Finds out what an upgrade does to a cluster that has only what is given. */
-function examine(from: string, to: string, now: Partial<Snapshot> = {}, more: Partial<Upgrade> = {}) {
-  const cluster = new Cluster({...nothing, ...now, release: from})
-  return examineUpgrade({cluster, from, to, path: findPath(from, to), gaps: [], ...more})
+function examine(from: string, to: string, now: Partial<Snapshot> = {}, more: Partial<UpgradeContext> = {}) {
+  const cluster = new ClusterView({...nothing, ...now, version: from})
+  return runUpgradeRules({cluster, from, to, path: findUpgradePath(from, to), skippedChecks: [], ...more})
 }
 
 const twoNodes = nodes('disc', 'disc')
@@ -65,7 +65,7 @@ interface Case {
   from: string
   to: string
   now?: Partial<Snapshot>
-  more?: Partial<Upgrade>
+  more?: Partial<UpgradeContext>
   says: RegExp
   clients?: string[]
   command?: string
@@ -81,7 +81,7 @@ const found: Record<string, Case[]> = {
     {
       from: '3.13.7',
       to: '4.2',
-      more: {flags: [flag('khepri_db', 'enabled', 'experimental')]},
+      more: {featureFlags: [flag('khepri_db', 'enabled', 'experimental')]},
       says: /^feature flag "khepri_db" is enabled, and 4\.0 cannot read/,
       command: 'help migrate',
     },
@@ -91,7 +91,7 @@ const found: Record<string, Case[]> = {
       from: '3.11.28',
       to: '3.12',
       more: {
-        flags: [
+        featureFlags: [
           flag('a', 'disabled'),
           flag('b', 'enabled'),
           flag('c', 'disabled'),
@@ -106,13 +106,18 @@ const found: Record<string, Case[]> = {
     {
       from: '3.12.14',
       to: '3.13',
-      more: {erlang: '25.3.2'},
+      more: {erlangVersion: '25.3.2'},
       says: /runs on Erlang 25\.3\.2, and 3\.13 .* 26\.0/,
       command: 'diagnostics erlang_version',
     },
   ],
   'erlang-on-the-way': [
-    {from: '3.10.8', to: '4.3', more: {erlang: '25.2'}, says: /: 26\.0 for 3\.13, 26\.2 for 4\.2, 27\.0 for 4\.3$/},
+    {
+      from: '3.10.8',
+      to: '4.3',
+      more: {erlangVersion: '25.2'},
+      says: /: 26\.0 for 3\.13, 26\.2 for 4\.2, 27\.0 for 4\.3$/,
+    },
   ],
   'transient-queues': [
     {
@@ -135,7 +140,7 @@ const found: Record<string, Case[]> = {
     {
       from: '4.0.5',
       to: '4.3',
-      more: {deprecated: ['transient_nonexcl_queues']},
+      more: {usedDeprecatedFeatures: ['transient_nonexcl_queues']},
       says: /^some queues that this user may not see are neither durable/,
     },
   ],
@@ -178,7 +183,7 @@ const found: Record<string, Case[]> = {
     {
       from: '3.10.8',
       to: '3.11',
-      more: {unsynchronised: [queue('a'), queue('b')]},
+      more: {unsynchronisedQueues: [queue('a'), queue('b')]},
       says: /^queues "a", "b" have mirrors that lack messages/,
       command: 'sync_queue -p / a',
     },
@@ -205,8 +210,8 @@ const found: Record<string, Case[]> = {
       to: '4.3',
       now: {
         exchanges: [
-          {vhost: '/', name: 'later', type: 'x-delayed-message'} as SeenExchange,
-          {vhost: '/', name: 'x', type: 'topic'} as SeenExchange,
+          {vhost: '/', name: 'later', type: 'x-delayed-message'} as ExchangeSnapshot,
+          {vhost: '/', name: 'x', type: 'topic'} as ExchangeSnapshot,
         ],
       },
       says: /^exchange "later" delays messages with a plugin/,
@@ -260,7 +265,7 @@ const found: Record<string, Case[]> = {
     {
       from: '3.13.7',
       to: '4.2',
-      more: {deprecated: ['classic_queue_mirroring']},
+      more: {usedDeprecatedFeatures: ['classic_queue_mirroring']},
       says: /^a policy that this user may not see has ha-mode/,
     },
     {
@@ -381,20 +386,20 @@ const found: Record<string, Case[]> = {
     {
       from: '4.0.5',
       to: '4.3',
-      more: {flags: [flag('khepri_db', 'disabled', 'experimental')]},
+      more: {featureFlags: [flag('khepri_db', 'disabled', 'experimental')]},
       says: /^4\.3 moves all metadata/,
     },
     {
       from: '4.2.1',
       to: '4.3',
-      more: {flags: [flag('khepri_db', 'disabled')]},
+      more: {featureFlags: [flag('khepri_db', 'disabled')]},
       says: /^4\.3 moves all metadata/,
       command: 'enable_feature_flag khepri_db',
     },
   ],
   'message-size': [
     {from: '3.10.8', to: '4.3', says: /^whether messages are larger than 16 MiB/},
-    {from: '3.13.7', to: '4.0', more: {largestMessage: 134_217_728}, says: /^whether messages are larger than 16 MiB/},
+    {from: '3.13.7', to: '4.0', more: {maxMessageBytes: 134_217_728}, says: /^whether messages are larger than 16 MiB/},
   ],
   'x-death': [
     {
@@ -425,7 +430,9 @@ const found: Record<string, Case[]> = {
       command: 'plugins list --enabled',
     },
   ],
-  'not-looked-at': [{from: '4.2.1', to: '4.3', more: {gaps: ['something is hidden']}, says: /^something is hidden$/}],
+  'not-looked-at': [
+    {from: '4.2.1', to: '4.3', more: {skippedChecks: ['something is hidden']}, says: /^something is hidden$/},
+  ],
 }
 
 const cases = Object.entries(found).flatMap(([name, all]) => all.map((each) => [name, each] as const))
@@ -438,7 +445,7 @@ describe('what an upgrade does', () => {
   it.each(cases)('finds %s', (name, {from, to, now = {}, more, says, clients = [], command}) => {
     const [finding, ...others] = examine(from, to, now, more).filter(({rule}) => rule === name)
     expect(others).toEqual([])
-    expect(finding && sentenceOf(finding)).toMatch(says)
+    expect(finding && formatFindingSentence(finding)).toMatch(says)
     expect(finding?.clients.map(({name}) => name)).toEqual(clients)
     expect(finding?.command?.join(' ')).toBe(command)
   })
@@ -452,12 +459,12 @@ describe('what an upgrade does', () => {
     expect(examine('3.11.28', '3.12', now).map(({rule}) => rule)).toEqual(['settings'])
     expect(examine('4.1.1', '4.2', now).map(({rule}) => rule)).toEqual(['settings'])
     expect(examine('4.3.1', '4.3.6', now)).toEqual([])
-    expect(examine('4.3.6', '4.3', now, {flags: [flag('new', 'disabled')]})).toEqual([])
+    expect(examine('4.3.6', '4.3', now, {featureFlags: [flag('new', 'disabled')]})).toEqual([])
   })
 
   it('knows that feature flags stop no node from 4.0 on', () => {
     const rules = (from: string, to: string) =>
-      examine(from, to, {}, {flags: [flag('new', 'disabled')]}).map(({rule}) => rule)
+      examine(from, to, {}, {featureFlags: [flag('new', 'disabled')]}).map(({rule}) => rule)
     expect(rules('3.13.7', '4.2')).toContain('feature-flags')
     expect(rules('4.0.5', '4.2')).not.toContain('feature-flags')
   })
@@ -473,10 +480,14 @@ describe('what an upgrade does', () => {
 
   it('believes the settings of the node', () => {
     const now = {queues: [queue('t', {durable: false, arguments: {'x-queue-master-locator': 'random'}})]}
-    const permitted = new Set(['transient_nonexcl_queues', 'queue_master_locator'])
-    const more = {permitted, deprecated: ['transient_nonexcl_queues'], flags: [flag('khepri_db', 'enabled')]}
+    const permittedFeatures = new Set(['transient_nonexcl_queues', 'queue_master_locator'])
+    const more = {
+      permittedFeatures,
+      usedDeprecatedFeatures: ['transient_nonexcl_queues'],
+      featureFlags: [flag('khepri_db', 'enabled')],
+    }
     expect(examine('4.2.1', '4.3', now, more)).toEqual([])
-    expect(examine('3.13.7', '4.0', {}, {largestMessage: 16_777_216}).map(({rule}) => rule)).toEqual(['settings'])
+    expect(examine('3.13.7', '4.0', {}, {maxMessageBytes: 16_777_216}).map(({rule}) => rule)).toEqual(['settings'])
   })
 
   it('ignores the queues of MQTT clients up to 3.11, which are exclusive later', () => {
@@ -491,7 +502,7 @@ describe('what an upgrade does', () => {
     const other = queue('x', {durable: false, vhost: 'web'})
     const findings = examine('4.2.1', '4.3', {queues: [...queues, other]}).filter(({level}) => level === 'stops')
     expect(findings.map(({objects}) => objects.length)).toEqual([1000, 1])
-    expect(sentenceOf(findings[0] as (typeof findings)[0])).toMatch(
+    expect(formatFindingSentence(findings[0] as (typeof findings)[0])).toMatch(
       /^queues "t0", "t1", "t10", "t100", "t101" and 995 more are/,
     )
   })

@@ -1,11 +1,11 @@
 import {describe, expect, it} from 'vitest'
 
 import {
-  findNext,
-  findPath,
-  isKnown,
+  findNextVersion,
+  findUpgradePath,
+  isKnownVersion,
   knownSeries,
-  oldestErlang,
+  minErlangVersion,
 } from '../../../../src/operations/diagnostics/upgrade/versions.js'
 import {pages} from '../../../helpers/pages.js'
 
@@ -26,19 +26,17 @@ describe('the way from one release to another', () => {
     ['4.3.6', '4.3.1', []],
     ['3.8.9', '4.0', undefined],
   ]
-  it.each(ways)('leads from %s to %s', (from, to, way) => expect(findPath(from, to)).toEqual(way))
+  it.each(ways)('leads from %s to %s', (from, to, way) => expect(findUpgradePath(from, to)).toEqual(way))
 
   it('continues with the first release on the way to the newest one', () => {
-    const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '3.8.9'].map(findNext)
+    const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '3.8.9'].map(findNextVersion)
     expect(next).toEqual(['3.11', '3.11.18', '4.2', '4.2', '4.3', undefined, undefined])
   })
 
   it('knows series and their patch releases', () => {
-    expect(['4.3', '4.3.6', '3.11', '4', '4.9', '3.10', 'v4.3', '4.3.6.1', 'constructor'].filter(isKnown)).toEqual([
-      '4.3',
-      '4.3.6',
-      '3.11',
-    ])
+    expect(
+      ['4.3', '4.3.6', '3.11', '4', '4.9', '3.10', 'v4.3', '4.3.6.1', 'constructor'].filter(isKnownVersion),
+    ).toEqual(['4.3', '4.3.6', '3.11'])
     expect(knownSeries[0]).toBe('3.11')
   })
 
@@ -46,8 +44,8 @@ describe('the way from one release to another', () => {
     const rows = [...String(pages['docs/upgrade.md']).matchAll(/^\| (\d\.\d+) \| ([\d., ]+) \| ([\d.]+) \|$/gm)]
     expect(rows.map(([, release]) => release)).toEqual(knownSeries)
     for (const [, release = '', from = '', erlang] of rows) {
-      const ways = from.split(', ').map((before) => findPath(before, release))
-      expect([ways, oldestErlang(release)]).toEqual([ways.map(() => [release]), erlang])
+      const ways = from.split(', ').map((before) => findUpgradePath(before, release))
+      expect([ways, minErlangVersion(release)]).toEqual([ways.map(() => [release]), erlang])
     }
   })
 })

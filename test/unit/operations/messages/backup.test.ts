@@ -5,8 +5,8 @@ import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import type {Message} from '../../../../src/client/api/messages.js'
 import {HttpClient} from '../../../../src/client/http/client.js'
-import {withdraw} from '../../../../src/operations/messages/backup/backup.js'
-import {Restoration} from '../../../../src/operations/messages/backup/restore.js'
+import {backUpMessages} from '../../../../src/operations/messages/backup/backup.js'
+import {MessageRestorer} from '../../../../src/operations/messages/backup/restore.js'
 import {fakeClock} from '../../../helpers/clock.js'
 import {testContext} from '../../../helpers/context.js'
 import {FakeBroker, numbered} from '../../../helpers/fake_broker.js'
@@ -46,12 +46,12 @@ describe('a backup to a file', () => {
     })
 
     const print = async () => void events.push('print')
-    await withdraw(client, testContext(), {
+    await backUpMessages(client, testContext(), {
       vhost: '/',
       name: 'orders',
       count: 1,
-      fate: 'remove',
-      isInParts: true,
+      ackMode: 'remove',
+      isChunked: true,
       isBackup: true,
       isOrderUnsafe: false,
       print,
@@ -71,7 +71,7 @@ describe('a restore', () => {
   })
 
   async function restore(...messages: Message[]): Promise<void> {
-    const restoration = new Restoration(client, '/', false)
+    const restoration = new MessageRestorer(client, '/', false)
     try {
       for (const each of messages) await restoration.publish('orders', each)
     } finally {

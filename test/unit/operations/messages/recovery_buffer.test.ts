@@ -3,14 +3,14 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterEach, describe, expect, it, vi} from 'vitest'
-import type {Received} from '../../../../src/client/api/messages.js'
-import {Keepsakes} from '../../../../src/operations/messages/backup/recovery_buffer.js'
+import type {ReceivedMessage} from '../../../../src/client/api/messages.js'
+import {RecoveryBuffer} from '../../../../src/operations/messages/backup/recovery_buffer.js'
 
-const message = {payload: 'ä "1"', queue: 'q'} as Received
+const message = {payload: 'ä "1"', queue: 'q'} as ReceivedMessage
 const missing = '/no/such/folder'
 
 function keep() {
-  const keepsakes = new Keepsakes()
+  const keepsakes = new RecoveryBuffer()
   keepsakes.add([message])
   return keepsakes
 }
@@ -22,7 +22,7 @@ describe('messages that a reader may have missed', () => {
     const home = mkdtempSync(join(tmpdir(), 'home-'))
     vi.stubEnv('TMPDIR', missing)
     vi.stubEnv('HOME', home)
-    const {count, file = ''} = (await keep().write()) ?? {}
+    const {count, file = ''} = (await keep().writeToFile()) ?? {}
     expect([count, file.startsWith(home), JSON.parse(readFileSync(file, 'utf8'))]).toEqual([1, true, message])
     rmSync(home, {recursive: true})
   })
@@ -30,6 +30,6 @@ describe('messages that a reader may have missed', () => {
   it('are returned if no folder takes them', async () => {
     vi.stubEnv('TMPDIR', missing)
     vi.stubEnv('HOME', missing)
-    expect(await keep().write()).toEqual({count: 1, lines: JSON.stringify(message)})
+    expect(await keep().writeToFile()).toEqual({count: 1, lines: JSON.stringify(message)})
   })
 })

@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
-import {count} from '../../../../src/operations/messages/move/counts.js'
-import {StillMoving} from '../../../../src/operations/messages/move/route.js'
-import {follow} from '../../../../src/operations/messages/move/shovel.js'
+import {fetchDepth} from '../../../../src/operations/messages/move/counts.js'
+import {MoveInProgressError} from '../../../../src/operations/messages/move/route.js'
+import {waitForShovel} from '../../../../src/operations/messages/move/shovel.js'
 import {fakeClock} from '../../../helpers/clock.js'
 import {FakeBroker, type FakeQueue, numbered} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
@@ -34,8 +34,8 @@ const onPoll = (hook: Parameters<FakeBroker['on']>[1]) => broker.on(/^GET /, hoo
 
 async function followShovel({signal = new AbortController().signal, watch = (_ready: number) => {}} = {}) {
   const source = {vhost: '/', name: 'source'}
-  const before = await count(client, source)
-  return follow(client, {vhost: '/', name: 'shovel'}, {source, before, watch, signal})
+  const before = await fetchDepth(client, source)
+  return waitForShovel(client, {vhost: '/', name: 'shovel'}, {source, initialDepth: before, onProgress: watch, signal})
 }
 
 describe('the loop that polls a shovel', () => {
@@ -45,7 +45,10 @@ describe('the loop that polls a shovel', () => {
       if (seconds() > 27.5) broker.shovels.clear()
     })
     const reported = new Set<number>()
-    expect(await followShovel({watch: (ready) => void reported.add(ready)})).toEqual({isStarved: false, wasLost: false})
+    expect(await followShovel({watch: (ready) => void reported.add(ready)})).toEqual({
+      isStarved: false,
+      wasDisrupted: false,
+    })
     expect([...reported].slice(0, 3)).toEqual([3, 2, 1])
     expect(broker.writes).toEqual([])
   })
@@ -55,7 +58,7 @@ describe('the loop that polls a shovel', () => {
     ['quorum', 10],
   ])('deletes the shovel when a %s queue has been empty for %d s', async (type, timeout) => {
     Object.assign(queue, {type, messages: []})
-    expect(await followShovel()).toEqual({isStarved: true, wasLost: false})
+    expect(await followShovel()).toEqual({isStarved: true, wasDisrupted: false})
     expect(Math.floor(seconds())).toBe(timeout)
     expect(broker.shovels.size).toBe(0)
   })
@@ -73,7 +76,7 @@ describe('the loop that polls a shovel', () => {
     onPoll(() => {
       if (seconds() > 0) queue.reported = {messages_ready: 0}
     })
-    expect(await followShovel()).toEqual({isStarved: false, wasLost: true})
+    expect(await followShovel()).toEqual({isStarved: false, wasDisrupted: true})
     expect(seconds()).toBeGreaterThan(15)
     expect(broker.shovels.size).toBe(0)
   })
@@ -83,7 +86,7 @@ describe('the loop that polls a shovel', () => {
       if (seconds() > 18) broker.shovels.clear()
       return seconds() > 0 && seconds() < 17 ? [503] : undefined
     })
-    expect(await followShovel()).toEqual({isStarved: false, wasLost: true})
+    expect(await followShovel()).toEqual({isStarved: false, wasDisrupted: true})
     expect(broker.writes).toEqual([])
   })
 
@@ -99,7 +102,7 @@ describe('the loop that polls a shovel', () => {
     const controller = new AbortController()
     setInterval(() => seconds() > interruption && controller.abort(), 10)
     const error = await followShovel({signal: controller.signal}).catch((thrown) => thrown)
-    expect(error).toBeInstanceOf(StillMoving)
+    expect(error).toBeInstanceOf(MoveInProgressError)
     expect(error.message).toContain("delete_shovel --vhost '/' shovel")
     expect(Math.floor(seconds())).toBe(end)
     expect(broker.writes).toEqual([])

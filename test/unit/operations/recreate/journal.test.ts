@@ -1,6 +1,6 @@
 import {it} from 'vitest'
 
-import {Job} from '../../../../src/operations/recreate/journal.js'
+import {ReplacementRun} from '../../../../src/operations/recreate/journal.js'
 import {connections, failure, json} from '../../../helpers/connections.js'
 import {testContext} from '../../../helpers/context.js'
 
@@ -16,11 +16,11 @@ it('notes of a run are written again after a failure', async () => {
     return response.writeHead(mayWrite || !parameter ? 204 : 400, json).end(mayWrite ? '' : '{"error":"x"}')
   })
   const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
-  const job = await Job.start(open(`http://127.0.0.1:${port}`), testContext().io, notes, async () => {})
-  await job.whileOpen(async () => {
+  const job = await ReplacementRun.start(open(`http://127.0.0.1:${port}`), testContext().io, notes, async () => {})
+  await job.execute(async () => {
     mayWrite = false
-    await failure(job.write())
+    await failure(job.saveJournal())
     mayWrite = true
-    await job.write()
+    await job.saveJournal()
   })
 })

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
-import {Lease, waitForEnd} from '../../../../src/operations/recreate/lease.js'
-import {Overtaken} from '../../../../src/operations/recreate/rollback.js'
+import {Lease, waitForLeaseRelease} from '../../../../src/operations/recreate/lease.js'
+import {LeaseLostError} from '../../../../src/operations/recreate/rollback.js'
 import {fakeClock} from '../../../helpers/clock.js'
 import {testContext} from '../../../helpers/context.js'
 import {FakeBroker} from '../../../helpers/fake_broker.js'
@@ -28,7 +28,7 @@ const suspend = (ms: number) => vi.setSystemTime(Date.now() + ms)
 
 /** @param otherOwner the run that has written the journal last, if it is not this one */
 async function takeLease(otherOwner?: number): Promise<Lease> {
-  const lease: Lease = await Lease.take(client, place, async () => otherOwner ?? lease.owner)
+  const lease: Lease = await Lease.acquire(client, place, async () => otherOwner ?? lease.owner)
   return lease
 }
 
@@ -41,30 +41,30 @@ describe('a lease', () => {
   it('is renewed before it expires, and deleted once at its end', async () => {
     const lease = await takeLease()
     vi.advanceTimersByTime(1250)
-    await lease.end()
+    await lease.release()
     vi.advanceTimersByTime(60_000)
-    await lease.end()
+    await lease.release()
     expect(broker.writes).toEqual([renewal, renewal, deletion])
   })
 
   it('is trusted without a request until it may have expired', async () => {
     const lease = await takeLease(0)
     suspend(5000)
-    await lease.expectHeld()
+    await lease.assertHeld()
     expect(broker.writes).toEqual([renewal])
   })
 
   it('is renewed after a suspension if nobody has taken over', async () => {
     const lease = await takeLease()
     suspend(5001)
-    await lease.expectHeld()
+    await lease.assertHeld()
     expect(broker.writes).toEqual([renewal, renewal])
   })
 
   it('is lost if another run has written the journal during a suspension, so that no change is sent', async () => {
     const lease = await takeLease(0)
     suspend(5001)
-    await expect(client.guardedBy(lease.expectHeld).delete('/queues/%2F/orders')).rejects.toThrow(Overtaken)
+    await expect(client.guardedBy(lease.assertHeld).delete('/queues/%2F/orders')).rejects.toThrow(LeaseLostError)
     expect(broker.writes).toEqual([renewal, renewal])
   })
 
@@ -75,8 +75,8 @@ describe('a lease', () => {
       {error: 'bad_request', reason: "inequivalent arg 'x-max-length' for queue 'lease' in vhost '/'"},
     ])
     suspend(5001)
-    await expect(lease.expectHeld()).rejects.toThrow(Overtaken)
-    await lease.end()
+    await expect(lease.assertHeld()).rejects.toThrow(LeaseLostError)
+    await lease.release()
     expect(broker.writes).not.toContain(deletion)
   })
 
@@ -84,7 +84,7 @@ describe('a lease', () => {
     const lease = await takeLease()
     broker.on(/^PUT /, () => [503])
     suspend(5001)
-    await expect(lease.expectHeld()).rejects.toMatchObject({exit: 'unavailable'})
+    await expect(lease.assertHeld()).rejects.toMatchObject({exit: 'unavailable'})
   })
 })
 
@@ -95,12 +95,12 @@ describe('the lease of another run', () => {
     broker.on(/^GET /, () => {
       if (Date.now() >= expiry) broker.queues.clear()
     })
-    await waitForEnd(client, testContext().io, place)
+    await waitForLeaseRelease(client, testContext().io, place)
     expect(Date.now()).toBe(expiry)
   })
 
   it('causes exit code 75 if that run keeps renewing it', async () => {
     broker.addQueue('lease')
-    await expect(waitForEnd(client, testContext().io, place)).rejects.toMatchObject({exit: 'temporary'})
+    await expect(waitForLeaseRelease(client, testContext().io, place)).rejects.toMatchObject({exit: 'temporary'})
   })
 })

@@ -1,9 +1,13 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import type {ToolError} from '../../../../src/lib/errors.js'
-import {finishLeft, replaceAll} from '../../../../src/operations/recreate/index.js'
-import {holderOf, type Item} from '../../../../src/operations/recreate/item.js'
-import {Overtaken, Surplus, Unfinished} from '../../../../src/operations/recreate/rollback.js'
+import {recoverInterruptedRuns, replaceAll} from '../../../../src/operations/recreate/index.js'
+import {type ReplacementItem, temporaryObjectName} from '../../../../src/operations/recreate/item.js'
+import {
+  IncompleteReplacementError,
+  LeaseLostError,
+  LeftoverMessagesError,
+} from '../../../../src/operations/recreate/rollback.js'
 import {fakeClock} from '../../../helpers/clock.js'
 import {testContext} from '../../../helpers/context.js'
 import {FakeBroker, numbered} from '../../../helpers/fake_broker.js'
@@ -25,14 +29,14 @@ beforeEach(() => {
   return () => client.close()
 })
 
-type Arguments = Item['to']['arguments']
+type Arguments = ReplacementItem['to']['arguments']
 
 const classic = {'x-queue-type': 'classic'}
 const quorum = {'x-queue-type': 'quorum'}
-const holder = holderOf({kind: 'queue', name: 'orders'})
+const holder = temporaryObjectName({kind: 'queue', name: 'orders'})
 const all = ['m1', 'm2', 'm3']
 
-const queueItem = (from: Arguments, to: Arguments): Item => ({
+const queueItem = (from: Arguments, to: Arguments): ReplacementItem => ({
   kind: 'queue',
   vhost: '/',
   name: 'orders',
@@ -41,10 +45,10 @@ const queueItem = (from: Arguments, to: Arguments): Item => ({
 })
 
 /** @returns the error of the item, if it was not replaced */
-async function replace(item: Item): Promise<ToolError | undefined> {
+async function replace(item: ReplacementItem): Promise<ToolError | undefined> {
   let failure: ToolError | undefined
   await replaceAll(client, testContext().io, [item], {
-    done: (_, error) => {
+    onItemDone: (_, error) => {
       failure = error
     },
   })
@@ -114,7 +118,7 @@ describe('replacing a queue', () => {
 
   it('keeps what the new queue rejects in the temporary queue', async () => {
     const limited = {...classic, 'x-max-length': 2, 'x-overflow': 'reject-publish'}
-    expect(await replace(queueItem(classic, limited))).toBeInstanceOf(Surplus)
+    expect(await replace(queueItem(classic, limited))).toBeInstanceOf(LeftoverMessagesError)
     expect(['orders', holder].map(broker.payloadsOf)).toEqual([['m1', 'm2'], ['m3']])
   })
 
@@ -123,11 +127,11 @@ describe('replacing a queue', () => {
     onTestFinished(() => stderr.mockRestore())
     let isFailing = true
     broker.on(/^PUT \/queues\/orders/, () => (isFailing ? [500, {error: 'internal'}] : undefined))
-    await expect(replace(queueItem(classic, quorum))).rejects.toThrow(Unfinished)
+    await expect(replace(queueItem(classic, quorum))).rejects.toThrow(IncompleteReplacementError)
     expect(['orders', holder].map(broker.payloadsOf)).toEqual([undefined, all])
 
     isFailing = false
-    expect(await finishLeft(client, testContext().io)).toBe(true)
+    expect(await recoverInterruptedRuns(client, testContext().io)).toBe(true)
     expectQueue(quorum)
   })
 
@@ -138,7 +142,7 @@ describe('replacing a queue', () => {
       vi.setSystemTime(Date.now() + 60_000)
       writesBefore ??= broker.writes
     })
-    await expect(replace(queueItem(classic, quorum))).rejects.toThrow(Overtaken)
+    await expect(replace(queueItem(classic, quorum))).rejects.toThrow(LeaseLostError)
     const later = broker.writes.slice(writesBefore?.length)
     expect(later.filter((request) => !request.startsWith('PUT /queues/rmqctl-replacing-'))).toEqual([])
   })
