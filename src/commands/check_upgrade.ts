@@ -16,9 +16,9 @@ import {
   formatFindingSentence,
   formatFindings,
 } from '../operations/diagnostics/text.js'
-import type {UpgradeContext} from '../operations/diagnostics/upgrade/facts.js'
+import {fetchPreUpgradeState, type PreUpgradeState} from '../operations/diagnostics/upgrade/cluster_state.js'
 import {runUpgradeRules} from '../operations/diagnostics/upgrade/index.js'
-import {fetchPreUpgradeState, type PreUpgradeState} from '../operations/diagnostics/upgrade/read.js'
+import type {UpgradeContext} from '../operations/diagnostics/upgrade/rule.js'
 import {
   findNextVersion,
   findUpgradePath,

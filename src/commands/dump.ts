@@ -8,8 +8,8 @@ import {vhost} from '../cli/parser/flags.js'
 import {VhostNotFound} from '../client/api/broker_errors.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {ToolError} from '../lib/errors.js'
-import {serializeDefinitions} from '../operations/definitions/export/definitions_text.js'
 import {dump} from '../operations/definitions/export/dump.js'
+import {serializeDefinitions} from '../operations/definitions/export/serialize.js'
 import {describeItem} from '../operations/definitions/load/naming.js'
 
 export default class Dump extends BrokerCommand<typeof Dump> {

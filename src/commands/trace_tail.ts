@@ -7,13 +7,13 @@ import {connect} from '../config/connect.js'
 import type {Settings} from '../config/resolve.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
-import {assertTraceTargetsExist, resolveExchangeSource, toFirehoseSource} from '../operations/messages/trace/sources.js'
 import {
   autoDisableTapPrefix,
   disableTracingIfUnused,
   ensureTracing,
   tapPrefix,
-} from '../operations/messages/trace/switch.js'
+} from '../operations/messages/trace/firehose.js'
+import {assertTraceTargetsExist, resolveExchangeSource, toFirehoseSource} from '../operations/messages/trace/sources.js'
 import {TapQueue} from '../operations/messages/trace/tap.js'
 import {
   formatTraceEvent,

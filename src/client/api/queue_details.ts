@@ -3,8 +3,8 @@ import {type HttpClient, path} from '../http/client.js'
 import type {Binding} from './bindings.js'
 import {ignoreNotFound} from './broker_errors.js'
 import type {Consumer} from './consumers.js'
+import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
 import * as queues from './queues.js'
-import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './recent.js'
 
 /** A queue with its replicas, consumers, bindings and last minute of statistics. */
 export type QueueDetails = Omit<QueueSnapshot, 'message_stats'> & {

@@ -8,10 +8,6 @@ import type {Consumer} from './consumers.js'
 import type {Exchange} from './exchanges.js'
 import type * as federation from './federation.js'
 import * as health from './health.js'
-import type {MonitoredNode} from './monitor.js'
-import * as overview from './overview.js'
-import type {NamedPolicy} from './policies.js'
-import {listWithTotals} from './queues.js'
 import {
   addChannelHistories,
   addQueueHistories,
@@ -19,7 +15,11 @@ import {
   type QueueSnapshot,
   type RateStats,
   recentRatesQuery,
-} from './recent.js'
+} from './history.js'
+import type {MonitoredNode} from './monitor.js'
+import * as overview from './overview.js'
+import type {NamedPolicy} from './policies.js'
+import {listWithTotals} from './queues.js'
 import * as session from './session.js'
 import type * as shovels from './shovels.js'
 

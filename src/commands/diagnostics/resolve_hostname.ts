@@ -5,7 +5,7 @@ import type {NodeCall} from '../../cli/via/call.js'
 import {fullName} from '../../config/node_name.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
-import {lookUpAddresses} from '../../operations/diagnostics/connectivity/host_name.js'
+import {lookUpAddresses} from '../../operations/diagnostics/connectivity/hostname.js'
 
 export default class ResolveHostname extends BaseCommand<typeof ResolveHostname> {
   static override summary = 'Resolve a host name to its addresses'

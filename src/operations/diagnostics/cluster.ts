@@ -1,7 +1,7 @@
 import {type ClientApplication, groupByApplication} from '../../client/api/clients.js'
 import type {Connection} from '../../client/api/connections.js'
 import {type PolicyRules, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
-import type {QueueSnapshot} from '../../client/api/recent.js'
+import type {QueueSnapshot} from '../../client/api/history.js'
 import {Retention} from '../../client/api/retention.js'
 import {Routing} from '../../client/api/routing.js'
 import {type ExchangeSnapshot, keyOf, type Snapshot} from '../../client/api/snapshot.js'

@@ -7,7 +7,7 @@ import {binding, exchange, kinds, queue, user, vhost} from '../kinds/index.js'
 import {isDefaultValue, isInVhost, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {mayContainSecrets} from '../load/secrets.js'
 import {fetchLiveState, type LiveState} from '../plan/live_state.js'
-import {escapeReferences, InterpolatedString} from './definitions_text.js'
+import {escapeReferences, InterpolatedString} from './serialize.js'
 
 export interface DumpResult {
   definitions: JsonObject

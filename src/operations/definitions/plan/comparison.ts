@@ -7,8 +7,8 @@ import type {Difference} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {type LoadOptions, loadDesiredState} from '../load/reader.js'
 import {addEffects} from './effects.js'
+import {ItemFilter} from './item_filter.js'
 import {fetchLiveState} from './live_state.js'
-import {ItemFilter} from './only.js'
 import {type Change, createPlan, type Plan} from './plan.js'
 
 export interface ComparisonOptions {

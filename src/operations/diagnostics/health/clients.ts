@@ -1,6 +1,6 @@
 import {groupByApplication} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
-import type {ChannelSnapshot} from '../../../client/api/recent.js'
+import type {ChannelSnapshot} from '../../../client/api/history.js'
 import {amount, roughly} from '../../../lib/numbers.js'
 import {groupBy} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'

@@ -1,6 +1,6 @@
 import {findPolicyBlocker, type PolicyBlocker, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
+import type {QueueSnapshot} from '../../../client/api/history.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
-import type {QueueSnapshot} from '../../../client/api/recent.js'
 import {groupBy} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
 import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'

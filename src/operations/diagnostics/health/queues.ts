@@ -1,5 +1,5 @@
+import type {QueueSnapshot} from '../../../client/api/history.js'
 import {isAvailable} from '../../../client/api/queue_counts.js'
-import type {QueueSnapshot} from '../../../client/api/recent.js'
 import {amount, rate} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster.js'
 import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'

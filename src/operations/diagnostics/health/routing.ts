@@ -1,4 +1,4 @@
-import type {ChannelSnapshot, QueueSnapshot} from '../../../client/api/recent.js'
+import type {ChannelSnapshot, QueueSnapshot} from '../../../client/api/history.js'
 import {count, rate} from '../../../lib/numbers.js'
 import {groupBy, groupsOf} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'

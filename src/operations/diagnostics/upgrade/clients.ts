@@ -2,8 +2,8 @@ import {listWithGlobalPrefetch} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
 import {keyOf} from '../../../client/api/snapshot.js'
 import {agree, groupsOf} from '../../../lib/text.js'
-import type {UpgradeRule} from './facts.js'
 import {listMirroredQueues, toQueueFindings} from './queues.js'
+import type {UpgradeRule} from './rule.js'
 
 const connectionNames = (connections: readonly Connection[]) => connections.map(({name}) => name)
 

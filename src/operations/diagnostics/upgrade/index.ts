@@ -1,6 +1,5 @@
 import {type Finding, runRules} from '../finding.js'
 import {amqpAddressV1Rule, globalPrefetchOnMirrorsRule, globalPrefetchRule, smallFramesRule} from './clients.js'
-import {crossesVersion, type UpgradeContext, type UpgradeRule} from './facts.js'
 import {ignoredMirroringPoliciesRule, mirroringPoliciesRule} from './mirroring.js'
 import {
   delayedMessagesRule,
@@ -24,6 +23,7 @@ import {
   transientQueuesRule,
   unsynchronisedMirrorsRule,
 } from './queues.js'
+import {crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
 import {messageSizeRule, removedSettingsRule, skippedChecksRule, xDeathRule} from './unknown.js'
 
 /** The upgrade rules, most severe first. Add rules here for each new RabbitMQ version. */

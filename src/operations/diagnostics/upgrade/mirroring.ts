@@ -5,8 +5,8 @@ import {agree, groupsOf, listed} from '../../../lib/text.js'
 import {ClusterView} from '../cluster.js'
 import type {Finding} from '../finding.js'
 import {formatSubjects} from '../text.js'
-import type {UpgradeContext, UpgradeRule} from './facts.js'
 import {listMirroredQueues} from './queues.js'
+import type {UpgradeContext, UpgradeRule} from './rule.js'
 
 const removeCommand = 'remove_classic_queue_mirroring_from_policies'
 

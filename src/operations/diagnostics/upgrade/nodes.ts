@@ -1,6 +1,6 @@
 import {isAtLeast} from '../../../client/api/versions.js'
 import {agree, groupsOf} from '../../../lib/text.js'
-import type {UpgradeRule} from './facts.js'
+import type {UpgradeRule} from './rule.js'
 import {minErlangVersion, oldestSeries, seriesOf} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {

@@ -2,8 +2,8 @@ import {findUnsupportedSettings, resolveEffectivePolicy} from '../../../client/a
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {agree, groupsOf, listed} from '../../../lib/text.js'
 import type {Finding} from '../finding.js'
-import {crossesVersion, type UpgradeRule} from './facts.js'
 import {listMirroredQueues} from './queues.js'
+import {crossesVersion, type UpgradeRule} from './rule.js'
 
 const toPolicyFindings = (
   policies: readonly NamedPolicy[],

@@ -6,7 +6,7 @@ import {byBytes} from '../../../lib/byte_order.js'
 import {agree, groupsOf, listed} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
 import {type Finding, queueCommandArgs} from '../finding.js'
-import type {UpgradeContext, UpgradeRule} from './facts.js'
+import type {UpgradeContext, UpgradeRule} from './rule.js'
 
 const compareQueues = (a: Queue, b: Queue) => byBytes(a.vhost, b.vhost) || byBytes(a.name, b.name)
 

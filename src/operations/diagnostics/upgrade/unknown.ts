@@ -1,5 +1,5 @@
 import {listed} from '../../../lib/text.js'
-import {crossesVersion, type UpgradeRule} from './facts.js'
+import {crossesVersion, type UpgradeRule} from './rule.js'
 
 const defaultMaxMessageBytes = 16 * 1024 ** 2
 

@@ -2,16 +2,16 @@ import {describe, expect, it} from 'vitest'
 
 import type {Connection} from '../../../../src/client/api/connections.js'
 import type {FeatureFlag} from '../../../../src/client/api/features.js'
+import type {ChannelSnapshot} from '../../../../src/client/api/history.js'
 import type {MonitoredNode} from '../../../../src/client/api/monitor.js'
 import type {NamedPolicy} from '../../../../src/client/api/policies.js'
 import type {Queue} from '../../../../src/client/api/queue.js'
-import type {ChannelSnapshot} from '../../../../src/client/api/recent.js'
 import type {ConsumerSnapshot, ExchangeSnapshot, Snapshot} from '../../../../src/client/api/snapshot.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
 import {ClusterView} from '../../../../src/operations/diagnostics/cluster.js'
 import {formatFindingSentence} from '../../../../src/operations/diagnostics/text.js'
-import type {UpgradeContext} from '../../../../src/operations/diagnostics/upgrade/facts.js'
 import {runUpgradeRules, upgradeRules} from '../../../../src/operations/diagnostics/upgrade/index.js'
+import type {UpgradeContext} from '../../../../src/operations/diagnostics/upgrade/rule.js'
 import {findUpgradePath} from '../../../../src/operations/diagnostics/upgrade/versions.js'
 
 const nothing: Snapshot = {

@@ -10,7 +10,7 @@ import {lookUp, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, TermMap} from '../../../lib/erlang/term.js'
 import {listed} from '../../../lib/text.js'
 import {ClusterView} from '../cluster.js'
-import type {UpgradeContext} from './facts.js'
+import type {UpgradeContext} from './rule.js'
 
 /** The part of `UpgradeContext` that does not depend on the target version. */
 export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
