@@ -11,8 +11,8 @@ const head = '| Command | What it does | The user needs | What the API lacks |\n
 
 const cell = (text) => text.replaceAll('|', '\\|').replace(/^./, (first) => first.toUpperCase())
 
-const row = ({name, entry: {summary, access = '', reason, gap = reason ? `all: ${reason}` : ''}}) =>
-  `| \`${name}\` | ${[summary, access, gap].map(cell).join(' | ')} |`
+const row = ({name, entry: {summary, access = '', viaReason, limitation = viaReason ? `all: ${viaReason}` : ''}}) =>
+  `| \`${name}\` | ${[summary, access, limitation].map(cell).join(' | ')} |`
 
 /** Makes docs/commands.md: all commands by tool, the permissions that they need, and what the API lacks. */
 export function commandsPage(commands) {
@@ -21,7 +21,7 @@ export function commandsPage(commands) {
     const rows = Object.values(commands)
       .flatMap((entry) => [entry.id, ...entry.aliases].map((id) => ({id, entry})))
       .filter(({id}) => id.startsWith(prefix) && !id.slice(prefix.length).includes(':'))
-      .filter(({entry}) => !entry.isOwn)
+      .filter(({entry}) => !entry.isExtension)
       .map(({id, entry}) => ({name: id.slice(prefix.length), entry}))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
     if (rows.length === 0) return []
@@ -31,7 +31,7 @@ export function commandsPage(commands) {
     return [`## ${tool}\n\n${called}.\n\n${head}\n${rows.map(row).join('\n')}\n`]
   })
   const own = Object.values(commands)
-    .filter(({isOwn}) => isOwn)
+    .filter(({isExtension}) => isExtension)
     .map((entry) => ({name: entry.id.replace(':', ' '), entry}))
   if (own.length > 0) sections.push(`## Commands that only rmqctl has\n\n${head}\n${own.map(row).join('\n')}\n`)
   const introduction =

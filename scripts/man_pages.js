@@ -38,15 +38,17 @@ export function writeManPages(folder, {commands, version, options, docs}) {
     ['EXIT STATUS', exitCodes],
     ['SEE ALSO', ['.BR rmqctl.toml (5)']],
   ])
-  for (const {id, summary, description, usage, examples, args, flags, access, gap, reason} of withAliases(all)) {
+  for (const {id, summary, description, usage, examples, args, flags, access, limitation, viaReason} of withAliases(
+    all,
+  )) {
     const words = id.replace(':', ' ')
     const topic = id.includes(':') ? `${id.split(':')[0]} ` : ''
     const calls = examples.map((example) =>
       example.replaceAll('<%= config.bin %>', 'rmqctl').replaceAll('<%= command.id %>', words),
     )
-    const limits = reason
-      ? `The management API cannot do this: ${reason}. With --via, the node's own tool does it`
-      : gap
+    const limits = viaReason
+      ? `The management API cannot do this: ${viaReason}. With --via, the node's own tool does it`
+      : limitation
     page(pageOf(id), 1, summary, [
       ['SYNOPSIS', [text(`rmqctl ${topic}${usage}`)]],
       ['DESCRIPTION', [text(`${description ?? summary}.`)]],

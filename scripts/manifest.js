@@ -22,25 +22,25 @@ export async function createManifest(importCommand) {
 /** Extracts what every start reads to find a command. Only help needs the rest of the manifest. */
 export function extractNames({commands}) {
   const names = mapValues(commands, ({aliases}) => aliases)
-  return {names, own: Object.keys(commands).filter((id) => commands[id].isOwn)}
+  return {names, extensions: Object.keys(commands).filter((id) => commands[id].isExtension)}
 }
 
 function createEntry(id, Class) {
   const {aliases, summary, description, usage = usageOf(id, Class), section, examples} = Class
-  const {guides, gap, access, reason, isOwn, columns = {}, exits, sharedFlags, ownFlags} = Class
+  const {guides, limitation, access, viaReason, isExtension, columns = {}, exits, sharedFlags, extensionFlags} = Class
   return {
-    ...{id, aliases, summary, description, usage, section, examples, guides, gap, access, reason},
+    ...{id, aliases, summary, description, usage, section, examples, guides, limitation, access, viaReason},
     ...(Object.keys(exits).length > 0 && {exits}),
-    ...(isOwn && {isOwn}),
+    ...(isExtension && {isExtension}),
     args: mapValues(Class.args, ({description, required, multiple, secret, ...arg}, name) => ({
       ...{name, description: withDefault(description, arg.default), required, multiple, secret},
     })),
     // Options that every command takes are left out, unless the command itself lists them.
     flags: mapValues(
-      {...Class.flags, ...sharedFlags, ...ownFlags},
+      {...Class.flags, ...sharedFlags, ...extensionFlags},
       ({char, helpValue, summary, hidden, type, ...flag}, name) => ({
         ...{name, char, helpValue, summary: withDefault(summary, flag.default), hidden, type},
-        ...(ownFlags && name in ownFlags && {isOwn: true}),
+        ...(extensionFlags && name in extensionFlags && {isExtension: true}),
       }),
     ),
     ...(Object.keys(columns).length > 0 && {columns: Object.keys(columns).sort()}),

@@ -54,7 +54,7 @@ export async function main(
   const {options} = await scan(typed, globals)
   const tool = toolNamed(lastValue(options, 'script-name') ?? program)
   const isQuiet = options.get('quiet') === true || options.get('silent') === true
-  const context = createContext({isCompatibilityMode: tool.isOriginal, isQuiet, shutdown})
+  const context = createContext({isCompatibilityMode: tool.isCompatibilityMode, isQuiet, shutdown})
   // The kernel shows a process with its arguments, passwords included, for as long as it runs.
   process.title = tool.name
   if (tool.name === 'rabbitmqadmin')
@@ -63,7 +63,7 @@ export async function main(
   try {
     invocation = await findCommand(context, typed, {tool, manifest: readManifest(registry, tool)})
     // RabbitMQ's tools have no such command, but a link with their name can have its own script.
-    if (!invocation.command && tool.isOriginal && typed[0] === 'completion' && typed.length === 2)
+    if (!invocation.command && tool.isCompatibilityMode && typed[0] === 'completion' && typed.length === 2)
       return await main([...typed, '--for', tool.name], 'rmqctl', registry, shutdown)
     if (!invocation.command) return await printUsage(context, invocation)
     await runCommand(context, invocation, invocation.command)
@@ -82,7 +82,7 @@ async function runCommand(context: Context, found: Invocation, command: Command)
   for (const name of findIgnoredVariables(env)) io.warn(`Warning: ${name} is ignored: use the option instead.`)
   if (isDryRunByVariable(Class, env)) io.warn('Note: this is a dry run, because RMQCTL_DRY_RUN is set.')
   const config = {invocation, context}
-  if (!tool.isOriginal && areSeveral(askedProfiles(invocation, env)))
+  if (!tool.isCompatibilityMode && areSeveral(askedProfiles(invocation, env)))
     return (await import('./cli/runners/fleet/run.js')).runFleet(Class, config)
   if (options.get('print-curl') === true)
     return (await import('./cli/runners/explain/curl.js')).printCurl(Class, config)
@@ -94,7 +94,7 @@ async function printUsage(context: Context, invocation: Invocation): Promise<num
   const {io} = context
   const {manifest, tool, topic, name, typed} = invocation
   const shown = nameWithoutSecrets(name, typed)
-  if (name !== '' && !tool.isOriginal) {
+  if (name !== '' && !tool.isCompatibilityMode) {
     const {describeUnknown} = await import('./cli/parser/usage_errors.js')
     io.error(await describeUnknown(invocation, name, shown))
     return exitCodes.usage
@@ -107,7 +107,7 @@ async function printUsage(context: Context, invocation: Invocation): Promise<num
     else io.error(`\nCommand '${shown}' not found. \n`, await pages.start(context, invocation))
     return exitCodes.usage
   }
-  const isHelp = typed.at(-1) === '--help' || (typed.at(-1) === '-h' && !tool.isOriginal)
+  const isHelp = typed.at(-1) === '--help' || (typed.at(-1) === '-h' && !tool.isCompatibilityMode)
   const isHelpWanted = isHelp && typed.length === (topic === tool.topic ? 1 : 2)
   if (isHelpWanted) io.print(`${pages.commands(invocation, io.stdout)}\n`)
   else io.error('', await pages.start(context, invocation))

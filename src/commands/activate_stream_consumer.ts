@@ -10,8 +10,8 @@ export default class ActivateStreamConsumer extends UnsupportedCommand<typeof Ac
   static override examples = ['<%= config.bin %> <%= command.id %> --stream orders --reference billing']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override reason = code
-  static override ignoresMore = true
+  static override viaReason = code
+  static override ignoresExtraArgs = true
   static override flags = {...streamReference, ...vhost}
 
   protected override validate() {

@@ -9,7 +9,7 @@ export default class AddSigningKey extends UnsupportedCommand<typeof AddSigningK
   static override examples = ['<%= config.bin %> <%= command.id %> key-1 --pem-file /etc/rabbitmq/key-1.pem']
   static override section = 'Auth Backend Oauth2 plugin'
   static override guides = ['oauth2']
-  static override reason = signingKeys
+  static override viaReason = signingKeys
   static override args = {name: Args.string({required: true, description: 'Identifier of the key'})}
   static override flags = signingKey
 

@@ -47,7 +47,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
   protected override async perform() {
     await users.create(this.client, this.args.username, await this.password())
     const remark = remarkOf(this.io.stdout.isInteractive ? 'rmqctl' : 'rabbitmqctl')
-    if (this.wantsObject) return termMap({message: remark, node: await this.nodeForResult(), status: 'ok'})
+    if (this.isObjectFormat) return termMap({message: remark, node: await this.nodeForResult(), status: 'ok'})
     return this.isQuiet ? undefined : remark
   }
 

@@ -45,7 +45,7 @@ export default class Apply extends PlanCommand<typeof Apply> {
 
   protected override compare() {
     const {vhost, override: overrides} = this.flags
-    const options = {context: this.context, vhost: this.askedVhost, defaultVhost: vhost, overrides}
+    const options = {context: this.context, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
     return Comparison.fromFiles(this.client, this.args.file as unknown as string[], options, reachOf(this.flags))
   }
 

@@ -17,8 +17,8 @@ import {AlreadyReported, UsageError} from '../lib/errors.js'
 const defaultSeconds = 300
 
 export default class Await extends BaseCommand<typeof Await> {
-  static override isOwn = true
-  static override takesAll = true
+  static override isExtension = true
+  static override wrapsCommand = true
   static override summary = 'Repeat a check until it passes'
   static override description =
     'Repeat a check until it passes, for at most 300 seconds or those of --timeout. Commands that change something are refused'

@@ -9,7 +9,7 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 60 3']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override gap =
+  static override limitation =
     'counting starts when the management API answers, and shows the cluster as the node that answers sees it'
   static override access = 'the monitoring tag'
   static override args = {count: Args.string({required: true, description: 'Number of running nodes to wait for'})}

@@ -9,22 +9,22 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 60']
   static override section = 'Nodes'
   static override guides = ['monitoring']
-  static override gap =
+  static override limitation =
     'up to 4.1.0 a node counts as started when it listens for clients, so a node that never does is waited for until the timeout'
   static override access =
     'the management tag; the monitoring tag to wait for another node than the one that answers and, up to 4.1.0, to see whether it accepts clients'
   static override defaultTimeout = 300
 
   /** The command waits for the API to answer, so an API that is down is no reason to use the node's own tool. */
-  protected override get avoidsNodeTool() {
+  protected override get avoidsVia() {
     return true
   }
 
   /** With `--timeout 0` it asks once. */
-  protected override expectTime() {}
+  protected override assertTimeLeft() {}
 
   /** The broker may not answer yet, so `perform` looks for the node instead. */
-  protected override async expectNode() {}
+  protected override async assertNode() {}
 
   protected override async perform() {
     const missing = () => startup.findBlocker(this.client, this.flags.node)

@@ -8,14 +8,14 @@ import {runAll} from '../cli/runners/batch/schedule.js'
 import {exitCodes} from '../lib/errors.js'
 
 export default class Batch extends BrokerCommand<typeof Batch> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Run the commands in a file, one per line, in one process'
   static override description =
     'Run the commands in a file, one per line, over shared connections. Lines are split into words as in a shell. On a terminal, changes that succeed are only counted. All lines are checked first, and commands for the same object keep their order'
   static override usage = 'batch <file | -> [--parallel <count>] [--keep-going]'
   static override examples = ['<%= config.bin %> <%= command.id %> --keep-going --formatter json grants.txt']
   static override access = 'the permissions that each command needs'
-  static override forOne = 'it may change anything'
+  static override singleClusterReason = 'it may change anything'
   static override section = 'Operations'
   static override exits = {partial: 'Some commands failed and some did not'}
   static override args = {
@@ -38,7 +38,7 @@ export default class Batch extends BrokerCommand<typeof Batch> {
 
   protected override async prepare() {
     await super.prepare()
-    const {invocation, context, client, flags, rehearsal} = this
+    const {invocation, context, client, flags, recording} = this
     if (!this.settings) return
     const {settings} = this
     this.jobs = await prepareJobs(await readBatch(this.io, this.args.file), {
@@ -46,7 +46,7 @@ export default class Batch extends BrokerCommand<typeof Batch> {
       context,
       client,
       settings,
-      rehearsal,
+      recording,
       ...flags,
     })
   }

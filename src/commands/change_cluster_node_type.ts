@@ -9,7 +9,7 @@ export default class ChangeClusterNodeType extends UnsupportedCommand<typeof Cha
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 disc']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override reason = membership
+  static override viaReason = membership
   static override args = {type: Args.string({required: true, description: 'Type of the node: disc or ram'})}
 
   protected override validate() {

@@ -13,7 +13,7 @@ const limit = (summary: string) =>
 const fail = (message: string) => ({passed: false, message: `Error: ${message}`, object: {result: 'error', message}})
 
 export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Fail unless a queue exists and its columns have certain values'
   static override description =
     'Fail unless a queue exists and its columns have certain values. The columns are those of list_queues. Repeat it with await until it passes'
@@ -22,7 +22,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override examples = [
     '<%= config.bin %> <%= command.id %> -p orders invoices state=running --max messages=1000',
   ]
-  static override givesVerdict = true
+  static override ignoresDryRun = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override access = 'the management tag and access to the virtual host'

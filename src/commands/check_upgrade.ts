@@ -33,7 +33,7 @@ import type {Context} from '../output/context.js'
 const serious = new Set(['stops', 'breaks'])
 
 export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
-  static override isOwn = true
+  static override isExtension = true
   static override isForAllVhosts = true
   static override summary = 'Find out what an upgrade of RabbitMQ would stop, break or change'
   static override description =
@@ -43,7 +43,7 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
     '<%= config.bin %> <%= command.id %> 4.3',
     '<%= config.bin %> <%= command.id %> 4.3 --file definitions.json',
   ]
-  static override givesVerdict = true
+  static override ignoresDryRun = true
   static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['upgrade']

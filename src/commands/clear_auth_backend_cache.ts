@@ -6,6 +6,6 @@ export default class ClearAuthBackendCache extends UnsupportedCommand<typeof Cle
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Auth Backend Cache plugin'
   static override guides = ['auth-cache-backend']
-  static override reason = code
-  static override ignoresMore = true
+  static override viaReason = code
+  static override ignoresExtraArgs = true
 }

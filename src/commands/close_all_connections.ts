@@ -15,7 +15,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
   ]
   static override section = 'Operations'
   static override guides = ['connections']
-  static override gap =
+  static override limitation =
     'connections are closed one by one; from 4.3 on, connections opened in the last few seconds are not listed yet and stay open; users without the administrator or monitoring tag can close only their own'
   static override access = "the management tag; the administrator tag to close other users' connections"
   static override verifyWith = 'list_connections'
@@ -38,7 +38,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
 
   protected override async prepare() {
     await super.prepare()
-    if (this.flags.global) await this.chooseNode()
+    if (this.flags.global) await this.selectNode()
   }
 
   protected override banner() {
@@ -50,7 +50,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
 
   protected override async perform() {
     const {global, node = '', vhost, limit} = this.flags
-    await this.preferNodeTool('may not list connections opened in the last few seconds')
+    await this.preferVia('may not list connections opened in the last few seconds')
     const names = await connections.listOpen(this.client, global ? {node} : {vhost})
     const chosen = global || limit === 0 ? names : names.slice(0, limit)
     await connections.closeAll(

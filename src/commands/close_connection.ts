@@ -28,7 +28,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   ]
   static override section = 'Operations'
   static override guides = ['connections']
-  static override gap =
+  static override limitation =
     'process ids from rabbitmqctl are not accepted; use the pid or the name that list_connections of rmqctl prints'
   static override access = "the management tag; the administrator tag to close other users' connections"
   static override verifyWith = 'list_connections'
@@ -74,7 +74,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
       await connections.close(this.client, fromWord(name), reason)
     } catch (error) {
       if (!(error instanceof ConnectionNotFound)) throw error
-      if (pid.test(name)) await this.preferNodeTool('does not accept process ids')
+      if (pid.test(name)) await this.preferVia('does not accept process ids')
       const found = isWhole.test(name) ? undefined : await this.findByClient()
       if (found === undefined) throw error
       await connections.close(this.client, found, reason)

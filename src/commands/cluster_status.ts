@@ -13,7 +13,7 @@ export default class ClusterStatus extends NodeCommand<typeof ClusterStatus> {
   static override isReadOnly = true
   static override section = 'Cluster'
   static override guides = ['clustering', 'cluster-formation']
-  static override gap =
+  static override limitation =
     'the Erlang version is shown only for the node that answers, and so is the maintenance status up to 3.x'
   static override access = 'the monitoring tag; on 3.10 the administrator tag to see feature flags'
   static override flags = {...timeout, ...watching}
@@ -25,7 +25,7 @@ export default class ClusterStatus extends NodeCommand<typeof ClusterStatus> {
 
   protected override async work() {
     const report = new ClusterReport(await cluster.getStatus(this.client))
-    if (report.gaps.length > 0) await this.preferNodeTool(describeGaps(report))
+    if (report.gaps.length > 0) await this.preferVia(describeGaps(report))
     await printReport(this.io, report, this.formatterName, (term) => this.printValue(term))
   }
 }

@@ -7,7 +7,7 @@ import {toolNamed} from '../cli/parser/tools.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class Completion extends BaseCommand<typeof Completion> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Print a script that lets the Tab key complete commands and names'
   static override description =
     'Print a script that lets the Tab key of a shell complete commands, options and the names of queues, users and other objects on the broker'

@@ -45,7 +45,7 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
 
   protected override validate() {
     readMatch(this.flags.match)
-    if (this.flags['all-vhosts'] && this.askedVhost !== undefined)
+    if (this.flags['all-vhosts'] && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts exclude each other')
     if (this.flags['all-vhosts'] && this.names.length > 0)
       throw new UsageError('--all-vhosts takes no names of queues: use --match')

@@ -11,6 +11,6 @@ export default class DeactivateFreeDiskSpaceMonitoring extends UnsupportedComman
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['disk-alarms']
-  static override reason = setting
+  static override viaReason = setting
   static override flags = {...unit, ...timeout}
 }

@@ -3,7 +3,7 @@ import {bindingArgs, bindingFlags, bindingOf, describeBinding} from '../cli/flag
 import * as bindings from '../client/api/bindings.js'
 
 export default class DeclareBinding extends ActionCommand<typeof DeclareBinding> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Bind a queue or an exchange to an exchange'
   static override usage = 'declare_binding <source> <destination> [--routing-key <key>] [--to-exchange]'
   static override examples = [

@@ -7,7 +7,7 @@ import {declare} from '../operations/definitions/apply/declare.js'
 import {exchange} from '../operations/definitions/kinds/exchanges.js'
 
 export default class DeclareExchange extends ActionCommand<typeof DeclareExchange> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Create an exchange'
   static override description =
     'Create an exchange. If there is already one with the same properties, nothing is changed; if its properties differ, the command fails and names them'

@@ -7,7 +7,7 @@ import {declare} from '../operations/definitions/apply/declare.js'
 import {queue} from '../operations/definitions/kinds/queues.js'
 
 export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Create a queue'
   static override description =
     'Create a queue. If there is already one with the same properties, nothing is changed; if its properties differ, the command fails and names them'

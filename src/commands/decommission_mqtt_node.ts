@@ -8,6 +8,6 @@ export default class DecommissionMqttNode extends UnsupportedCommand<typeof Deco
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@mq3']
   static override section = 'MQTT plugin'
   static override guides = ['mqtt']
-  static override reason = membership
+  static override viaReason = membership
   static override args = {node: Args.string({required: true, description: 'Node to remove'})}
 }

@@ -4,7 +4,7 @@ import * as bindings from '../client/api/bindings.js'
 import {ToolError} from '../lib/errors.js'
 
 export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Delete a binding'
   static override description =
     'Delete a binding. Without --routing-key and --argument any binding between the two matches; if there are several, none is deleted'
@@ -48,7 +48,7 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
     await bindings.remove(this.client, {...wanted, ...first})
     // 3.10.8 does nothing, and answers 204, if the exchange was imported without `auto_delete`.
     // A failed check is no reason to report the deletion as failed.
-    const left = this.rehearsal ? [] : await bindings.listBetween(this.client, wanted).catch(() => [])
+    const left = this.recording ? [] : await bindings.listBetween(this.client, wanted).catch(() => [])
     if (left.some((each) => bindings.isSame(each, first)))
       throw new ToolError(
         `the broker says that the binding is deleted, but still has it: delete the exchange '${wanted.source}' and declare it again.`,

@@ -8,7 +8,7 @@ import * as exchanges from '../client/api/exchanges.js'
 import {ToolError} from '../lib/errors.js'
 
 export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange, exchanges.Exchange> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Delete an exchange with its bindings'
   static override usage = 'delete_exchange <exchange> [--if-unused] [--if-exists]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders --if-unused events.old']

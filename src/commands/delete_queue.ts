@@ -30,7 +30,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     force: Flags.boolean({summary: 'Delete it even if it is protected; needs --via'}),
     ...timeout,
   }
-  static override ownFlags = {
+  static override extensionFlags = {
     ...lossFlags,
     'allow-data-loss': Flags.boolean({
       summary: 'Delete also if a condition cannot be checked, since a count is unknown or can be seconds old',
@@ -56,7 +56,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
 
   protected override async perform() {
     const {vhost, force} = this.flags
-    if (force) await this.preferNodeTool('cannot force a deletion')
+    if (force) await this.preferVia('cannot force a deletion')
     try {
       const ready = await queues.countReady(this.client, vhost, this.args.queue_name)
       await this.removeNamed()

@@ -14,7 +14,7 @@ export default class DeleteShovel extends BrokerCommand<typeof DeleteShovel> {
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders to-archive']
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
-  static override gap = 'the API cannot delete a protected shovel'
+  static override limitation = 'the API cannot delete a protected shovel'
   static override access = 'the policymaker tag and access to the virtual host'
   static override verifyWith = 'shovel_status'
   static override args = {name: Args.string({required: true, description: 'Name of the shovel to delete'})}
@@ -29,7 +29,7 @@ export default class DeleteShovel extends BrokerCommand<typeof DeleteShovel> {
 
   protected override async work() {
     const {vhost, force} = this.flags
-    if (force) await this.preferNodeTool('cannot force a deletion')
+    if (force) await this.preferVia('cannot force a deletion')
     try {
       await shovels.remove(this.client, vhost, this.args.name)
     } catch (error) {

@@ -12,7 +12,7 @@ import {fromJson} from '../output/columns.js'
 import {bold} from '../output/io.js'
 
 export default class DescribeQueue extends BrokerCommand<typeof DescribeQueue> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Show all about one queue: its policies, bindings, consumers and problems'
   static override description =
     'Show all about one queue: its state, replicas, messages and limits, which policy is in effect and why others are not, its bindings, the application behind each consumer, where dead letters go, and what doctor finds about it'

@@ -17,7 +17,7 @@ import {listRequiredFlags} from '../operations/definitions/report/report.js'
 import {listUnfinishedItems} from '../operations/recreate/journal.js'
 
 export default class Diff extends BrokerCommand<typeof Diff> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Show what apply would change'
   static override description =
     'Compare definitions files with the broker and show what apply would change. With --from, compare two brokers in place of files. Nothing is changed'
@@ -29,7 +29,7 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     '<%= config.bin %> <%= command.id %> --prune --exit-code definitions/',
     '<%= config.bin %> <%= command.id %> --from staging --to production',
   ]
-  static override givesVerdict = true
+  static override ignoresDryRun = true
   static override isReadOnly = true
   static override section = 'Definitions'
   static override access =
@@ -58,15 +58,15 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     if (from !== undefined && this.files.length > 0) throw new UsageError('give either files or --from')
   }
 
-  protected override findSettings() {
+  protected override resolveSettings() {
     const {to} = this.flags
-    return to === undefined ? super.findSettings() : resolveCluster(to, this.flags, this.context)
+    return to === undefined ? super.resolveSettings() : resolveCluster(to, this.flags, this.context)
   }
 
   /** Of two brokers, it also shows what only the second one has. */
   private async compare(): Promise<Comparison> {
-    const {flags, client, askedVhost} = this
-    const options = {context: this.context, vhost: askedVhost, defaultVhost: flags.vhost, overrides: flags.override}
+    const {flags, client, explicitVhost} = this
+    const options = {context: this.context, vhost: explicitVhost, defaultVhost: flags.vhost, overrides: flags.override}
     if (flags.from === undefined) return Comparison.fromFiles(client, this.files, options, reachOf(flags))
     const other = connect(this.io, await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context), {
       idleMs: 0,
@@ -74,10 +74,10 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     try {
       const wanted = await toDesiredState(
         other.url,
-        toExport('', await fetchUserDefinedItems(other, askedVhost)),
+        toExport('', await fetchUserDefinedItems(other, explicitVhost)),
         options,
       )
-      const reach = {prune: true, pruneUsers: true, pruneVhosts: askedVhost === undefined}
+      const reach = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
       return await Comparison.fromDesiredState(client, wanted, reach, new ItemFilter(flags.only))
     } finally {
       await other.close()
@@ -108,7 +108,7 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     )
     if (isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
       this.io.warn('Note: add --prune to see what is on the broker and not in the files.')
-    if (changes.length > 0 && !this.wantsObject)
+    if (changes.length > 0 && !this.isObjectFormat)
       await assertAccess(client, changes).catch((error: Error) =>
         this.io.warn(`Note: apply would fail: ${error.message}`),
       )

@@ -39,8 +39,8 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --profile prod --vhost orders',
   ]
-  static override forOne = undefined
-  static override givesVerdict = true
+  static override singleClusterReason = undefined
+  static override ignoresDryRun = true
   static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['management', 'troubleshooting-networking']

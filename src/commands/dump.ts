@@ -13,7 +13,7 @@ import {serializeDefinitions} from '../operations/definitions/export/serialize.j
 import {describeItem} from '../operations/definitions/load/naming.js'
 
 export default class Dump extends BrokerCommand<typeof Dump> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Write a clean definitions file to start from'
   static override description =
     'Write the definitions of the broker to a file that people can edit: without built-in objects and defaults, and with references instead of passwords. For a backup, use export_definitions'
@@ -48,13 +48,13 @@ export default class Dump extends BrokerCommand<typeof Dump> {
 
   protected override async work() {
     const {file = '-'} = this.args
-    const only = this.askedVhost
+    const only = this.explicitVhost
     if (only !== undefined && !(await vhosts.exists(this.client, only))) throw new VhostNotFound(only)
     const isJson = this.formatterName === 'json' || /\.json$/i.test(file)
     const {definitions, omitted} = await dump(this.client, only)
     const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
-    else if (!this.rehearsal) await writeText(this.context, file, text)
+    else if (!this.recording) await writeText(this.context, file, text)
     const names = omitted.slice(0, 5).map(describeItem)
     const more = omitted.length > names.length ? [`${omitted.length - names.length} more`] : []
     if (names.length > 0)

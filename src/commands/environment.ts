@@ -10,7 +10,7 @@ export default class Environment extends NodeCommand<typeof Environment> {
   static override isReadOnly = true
   static override section = 'Configuration and Environment'
   static override guides = ['configure', 'monitoring']
-  static override gap = 'works only for the node that answers, and only from 3.9.27, 3.10.13 and 3.11.5 on'
+  static override limitation = 'works only for the node that answers, and only from 3.9.27, 3.10.13 and 3.11.5 on'
   static override access = 'the administrator tag'
   static override defaultFormatter: FormatterName = 'erlang'
 
@@ -19,8 +19,8 @@ export default class Environment extends NodeCommand<typeof Environment> {
   }
 
   protected override async work() {
-    await this.expectAnswering('the application environment')
+    await this.assertServingNode('the application environment')
     const term = parseTerm(await environment.getText(this.client))
-    await this.printValue(this.wantsObject ? withText(term) : term)
+    await this.printValue(this.isObjectFormat ? withText(term) : term)
   }
 }

@@ -11,7 +11,7 @@ export default class Eval extends UnsupportedCommand<typeof Eval> {
   static override examples = ["<%= config.bin %> <%= command.id %> 'rabbit:version().'"]
   static override section = 'Operations'
   static override guides = ['cli']
-  static override reason = code
+  static override viaReason = code
   static override args = {
     expression: Args.string({multiple: true, description: 'Erlang expression, ending with a full stop'}),
   }

@@ -9,6 +9,6 @@ export default class EvalFile extends UnsupportedCommand<typeof EvalFile> {
   static override examples = ['<%= config.bin %> <%= command.id %> /tmp/check.erl']
   static override section = 'Operations'
   static override guides = ['cli']
-  static override reason = code
+  static override viaReason = code
   static override args = {file: Args.string({required: true, description: "Path of the file on the node's machine"})}
 }

@@ -8,7 +8,7 @@ export default class Exec extends UnsupportedCommand<typeof Exec> {
   static override examples = ["<%= config.bin %> <%= command.id %> '1 + 1' --offline"]
   static override section = 'Operations'
   static override guides = ['cli']
-  static override reason = 'it needs an Elixir runtime, which rmqctl does not have'
+  static override viaReason = 'it needs an Elixir runtime, which rmqctl does not have'
   static override args = {expression: Args.string({required: true, description: 'Elixir expression'})}
   static override flags = offline
 }

@@ -9,12 +9,12 @@ import {readOptions} from '../cli/parser/read_options.js'
 import {reportError} from '../cli/parser/report_error.js'
 import {indexOfArgument} from '../cli/parser/tokenize.js'
 import {explanation} from '../cli/runners/explain/explanation.js'
-import {rehearse} from '../cli/runners/explain/record.js'
+import {recordCommand} from '../cli/runners/explain/record.js'
 import {AlreadyReported, ToolError} from '../lib/errors.js'
 
 export default class Explain extends BaseCommand<typeof Explain> {
-  static override isOwn = true
-  static override takesAll = true
+  static override isExtension = true
+  static override wrapsCommand = true
   static override summary = 'Show what a command would do, and change nothing'
   static override description =
     "Show what a command would do: its requests to the management API, or the command line for the node's own tool. Requests that only read are sent, since later requests depend on the answers. Nothing is changed, and secrets are masked"
@@ -38,9 +38,9 @@ export default class Explain extends BaseCommand<typeof Explain> {
       const Class = await loadCommand(found.manifest, command.id)
       const invocation = await readOptions(found, Class, context.env)
       if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
-      const {error, ...rehearsal} = await rehearse(Class, {invocation, context})
-      if (rehearsal.recorder.requests.length > 0 || rehearsal.call || !error)
-        this.io.log(explanation(name, command.entry, rehearsal))
+      const {error, ...recording} = await recordCommand(Class, {invocation, context})
+      if (recording.recorder.requests.length > 0 || recording.call || !error)
+        this.io.log(explanation(name, command.entry, recording))
       if (error) throw error
     } catch (error) {
       throw new AlreadyReported(await reportError(context, error, found))

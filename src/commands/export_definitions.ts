@@ -18,7 +18,7 @@ export default class ExportDefinitions extends BrokerCommand<typeof ExportDefini
   ]
   static override section = 'Definitions'
   static override guides = ['definitions']
-  static override gap = "definitions are exported only as JSON, not in Erlang's format"
+  static override limitation = "definitions are exported only as JSON, not in Erlang's format"
   static override access = 'the administrator tag'
   static override args = {
     file_path: Args.string({required: true, description: 'File to write, or - for standard output'}),
@@ -27,7 +27,7 @@ export default class ExportDefinitions extends BrokerCommand<typeof ExportDefini
   static override writesFile = true
   static override limits = {idleMs: 0}
 
-  protected override get avoidsNodeTool() {
+  protected override get avoidsVia() {
     return this.args.file_path !== '-'
   }
 
@@ -46,8 +46,8 @@ export default class ExportDefinitions extends BrokerCommand<typeof ExportDefini
   /** Uses only a --vhost from the command line: a virtual host from the settings must not shrink a backup. */
   protected override async work() {
     const {file_path: path} = this.args
-    const text = await stringify(await definitions.exportAll(this.client, this.askedVhost))
-    if (path === '-') this.io.print((await this.valueText(text)).trimEnd())
-    else if (!this.rehearsal) await writeText(this.context, path, text)
+    const text = await stringify(await definitions.exportAll(this.client, this.explicitVhost))
+    if (path === '-') this.io.print((await this.formatValue(text)).trimEnd())
+    else if (!this.recording) await writeText(this.context, path, text)
   }
 }

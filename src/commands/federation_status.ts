@@ -15,9 +15,9 @@ export default class FederationStatus extends NodeCommand<typeof FederationStatu
   static override isReadOnly = true
   static override section = 'Federation plugin'
   static override guides = ['federation']
-  static override gap = 'an error of more than one word is shown as text, not as an Erlang term'
+  static override limitation = 'an error of more than one word is shown as text, not as an Erlang term'
   static override access = 'the monitoring tag and access to the virtual hosts of the links'
-  static override ignoresMore = true
+  static override ignoresExtraArgs = true
   static override flags = {
     ...vhost,
     'only-down': Flags.boolean({summary: 'List only links that are down'}),
@@ -36,9 +36,9 @@ export default class FederationStatus extends NodeCommand<typeof FederationStatu
 
   protected override async work() {
     const all = await federation.list(this.client, this.flags['only-down'] ? 'down' : 'all')
-    const {askedVhost} = this
+    const {explicitVhost} = this
     const links = all
-      .filter(({node, vhost}) => node === this.flags.node && (askedVhost === undefined || vhost === askedVhost))
+      .filter(({node, vhost}) => node === this.flags.node && (explicitVhost === undefined || vhost === explicitVhost))
       .sort((a, b) => byBytes(getSortKey(a), getSortKey(b)))
     const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) this.io.warn(permissionNote(user.name, 'links'))

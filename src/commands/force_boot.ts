@@ -6,5 +6,5 @@ export default class ForceBoot extends UnsupportedCommand<typeof ForceBoot> {
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override reason = disk
+  static override viaReason = disk
 }

@@ -7,6 +7,6 @@ export default class ForceGc extends UnsupportedCommand<typeof ForceGc> {
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['memory-use']
-  static override reason = code
+  static override viaReason = code
   static override flags = timeout
 }

@@ -6,5 +6,5 @@ export default class ForceReset extends UnsupportedCommand<typeof ForceReset> {
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq3']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override reason = membership
+  static override viaReason = membership
 }

@@ -6,5 +6,5 @@ export default class ForceStandaloneKhepriBoot extends UnsupportedCommand<typeof
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override reason = disk
+  static override viaReason = disk
 }

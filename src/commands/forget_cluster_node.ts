@@ -10,7 +10,7 @@ export default class ForgetClusterNode extends UnsupportedCommand<typeof ForgetC
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1 rabbit@mq2']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override reason = membership
+  static override viaReason = membership
   static override args = {node: Args.string({required: true, description: 'Node to remove'})}
   static override flags = {offline: Flags.boolean({summary: 'Change the files of a --node that is stopped too'})}
 }

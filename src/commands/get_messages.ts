@@ -14,7 +14,7 @@ import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
 
 export default class GetMessages extends BrokerCommand<typeof GetMessages> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Show messages of a queue'
   static override description =
     'Show messages of a queue and put them back, unless --remove or --reject is given. Messages are removed only after they were printed, some at a time. In a quorum queue this can change their order, and on RabbitMQ 4.0 to 4.2 each look counts as a delivery: a warning says when a message has few left before the broker drops it'
@@ -52,7 +52,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     if (remove && reject) throw new UsageError('--remove and --reject exclude each other')
     if ((remove || reject) && truncate !== undefined)
       throw new UsageError('--truncate would lose the rest of messages that are removed')
-    if ((remove || reject) && !this.rehearsal) assertUnbuffered(this.io)
+    if ((remove || reject) && !this.recording) assertUnbuffered(this.io)
   }
 
   protected override progress() {
@@ -70,7 +70,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
     if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, {...queue, name})
     const fate = remove ? 'remove' : reject ? 'reject' : 'keep'
-    if (fate !== 'keep' && !this.rehearsal) return this.take(queue, fate)
+    if (fate !== 'keep' && !this.recording) return this.take(queue, fate)
     const found = await messages.get(this.client, {vhost, name}, {count, ackMode: fate, truncate})
     await this.show(found)
     const left = fate === 'keep' ? await looksLeft(this.client, queue, found) : undefined
@@ -88,7 +88,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), payloadBytes(found)]))
     else if (this.isText && found.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
     else if (this.isText) this.io.print(separator + found.map(messageText).join('\n'))
-    else if (this.wantsObject) await this.printValue(fromJson(found))
+    else if (this.isObjectFormat) await this.printValue(fromJson(found))
     else await this.printRows(found.map(rowOf))
     this.printed += found.length
     // Column names are printed once.
@@ -110,6 +110,6 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
       print: (found) => this.show(found),
     })
-    if (this.printed === 0 && (this.wantsObject || this.isText)) await this.show([])
+    if (this.printed === 0 && (this.isObjectFormat || this.isText)) await this.show([])
   }
 }

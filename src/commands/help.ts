@@ -26,7 +26,7 @@ export default class Help extends BaseCommand<typeof Help> {
   /** The page about the options is no command, and only rmqctl has it. */
   private get isAboutOptions() {
     const {tool, topic} = this.invocation
-    return !tool.isOriginal && topic === tool.topic && this.args.command?.join(' ') === 'options'
+    return !tool.isCompatibilityMode && topic === tool.topic && this.args.command?.join(' ') === 'options'
   }
 
   protected override validate() {
@@ -44,7 +44,7 @@ export default class Help extends BaseCommand<typeof Help> {
       const page = this.flags['list-commands'] ? pages.list : pages.commands
       return this.io.print(`${page({...this.invocation, topic}, this.io.stdout)}\n`)
     }
-    if (!tool.isOriginal)
+    if (!tool.isCompatibilityMode)
       throw new ToolError(await describeUnknown({manifest, tool, topic, args: [], typed: []}, name, name), 'usage', {
         layout: 'bare',
       })

@@ -8,7 +8,7 @@ export default class HipeCompile extends UnsupportedCommand<typeof HipeCompile> 
   static override examples = ['<%= config.bin %> <%= command.id %> /tmp/hipe']
   static override section = 'Deprecated'
   static override guides = ['runtime']
-  static override reason = disk
+  static override viaReason = disk
   static override args = {
     directory: Args.string({required: true, description: "Directory for the compiled files, on the node's machine"}),
   }

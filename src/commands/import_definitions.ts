@@ -17,7 +17,7 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
   static override examples = ['<%= config.bin %> <%= command.id %> definitions.json']
   static override section = 'Definitions'
   static override guides = ['definitions']
-  static override gap = "definitions are imported only as JSON, not in Erlang's format"
+  static override limitation = "definitions are imported only as JSON, not in Erlang's format"
   static override access = 'the administrator tag'
   static override verifyWith = 'export_definitions'
   static override args = {
@@ -33,7 +33,7 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
 
   private size = 0
 
-  protected override get avoidsNodeTool() {
+  protected override get avoidsVia() {
     return this.args.file_path !== undefined
   }
 
@@ -59,17 +59,17 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
     const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, wanted))
     // The import may change the caller's password, so what the output needs is requested before it.
     await this.prefetchNode()
-    const sentence = isUnchanged || this.wantsObject || this.isQuiet ? undefined : await this.sentence()
+    const sentence = isUnchanged || this.isObjectFormat || this.isQuiet ? undefined : await this.sentence()
     if (isUnchanged)
       this.io.warn('Note: nothing was imported, because the broker already has all of these definitions.')
     else await definitions.importAll(this.client, wanted)
-    if (this.wantsObject)
-      this.io.print((await this.valueText(termMap({node: await this.node(), result: 'ok'}))).trimEnd())
+    if (this.isObjectFormat)
+      this.io.print((await this.formatValue(termMap({node: await this.node(), result: 'ok'}))).trimEnd())
     else if (sentence) await this.printValue(sentence)
   }
 
   private chosen(all: JsonObject): JsonObject {
-    const {askedVhost: name} = this
+    const {explicitVhost: name} = this
     if (name === undefined) return all
     const own = definitions.selectVhost(all, name)
     if (Object.values(own).some((items) => items.length > 0)) return own

@@ -10,7 +10,7 @@ export default class JoinCluster extends UnsupportedCommand<typeof JoinCluster> 
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 rabbit@mq1']
   static override section = 'Cluster'
   static override guides = ['clustering', 'cluster-formation']
-  static override reason = membership
+  static override viaReason = membership
   static override args = {node: Args.string({required: true, description: 'Any member of the cluster'})}
   static override flags = {
     disc: Flags.boolean({summary: 'Join as a disc node (default)'}),

@@ -25,7 +25,7 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
   static override examples = ['<%= config.bin %> <%= command.id %> conn_name user ssl']
   static override section = 'AMQP 1.0 plugin'
   static override guides = ['amqp']
-  static override gap =
+  static override limitation =
     '4.0.5 provides no state and no counters; 3.x also lacks the frame size, the timeout and connections without a session'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs

@@ -9,6 +9,6 @@ export default class ListChannelInterceptors extends UnsupportedCommand<typeof L
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = timeout
 }

@@ -24,7 +24,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
   static override examples = ['<%= config.bin %> <%= command.id %> name user consumer_count messages_unacknowledged']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['channels']
-  static override gap = 'pid columns are empty; a new channel appears after a few seconds'
+  static override limitation = 'pid columns are empty; a new channel appears after a few seconds'
   static override access = "the management tag; the monitoring tag to see other users' channels"
   static override args = columnArgs
   static override isStreamed = true

@@ -15,7 +15,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   static override examples = ['<%= config.bin %> <%= command.id %> name user_provided_name state channels']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['connections']
-  static override gap =
+  static override limitation =
     'a pid is the connection name without spaces, which close_connection accepts; a new connection appears after a few seconds'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs

@@ -24,7 +24,7 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   static override examples = ['<%= config.bin %> <%= command.id %> client_id user peer_host']
   static override section = 'MQTT plugin'
   static override guides = ['mqtt']
-  static override gap = 'session data is missing, such as wills and unconfirmed messages'
+  static override limitation = 'session data is missing, such as wills and unconfirmed messages'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
   static override flags = verbose

@@ -31,7 +31,7 @@ export default class ListNodeAuthAttemptStats extends NodeCommand<typeof ListNod
     const all = await attempts.list(this.client, node, isBySource)
     const names = isBySource ? Object.keys(columns) : [...counts]
     const rows = all.map((each) => toRow(columns, names, each))
-    if (this.wantsObject) {
+    if (this.isObjectFormat) {
       const maps = rows.map((row) => new TermMap(row))
       await this.printValue(termMap({result: 'ok', node, attempts: maps}))
     } else if (rows.length > 0) await this.printRows(rows)

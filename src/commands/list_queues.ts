@@ -12,7 +12,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders name messages consumers']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
-  static override gap =
+  static override limitation =
     'pid columns are empty; counts can be a few seconds old; the command waits until a new queue has statistics'
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs

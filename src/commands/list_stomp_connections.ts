@@ -24,7 +24,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   static override examples = ['<%= config.bin %> <%= command.id %> conn_name auth_login version']
   static override section = 'STOMP plugin'
   static override guides = ['stomp']
-  static override gap = 'session data is missing'
+  static override limitation = 'session data is missing'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
   static override flags = verbose

@@ -28,7 +28,7 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   static override examples = ['<%= config.bin %> <%= command.id %> conn_name user connection_state']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override gap = 'a pid is the connection name without spaces, which close_connection accepts'
+  static override limitation = 'a pid is the connection name without spaces, which close_connection accepts'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
   static override flags = verbose

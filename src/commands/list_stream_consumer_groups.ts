@@ -10,7 +10,7 @@ export default class ListStreamConsumerGroups extends UnsupportedCommand<typeof 
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders stream reference']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override reason = 'the management API lists the consumers of streams, but not their groups'
+  static override viaReason = 'the management API lists the consumers of streams, but not their groups'
   static override columns = columnNames('stream', 'reference', 'partition_index', 'consumers')
   static override args = columnArgs
   static override flags = {...verbose, ...vhost}

@@ -11,7 +11,7 @@ export default class ListStreamGroupConsumers extends UnsupportedCommand<typeof 
   static override examples = ['<%= config.bin %> <%= command.id %> --stream orders --reference billing']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override reason = 'the management API lists the consumers of streams, but not their groups'
+  static override viaReason = 'the management API lists the consumers of streams, but not their groups'
   static override columns = columnNames('subscription_id', 'connection_name', 'state')
   static override args = columnArgs
   static override flags = {...streamReference, ...verbose, ...vhost}

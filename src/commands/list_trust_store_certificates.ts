@@ -7,6 +7,6 @@ export default class ListTrustStoreCertificates extends UnsupportedCommand<typeo
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Trust Store plugin'
   static override guides = ['ssl']
-  static override reason = runtime
-  static override ignoresMore = true
+  static override viaReason = runtime
+  static override ignoresExtraArgs = true
 }

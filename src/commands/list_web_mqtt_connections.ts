@@ -15,7 +15,7 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override examples = ['<%= config.bin %> <%= command.id %> client_id user peer_host']
   static override section = 'Web MQTT plugin'
   static override guides = ['web-mqtt']
-  static override gap = 'session data is missing, such as wills and unconfirmed messages'
+  static override limitation = 'session data is missing, such as wills and unconfirmed messages'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
   static override flags = verbose

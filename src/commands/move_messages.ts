@@ -18,7 +18,7 @@ import {
 } from '../operations/messages/move/source_destination.js'
 
 export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Move messages from one queue to another'
   static override description =
     'Move the messages that are ready in a queue to another queue, or to an exchange. The broker moves them itself, with a temporary shovel: no message is lost or doubled if the command is interrupted. Each message keeps its routing key, headers and properties. Messages that no binding of an exchange matches stay in the source'

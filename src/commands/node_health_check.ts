@@ -14,7 +14,7 @@ export default class NodeHealthCheck extends NodeCommand<typeof NodeHealthCheck>
   static override isReadOnly = true
   static override section = 'Deprecated'
   static override guides = ['monitoring']
-  static override gap = 'the API has this check up to 3.12; from 3.13 on it does nothing, as in the original'
+  static override limitation = 'the API has this check up to 3.12; from 3.13 on it does nothing, as in the original'
   static override access = 'the management tag'
   static override flags = timeout
   static override defaultTimeout = 70
@@ -45,6 +45,6 @@ export default class NodeHealthCheck extends NodeCommand<typeof NodeHealthCheck>
       if (reason !== undefined)
         throw new ToolError(`Error: health check failed. Message: ${reason}`, 'software', {layout: 'block'})
       await this.printValue('Health check passed')
-    } else if (this.wantsObject) await this.printValue(termMap({node, result: 'ok'}))
+    } else if (this.isObjectFormat) await this.printValue(termMap({node, result: 'ok'}))
   }
 }

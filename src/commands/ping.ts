@@ -13,7 +13,7 @@ export default class Ping extends BrokerCommand<typeof Ping> {
   static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
-  static override gap = 'checks the management API, not the operating system process of the node'
+  static override limitation = 'checks the management API, not the operating system process of the node'
   static override access = 'the management tag'
   static override flags = timeout
   static override defaultTimeout = 60
@@ -24,7 +24,7 @@ export default class Ping extends BrokerCommand<typeof Ping> {
   }
 
   /** The banner comes first, so `work` looks for the node instead. */
-  protected override async expectNode() {}
+  protected override async assertNode() {}
 
   protected override banner() {
     return `Will ping ${this.flags.node}. This only checks if the OS process is running and registered with epmd. Timeout: ${this.timeoutMs} ms.`

@@ -10,7 +10,7 @@ import {counted} from '../lib/text.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
 
 export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Publish a message'
   static override description =
     'Publish a message and wait until the broker has confirmed it. A publish is never repeated automatically. With --from it publishes what get_messages --formatter json_stream has printed: each message goes back to the queue that it comes from, and to no other, unless --exchange or --routing-key says where'

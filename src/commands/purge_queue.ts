@@ -19,7 +19,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Name of the queue to purge'})}
   static override flags = {...vhost, ...timeout}
-  static override ownFlags = lossFlags
+  static override extensionFlags = lossFlags
   static override columns = queueColumns
   static override shownColumns = ['name', 'messages']
   static override words = {one: 'queue', many: 'queues', verb: 'purge', done: 'purged'}

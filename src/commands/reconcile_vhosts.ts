@@ -7,6 +7,6 @@ export default class ReconcileVhosts extends UnsupportedCommand<typeof Reconcile
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Virtual hosts'
   static override guides = ['vhosts']
-  static override reason = code
+  static override viaReason = code
   static override flags = timeout
 }

@@ -6,6 +6,6 @@ export default class RefreshTrustStore extends UnsupportedCommand<typeof Refresh
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Trust Store plugin'
   static override guides = ['ssl']
-  static override reason = code
-  static override ignoresMore = true
+  static override viaReason = code
+  static override ignoresExtraArgs = true
 }

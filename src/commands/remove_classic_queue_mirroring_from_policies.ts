@@ -9,7 +9,7 @@ export default class RemoveClassicQueueMirroringFromPolicies extends ActionComma
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['ha']
-  static override gap = 'policies are changed one by one; if one fails, the rest stay unchanged'
+  static override limitation = 'policies are changed one by one; if one fails, the rest stay unchanged'
   static override access = 'the administrator tag'
   static override isForAllVhosts = true
   static override verifyWith = 'list_policies'

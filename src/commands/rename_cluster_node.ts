@@ -9,7 +9,7 @@ export default class RenameClusterNode extends UnsupportedCommand<typeof RenameC
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@old rabbit@new']
   static override section = 'Deprecated'
   static override guides = ['clustering']
-  static override reason = disk
+  static override viaReason = disk
   static override args = {
     node: Args.string({required: true, multiple: true, description: 'Old and new name of each node'}),
   }

@@ -13,7 +13,7 @@ export default class Report extends NodeCommand<typeof Report> {
   static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
-  static override gap =
+  static override limitation =
     'the report lacks the command-line arguments and environment variables of the node, and whatever the help of the included commands says is missing; if a part fails, its error goes to stderr'
   static override access = 'the monitoring tag; the administrator tag to see all parts'
   static override exits = {partial: 'Some parts of the report are missing'}
@@ -29,7 +29,7 @@ export default class Report extends NodeCommand<typeof Report> {
   }
 
   protected override async work() {
-    await this.preferNodeTool('does not show the command-line arguments and environment variables of the node')
+    await this.preferVia('does not show the command-line arguments and environment variables of the node')
     const {rabbitmq_version: release} = await overview.get(this.client)
     // The parts need not look for the node again.
     const {node} = this.flags

@@ -11,7 +11,7 @@ import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource} from '../operations/messages/move/source_destination.js'
 
 export default class RequeueMessages extends BrokerCommand<typeof RequeueMessages> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Send dead letters back to the queues that they come from'
   static override description =
     'Send dead letters back to the queues in which they last became dead letters. Messages that come from no queue of the virtual host, or from one that no longer dead-letters, stay where they are. Each message keeps its routing key as a dead letter, and its header x-death has the original one'

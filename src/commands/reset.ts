@@ -6,5 +6,5 @@ export default class Reset extends UnsupportedCommand<typeof Reset> {
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq3']
   static override section = 'Nodes'
   static override guides = ['clustering']
-  static override reason = membership
+  static override viaReason = membership
 }

@@ -9,12 +9,12 @@ export default class ResetStatsDb extends BrokerCommand<typeof ResetStatsDb> {
   static override guides = ['management']
   static override access = 'the administrator tag'
   static override verifyWith = 'list_queues'
-  static override ignoresMore = true
+  static override ignoresExtraArgs = true
   static override flags = {all: Flags.boolean({summary: 'Reset the statistics of all nodes'})}
 
   protected override async prepare() {
     await super.prepare()
-    if (!this.flags.all) await this.chooseNode()
+    if (!this.flags.all) await this.selectNode()
   }
 
   protected override banner() {

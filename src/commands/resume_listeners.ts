@@ -6,5 +6,5 @@ export default class ResumeListeners extends UnsupportedCommand<typeof ResumeLis
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['networking']
-  static override reason = listeners
+  static override viaReason = listeners
 }

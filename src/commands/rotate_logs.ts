@@ -6,5 +6,5 @@ export default class RotateLogs extends UnsupportedCommand<typeof RotateLogs> {
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Nodes'
   static override guides = ['logging']
-  static override reason = disk
+  static override viaReason = disk
 }

@@ -10,7 +10,7 @@ export default class SchemaInfo extends UnsupportedCommand<typeof SchemaInfo> {
   static override examples = ['<%= config.bin %> <%= command.id %> name size']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['metadata-store']
-  static override reason = runtime
+  static override viaReason = runtime
   static override columns = columnNames(
     'access_mode',
     'active_replicas',

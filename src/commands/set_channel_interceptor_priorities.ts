@@ -12,7 +12,7 @@ export default class SetChannelInterceptorPriorities extends UnsupportedCommand<
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit_stamp 10']
   static override section = 'Configuration and Environment'
   static override guides = ['plugins']
-  static override reason = setting
+  static override viaReason = setting
   static override args = {
     pair: Args.string({required: true, multiple: true, description: 'Name and priority of each interceptor'}),
   }

@@ -9,7 +9,7 @@ export default class SetDiskFreeLimit extends UnsupportedCommand<typeof SetDiskF
   static override examples = ['<%= config.bin %> <%= command.id %> 2GB']
   static override section = 'Configuration and Environment'
   static override guides = ['disk-alarms']
-  static override reason = setting
+  static override viaReason = setting
   static override args = {
     limit: Args.string({
       required: true,

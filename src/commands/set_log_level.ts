@@ -10,7 +10,7 @@ export default class SetLogLevel extends UnsupportedCommand<typeof SetLogLevel> 
   static override examples = ['<%= config.bin %> <%= command.id %> debug']
   static override section = 'Configuration and Environment'
   static override guides = ['logging']
-  static override reason = setting
+  static override viaReason = setting
   static override args = {
     log_level: Args.string({required: true, description: 'Log level: debug, info, warning, error, critical or none'}),
   }

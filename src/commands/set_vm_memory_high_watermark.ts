@@ -9,7 +9,7 @@ export default class SetVmMemoryHighWatermark extends UnsupportedCommand<typeof 
   static override examples = ['<%= config.bin %> <%= command.id %> 0.6']
   static override section = 'Configuration and Environment'
   static override guides = ['memory-use', 'alarms']
-  static override reason = setting
+  static override viaReason = setting
   static override args = {
     fraction: Args.string({required: true, description: 'Fraction of the total memory, or the word absolute'}),
     value: Args.string({description: 'Limit in bytes, or with a unit such as 2GB; only after absolute'}),

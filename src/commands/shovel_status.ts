@@ -16,7 +16,7 @@ export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
   static override access = 'the monitoring tag and permissions on the virtual hosts of the shovels'
-  static override ignoresMore = true
+  static override ignoresExtraArgs = true
   static override flags = vhost
   static override defaultFormatter: FormatterName = 'table'
 
@@ -30,9 +30,9 @@ export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
     const isOld = all.length > 0 && (await overview.getMajorVersion(this.client)) < 4
     const own = isOld ? all.filter(({node}) => node === this.flags.node) : all
     await this.noteHidden()
-    const {askedVhost} = this
+    const {explicitVhost} = this
     const links = own
-      .filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
+      .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
       .sort((a, b) => byBytes(getSortKey(a), getSortKey(b)))
     await this.printRows(linkRows(links.map(shovelEntry), this.formatterName))
   }

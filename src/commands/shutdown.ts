@@ -9,7 +9,7 @@ export default class Shutdown extends UnsupportedCommand<typeof Shutdown> {
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override reason = within
+  static override viaReason = within
   static override flags = {
     wait: Flags.boolean({
       allowNo: true,

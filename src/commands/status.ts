@@ -16,7 +16,7 @@ export default class Status extends NodeCommand<typeof Status> {
   static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
-  static override gap =
+  static override limitation =
     'the API does not report the operating system, the configured memory high watermark, the number of open files and, up to 4.0, the crypto library; the plugins file and the Raft data directory are shown only to administrators, from 3.10.13 on; numbers can be a few seconds old'
   static override access = 'the monitoring tag'
   static override flags = {
@@ -36,7 +36,7 @@ export default class Status extends NodeCommand<typeof Status> {
 
   /** Up to 3.x the original names fewer units in this error; without a broker the newest text is used. */
   override async catch(error: Error) {
-    const isUnknown = error instanceof UsageError && !this.rehearsal && this.flags && !isUnit(this.flags.unit)
+    const isUnknown = error instanceof UsageError && !this.recording && this.flags && !isUnit(this.flags.unit)
     const release = isUnknown ? await this.release().catch(() => undefined) : undefined
     return super.catch(release && release < 4 ? this.unknownUnit('bytes, mb, gb') : error)
   }
@@ -47,7 +47,7 @@ export default class Status extends NodeCommand<typeof Status> {
 
   protected override async work() {
     const report = new StatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
-    if (report.gaps.length > 0) await this.preferNodeTool(describeGaps(report))
+    if (report.gaps.length > 0) await this.preferVia(describeGaps(report))
     await printReport(this.io, report, this.formatterName, (term) => this.printValue(term))
   }
 

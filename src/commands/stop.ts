@@ -9,7 +9,7 @@ export default class Stop extends UnsupportedCommand<typeof Stop> {
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override reason = within
+  static override viaReason = within
   static override args = {
     pidfile: Args.string({
       description: "PID file on the node's machine; the command waits until that process has ended",

@@ -6,5 +6,5 @@ export default class StopApp extends UnsupportedCommand<typeof StopApp> {
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override reason = within
+  static override viaReason = within
 }

@@ -6,5 +6,5 @@ export default class SuspendListeners extends UnsupportedCommand<typeof SuspendL
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['networking']
-  static override reason = listeners
+  static override viaReason = listeners
 }

@@ -16,7 +16,7 @@ const paper = {columns: 120, rows: 20 + rowsBeside + 1}
 const paperQueues = 20
 
 export default class Top extends BrokerCommand<typeof Top> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Watch the busiest queues, the nodes and their alarms'
   static override description =
     'Watch the busiest queues, the nodes and their alarms on the whole screen. It only reads. In a pipe it prints one frame and ends'
@@ -24,7 +24,7 @@ export default class Top extends BrokerCommand<typeof Top> {
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --formatter json_stream --count 12',
   ]
-  static override forOne = 'it fills the screen'
+  static override singleClusterReason = 'it fills the screen'
   static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
@@ -36,7 +36,7 @@ export default class Top extends BrokerCommand<typeof Top> {
   }
 
   protected override async work() {
-    const choice = firstChoice(this.askedVhost)
+    const choice = firstChoice(this.explicitVhost)
     const {formatter, count} = this.flags
     if (!this.io.stdout.canRedraw || !this.io.stdin.isTTY || formatter !== undefined || count !== undefined)
       return this.printFrames(choice)

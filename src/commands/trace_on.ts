@@ -9,7 +9,7 @@ export default class TraceOn extends NodeCommand<typeof TraceOn> {
   static override guides = ['firehose', 'vhosts']
   static override access = 'the administrator tag'
   static override verifyWith = 'list_vhosts name tracing'
-  static override ignoresMore = true
+  static override ignoresExtraArgs = true
   static override flags = vhost
 
   protected override banner() {
@@ -17,7 +17,7 @@ export default class TraceOn extends NodeCommand<typeof TraceOn> {
   }
 
   protected override async work() {
-    await this.expectAnswering('tracing', 'switches')
+    await this.assertServingNode('tracing', 'switches')
     await vhosts.update(this.client, this.flags.vhost, {tracing: true})
     await this.printValue(await this.withNode(`Trace enabled for vhost ${this.flags.vhost}`))
   }

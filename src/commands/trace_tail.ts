@@ -28,7 +28,7 @@ const pollMs = 250
 const isForeign = ({event, queues = []}: TraceEvent) => event === 'published' || !queues[0]?.startsWith(tapPrefix)
 
 export default class TraceTail extends BrokerCommand<typeof TraceTail> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Print messages as they pass through the broker'
   static override description =
     'Print copies of messages while they are published and delivered, until you press Ctrl-C. This needs tracing, which slows the broker down, except with --exchange'
@@ -37,7 +37,7 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
     '<%= config.bin %> <%= command.id %> --vhost orders --exchange events:invoice.#',
     '<%= config.bin %> <%= command.id %> --vhost orders --enable --delivered invoices --count 10 --formatter json',
   ]
-  static override forOne = 'it prints messages as they come'
+  static override singleClusterReason = 'it prints messages as they come'
   static override section = 'Messages'
   static override guides = ['firehose']
   static override access =
@@ -113,7 +113,7 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
     const deadline = Date.now() + timeout * 1000
     for (let left = count; left > 0 && !isOver(); ) {
       const found = await tap.fetchMessages(Math.min(left, 100))
-      if (this.rehearsal) return
+      if (this.recording) return
       const passing = found.map(read).filter(isForeign)
       for (const message of passing)
         this.io.log(formatter.toLowerCase() === 'string' ? formatTraceEvent(message) : `${await stringify(message)}`)

@@ -9,6 +9,6 @@ export default class UpdateClusterNodes extends UnsupportedCommand<typeof Update
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 rabbit@mq1']
   static override section = 'Deprecated'
   static override guides = ['clustering']
-  static override reason = membership
+  static override viaReason = membership
   static override args = {node: Args.string({required: true, description: 'Running member to ask'})}
 }

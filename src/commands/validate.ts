@@ -6,13 +6,13 @@ import {loadDesiredState} from '../operations/definitions/load/reader.js'
 import {describeMissingDependencies} from '../operations/definitions/plan/dependencies.js'
 
 export default class Validate extends LocalCommand<typeof Validate> {
-  static override isOwn = true
+  static override isExtension = true
   static override summary = 'Check definitions files without a broker'
   static override description =
     'Check definitions files without a broker and without their secrets. References to missing objects are listed, but are not an error'
   static override usage = 'validate <file> [<file> ...] [--override <file>]'
   static override examples = ['<%= config.bin %> <%= command.id %> orders.yaml']
-  static override givesVerdict = true
+  static override ignoresDryRun = true
   static override section = 'Definitions'
   static override args = files
   static override flags = {...vhost, ...overrideFlag}

@@ -20,28 +20,28 @@ export default class Version extends BrokerCommand<typeof Version> {
   /** If the broker cannot be reached, rmqctl still prints its own version. */
   override async catch(error: Error) {
     const isUsage = error instanceof UsageError || !(error instanceof ToolError)
-    if (isUsage || !this.avoidsNodeTool) return super.catch(error)
+    if (isUsage || !this.avoidsVia) return super.catch(error)
     this.io.warn(`Note: the version of the broker is unknown: ${error.message}`)
     await this.printVersions(this.own)
   }
 
-  protected override get avoidsNodeTool() {
-    return !this.invocation.tool.isOriginal
+  protected override get avoidsVia() {
+    return !this.invocation.tool.isCompatibilityMode
   }
 
   protected override async route() {
     const route = await super.route()
-    return this.avoidsNodeTool ? 'http' : route
+    return this.avoidsVia ? 'http' : route
   }
 
   private get own(): {rmqctl?: string} {
-    return this.avoidsNodeTool ? {rmqctl: this.invocation.manifest.version} : {}
+    return this.avoidsVia ? {rmqctl: this.invocation.manifest.version} : {}
   }
 
   private async printVersions(versions: {rmqctl?: string; version?: string}, node?: string) {
     const {rmqctl, version} = versions
     if (this.formatterName === 'csv') return this.printRows([Object.entries(versions)])
-    if (this.wantsObject)
+    if (this.isObjectFormat)
       return this.printValue(termMap({...(node && {node}), result: 'ok', value: termMap({...versions})}))
     const lines = [rmqctl && `rmqctl ${rmqctl}`, rmqctl && version ? `RabbitMQ ${version}` : version]
     await this.printValue(lines.filter(Boolean).join('\n'))

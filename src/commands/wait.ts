@@ -12,7 +12,7 @@ export default class Wait extends UnsupportedCommand<typeof Wait> {
   static override examples = ['<%= config.bin %> <%= command.id %> /var/lib/rabbitmq/mnesia/rabbit@mq1.pid']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override reason = disk
+  static override viaReason = disk
   static override args = {pidfile: Args.string({description: "PID file of the node, on the node's machine"})}
   static override flags = {
     pid: Flags.integer({char: 'P', helpValue: '<pid>', summary: 'Process id of the node'}),

@@ -4,9 +4,9 @@ import {commands, nodeCommands, split, wrongWords} from '../helpers/node_words.j
 import {run} from '../helpers/run.js'
 
 /** The commands that the API cannot serve. They need a node's own tool. */
-const all = Object.values(commands).filter(({reason}) => reason)
+const all = Object.values(commands).filter(({viaReason}) => viaReason)
 
-describe.each(all)('$id without --via', ({id, reason}) => {
+describe.each(all)('$id without --via', ({id, viaReason}) => {
   const words = id.split(':')
   const name = words.at(-1)
   const tool = words.length > 1 ? `rabbitmq-${words[0]}` : 'rabbitmqctl'
@@ -14,9 +14,9 @@ describe.each(all)('$id without --via', ({id, reason}) => {
   it('names the command, the reason and the setting, and exits with 69', async () => {
     const {exitCode, stdout, stderr} = await run(...words, ...split(nodeCommands[id]?.fits ?? ''))
     expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
-    expect(reason).toMatch(/^\w.* .*[^.]$/)
+    expect(viaReason).toMatch(/^\w.* .*[^.]$/)
     expect(stderr).toBe(
-      `Error: ${name} needs the node's own ${tool}, since ${reason}: to reach it set --via, RMQCTL_VIA or via of a profile, for example --via 'ssh {host} {command}'.\n`,
+      `Error: ${name} needs the node's own ${tool}, since ${viaReason}: to reach it set --via, RMQCTL_VIA or via of a profile, for example --via 'ssh {host} {command}'.\n`,
     )
   })
 

@@ -69,7 +69,7 @@ const traceLine = /^[A-Z]+ https?:\/\/\S+ \S+ \d+ ms\n/gm
  */
 export function expectQuiet<O extends {exitCode: number; stderr: string}>(program: string, outcome: O): O {
   const said = outcome.stderr.replace(traceLine, '')
-  if (outcome.exitCode === 0 && said !== '' && toolNamed(program).isOriginal)
+  if (outcome.exitCode === 0 && said !== '' && toolNamed(program).isCompatibilityMode)
     throw new Error(`${program} succeeds and says on stderr: ${said}`)
   return outcome
 }

@@ -765,7 +765,7 @@ const unsupported: Record<string, string[]> = {
 }
 
 it('covers each command that the API serves', () => {
-  const served = Object.values(commands).filter(({reason}) => !reason)
+  const served = Object.values(commands).filter(({viaReason}) => !viaReason)
   const covered = [...Object.values(groups).flatMap(Object.keys), ...inOtherFiles, ...Object.values(impossible).flat()]
   expect(covered.sort()).toEqual(served.map(({id}) => id).sort())
 })

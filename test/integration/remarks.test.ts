@@ -14,8 +14,8 @@ const others =
 
 /** All commands that use the API and need no argument. */
 const callable = Object.values(commands).filter(
-  ({id, args, reason, isOwn}) =>
-    !reason && !isOwn && !others.test(id) && !Object.values(args).some(({required}) => required),
+  ({id, args, viaReason, isExtension}) =>
+    !viaReason && !isExtension && !others.test(id) && !Object.values(args).some(({required}) => required),
 )
 
 describe('called by the name of an original', () => {

@@ -246,7 +246,9 @@ const apart = [
 
 it('has a line for each command that needs a tag', () => {
   const known = lines.flatMap(([, , all]) => all.map((args) => entryOf(args)?.id))
-  const asking = Object.values(commands).filter(({access = '', isOwn}) => !isOwn && /^the \w+ tag\b/.test(access))
+  const asking = Object.values(commands).filter(
+    ({access = '', isExtension}) => !isExtension && /^the \w+ tag\b/.test(access),
+  )
   expect(asking.map(({id}) => id).filter((id) => !known.includes(id))).toEqual(apart)
 })
 

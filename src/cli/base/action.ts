@@ -8,7 +8,7 @@ export abstract class ActionCommand<T extends typeof Command> extends BrokerComm
   protected override async work(): Promise<void> {
     const result = await this.perform()
     if (result !== undefined) await this.printValue(result)
-    else if (this.wantsObject) await this.printValue(termMap({node: await this.nodeForResult(), result: 'ok'}))
+    else if (this.isObjectFormat) await this.printValue(termMap({node: await this.nodeForResult(), result: 'ok'}))
   }
 
   /** Makes the change. Returns the result to print, if there is one. */

@@ -20,7 +20,7 @@ export type Route = 'http' | 'via' | 'local'
 export type CommandFlags<T extends typeof Command> = InferredFlags<typeof baseFlags & T['flags']>
 
 /** Records what a command would send, while nothing is changed: for `explain` and `--print-curl`. */
-export interface Rehearsal {
+export interface Recording {
   recorder: Recorder
   route?: Route
   /** The command line for the node's own tool. */
@@ -44,23 +44,23 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   /** Pages below rabbitmq.com/docs. */
   static guides: string[] = []
   /** What is missing compared to the original, because the API lacks it: a sentence without its full stop. */
-  static gap?: string
+  static limitation?: string
   /** The user tag or the permission that the API requires. */
   static access?: string
   /** What exit codes mean that this command uses in a way of its own, for its help. */
   static exits: Partial<Record<Exit, string>> = {}
   /** Whether it is a command of rmqctl alone, which none of RabbitMQ's tools has. */
-  static isOwn = false
+  static isExtension = false
   /** Why the management API cannot do it, as the end of a sentence; missing if it can. */
-  static reason?: string
+  static viaReason?: string
   /** Why it works with one cluster at a time, as a clause; missing if it can run on several. */
-  static forOne: string | undefined = 'it asks no broker'
+  static singleClusterReason: string | undefined = 'it asks no broker'
   /** Whether all words after its name, options too, belong to another command. */
-  static takesAll = false
+  static wrapsCommand = false
   /** Whether it ignores arguments, as some commands of the original do. */
-  static ignoresMore = false
+  static ignoresExtraArgs = false
   /** Whether it changes nothing and answers with its exit code. Then --dry-run does not skip it, which would look like success. */
-  static givesVerdict = false
+  static ignoresDryRun = false
   /** Whether it is known to change nothing, so that it runs despite RMQCTL_DRY_RUN. `verifyWith` overrules it. */
   static isReadOnly = false
   static defaultFormatter: FormatterName = 'string'
@@ -71,7 +71,7 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   /** The options of the command line alone; `flags` may later hold values of the settings or of the broker. */
   private givenFlags!: CommandFlags<T>
 
-  rehearsal?: Rehearsal
+  recording?: Recording
 
   /** The static members of the command's class. */
   protected get statics() {
@@ -79,11 +79,11 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   }
 
   protected get isDryRun(): boolean {
-    return this.flags['dry-run'] && !this.statics.givesVerdict
+    return this.flags['dry-run'] && !this.statics.ignoresDryRun
   }
 
   /** Checks the command line, as `start` does too. @throws UsageError */
-  async checkWords(): Promise<void> {
+  async checkCommandLine(): Promise<void> {
     await this.init()
     this.validate()
   }
@@ -102,13 +102,13 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
       this.validate()
       throw error
     })
-    if (this.rehearsal) this.rehearsal.route = route
-    if (route === 'via') return this.callNode()
+    if (this.recording) this.recording.route = route
+    if (route === 'via') return this.runVia()
     for (const name of Object.keys(meaningless))
       if (this.invocation.options.has(name) && !this.ctor.flags?.[name])
         this.io.warn(`Warning: --${name} means nothing over HTTP and is ignored.`)
     this.validate()
-    if (this.rehearsal && route === 'local') return
+    if (this.recording && route === 'local') return
     await this.prepare()
     const banner = this.fullBanner()
     if (banner !== undefined) this.printBanner(banner)
@@ -122,9 +122,9 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   }
 
   /** Has the node's own tool do it. @throws AlreadyReported if the tool fails */
-  protected async callNode(call?: NodeCall): Promise<void> {
-    const {words, source, stdin} = call ?? (await this.planCall())
-    if (this.rehearsal) return
+  protected async runVia(call?: NodeCall): Promise<void> {
+    const {words, source, stdin} = call ?? (await this.planVia())
+    if (this.recording) return
     const {run} = await import('../via/run.js')
     await run(this.context.env, words, source, stdin)
   }
@@ -135,12 +135,12 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
    * @param reason why the management API does not do it, as the end of a sentence
    * @throws ToolError if no setting says how to reach the tool, or if it cannot do the command
    */
-  protected async planCall(reason = this.statics.reason): Promise<NodeCall> {
+  protected async planVia(reason = this.statics.viaReason): Promise<NodeCall> {
     const {planCall} = await import('../via/call.js')
     const secretAt = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
-    const {invocation, givenFlags: flags, rehearsal} = this
+    const {invocation, givenFlags: flags, recording} = this
     const call = await planCall(this.context, {invocation, flags, secretAt, reason})
-    if (rehearsal) rehearsal.call = call
+    if (recording) recording.call = call
     return call
   }
 
@@ -176,7 +176,7 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   }
 
   protected override lead(other: Runnable): void {
-    if (this.rehearsal && other instanceof BaseCommand) other.rehearsal = this.rehearsal
+    if (this.recording && other instanceof BaseCommand) other.recording = this.recording
   }
 
   /** Whether -q or -s was given. */
@@ -185,7 +185,7 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   }
 
   /** Whether the output is one JSON or YAML document, in which results and errors are objects. */
-  protected get wantsObject(): boolean {
+  protected get isObjectFormat(): boolean {
     return this.formatterName === 'json' || this.formatterName === 'yaml'
   }
 
@@ -199,11 +199,11 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
   }
 
   protected async printValue(term: Term): Promise<void> {
-    this.io.printRedacted(await this.valueText(term))
+    this.io.printRedacted(await this.formatValue(term))
   }
 
   /** A value in the wanted format, with its line feed. */
-  protected async valueText(term: Term): Promise<string> {
+  protected async formatValue(term: Term): Promise<string> {
     return (await formatter(this.formatterName)).value(this.io.redactor.term(term), this.formatOptions)
   }
 

@@ -21,18 +21,18 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
   }
 
   /** Whether no tool of RabbitMQ can do it. */
-  protected get isOwn(): boolean {
-    return this.statics.isOwn
+  protected get isExtension(): boolean {
+    return this.statics.isExtension
   }
 
   protected override async route(): Promise<Route> {
     await super.route()
     const {isViaAlways, hasVia} = this.settings as Settings
-    if (this.isOwn) return 'http'
+    if (this.isExtension) return 'http'
     if (isViaAlways) return 'via'
-    if (hasVia && !this.flags['print-curl'] && !this.sharedHttp && !this.avoidsNodeTool) {
+    if (hasVia && !this.flags['print-curl'] && !this.sharedHttp && !this.avoidsVia) {
       const {NodeFallback} = await import('./node_fallback.js')
-      this.fallback = new NodeFallback(this.io, (reason) => this.planCall(reason))
+      this.fallback = new NodeFallback(this.io, (reason) => this.planVia(reason))
     }
     return 'http'
   }
@@ -47,12 +47,12 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
   private async checkNode(settings: Settings): Promise<void> {
     const {node} = settings
     if (!node || node.isFound || this.isDryRun) return
-    await this.expectNode(node.name)
+    await this.assertNode(node.name)
     this.settings = {...settings, node: {...node, isFound: true}}
   }
 
   /** @throws NodeNotRunning */
-  protected expectNode(node: string): Promise<void> {
+  protected assertNode(node: string): Promise<void> {
     return nodes.assertRunning(this.client, node)
   }
 
@@ -62,14 +62,14 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
     } catch (error) {
       const planned = await this.fallback?.planAfter(error, this.client)
       if (!planned) throw error
-      await this.callNode(planned)
+      await this.runVia(planned)
     } finally {
       this.io.flushDeferredLine()
     }
   }
 
   /** Whether the node's own tool would do something else, such as read a file on its own machine. */
-  protected get avoidsNodeTool(): boolean {
+  protected get avoidsVia(): boolean {
     return false
   }
 
@@ -79,14 +79,14 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
    * @param gap what the management API lacks, such as `cannot force a deletion`
    * @throws MissingFromApi, which `run` catches
    */
-  protected async preferNodeTool(gap: string): Promise<void> {
+  protected async preferVia(gap: string): Promise<void> {
     const reason = `the management API ${gap}`
     if (await this.fallback?.plan(reason, this.client)) throw new MissingFromApi(reason)
   }
 
   /** The same, with a warning if the command goes on. @param outcome such as `; printed empty` */
-  protected async warnOfGap(gap: string, outcome = ''): Promise<void> {
-    await this.preferNodeTool(gap)
+  protected async warnOfLimitation(gap: string, outcome = ''): Promise<void> {
+    await this.preferVia(gap)
     this.io.warn(`Warning: the management API ${gap}${outcome}.`)
   }
 
@@ -113,7 +113,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
       verifyWith: this.statics.verifyWith,
       client: this.client,
       nodeSource: this.settings?.node?.source,
-      wantsObject: this.wantsObject,
+      isObjectFormat: this.isObjectFormat,
       findNode: () => this.node(),
       timeoutError: () => this.timeoutError(),
     })
@@ -121,7 +121,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   /** The original's commands say nothing more. */
   protected override async preview(): Promise<void> {
-    if (this.isOwn) this.io.warn('Nothing was done, because of --dry-run.')
+    if (this.isExtension) this.io.warn('Nothing was done, because of --dry-run.')
   }
 
   /** The node of -n, or else the one that answers. */
@@ -142,16 +142,16 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   /** Requests the node for the result ahead of a change that may lock the caller out, such as a new password. */
   protected async prefetchNode(): Promise<void> {
-    if (this.wantsObject) await this.node()
+    if (this.isObjectFormat) await this.node()
   }
 
   /** Sets `flags.node` for a banner that names the node. */
-  protected async chooseNode(): Promise<void> {
+  protected async selectNode(): Promise<void> {
     this.flags.node = await this.node()
   }
 
   /** Whether the command acts on the node that answers. */
-  protected async isAnswering(): Promise<boolean> {
+  protected async isServingNode(): Promise<boolean> {
     const asked = this.settings?.node?.name
     return asked === undefined || asked === (await overview.get(this.client)).node
   }
@@ -162,8 +162,8 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
    * @param what a noun, such as `its log files`
    * @throws MissingFromApi (69) when the command acts on another node
    */
-  protected async expectAnswering(what: string, does = 'reports'): Promise<void> {
-    if (await this.isAnswering()) return
+  protected async assertServingNode(what: string, does = 'reports'): Promise<void> {
+    if (await this.isServingNode()) return
     const {node: answering} = await overview.get(this.client)
     throw new MissingFromApi(
       `the management API ${does} ${what} only for the node that answers (${answering})`,
@@ -173,7 +173,7 @@ export abstract class BrokerCommand<T extends typeof Command> extends ConnectedC
 
   /** A result as the original prints it: JSON and YAML have the node beside it. */
   protected async withNode(value: Term): Promise<Term> {
-    if (!this.wantsObject) return value
+    if (!this.isObjectFormat) return value
     return termMap({node: await this.nodeForResult(), result: 'ok', value})
   }
 }

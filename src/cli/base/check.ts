@@ -28,10 +28,10 @@ export abstract class CheckCommand<T extends typeof Command> extends NodeCommand
     const {passed, message, silent = '', object = {result: passed ? 'ok' : 'error'}} = await this.probe()
     const text = this.flags.silent ? silent : message
     if (!passed) {
-      const report = this.wantsObject ? (await this.valueText(termMap(object))).trimEnd() : text
+      const report = this.isObjectFormat ? (await this.formatValue(termMap(object))).trimEnd() : text
       throw new ToolError(report, 'unavailable', {layout: 'bare'})
     }
-    if (this.wantsObject) await this.printValue(termMap(object))
+    if (this.isObjectFormat) await this.printValue(termMap(object))
     else if (text !== '') await this.printValue(text)
   }
 

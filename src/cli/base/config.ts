@@ -7,7 +7,7 @@ import {BaseCommand} from './base.js'
 
 /** A command about the settings of rmqctl, which prints a table. */
 export abstract class ConfigCommand<T extends typeof Command> extends BaseCommand<T> {
-  static override isOwn = true
+  static override isExtension = true
   static override access = 'no broker'
   static override section = 'Configuration and Environment'
   static override defaultFormatter: FormatterName = 'table'

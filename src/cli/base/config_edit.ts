@@ -37,7 +37,7 @@ export abstract class ConfigEdit<T extends typeof Command> extends ConfigCommand
       await this.expect(new Profiles(this.file, await parseToml(text, this.file), this.context))
       return this.edit(text)
     })
-    if (this.wantsObject) await this.printValue(termMap({result: 'ok', profile: this.args.profile, file: this.file}))
+    if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', profile: this.args.profile, file: this.file}))
   }
 
   /** Checks whether the change is possible: before the banner, and again while the file is locked. */

@@ -11,7 +11,7 @@ import {BaseCommand, type CommandFlags, type Route} from './base.js'
 
 /** A command with a connection to the management API, as its settings say. */
 export abstract class ConnectedCommand<T extends typeof Command> extends BaseCommand<T> {
-  static override forOne: string | undefined = undefined
+  static override singleClusterReason: string | undefined = undefined
   /** Whether its first argument is a file that it writes, which several clusters would replace in turn. */
   static writesFile = false
   /** In seconds, for commands that the original stops by itself. */
@@ -31,7 +31,7 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
   /** The client of a batch, whose connections its commands share. */
   sharedHttp?: HttpClient
   /** The value of --vhost, without the virtual host of the settings. */
-  protected askedVhost: string | undefined
+  protected explicitVhost: string | undefined
   private stopWatching = () => {}
 
   protected override get statics() {
@@ -40,8 +40,8 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
 
   override async init(): Promise<void> {
     await super.init()
-    this.askedVhost ??= this.flags.vhost
-    if (this.askedVhost !== undefined && this.statics.isForAllVhosts)
+    this.explicitVhost ??= this.flags.vhost
+    if (this.explicitVhost !== undefined && this.statics.isForAllVhosts)
       throw new UsageError(`${this.invocation.name} acts in all virtual hosts: leave out --vhost.`)
   }
 
@@ -73,22 +73,22 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
   }
 
   /** Finds out which cluster the command acts on, and as which user. */
-  protected findSettings(): Promise<Settings> {
+  protected resolveSettings(): Promise<Settings> {
     return resolveSettings(this.flags, this.context)
   }
 
   protected override async route(): Promise<Route> {
-    this.settings ??= await this.findSettings()
-    if (this.rehearsal) this.settings = {...this.settings, recorder: this.rehearsal.recorder}
+    this.settings ??= await this.resolveSettings()
+    if (this.recording) this.settings = {...this.settings, recorder: this.recording.recorder}
     return 'http'
   }
 
   protected override async prepare(): Promise<void> {
-    this.settings ??= await this.findSettings()
+    this.settings ??= await this.resolveSettings()
     const {timeout = this.statics.defaultTimeout, ...settings} = this.settings
     this.flags = {...this.flags, vhost: settings.vhost, node: settings.node?.name, timeout}
     this.connect(timeout ? {...settings, timeout} : settings)
-    this.expectTime()
+    this.assertTimeLeft()
   }
 
   private connect(settings: Settings): void {
@@ -114,7 +114,7 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
   }
 
   /** With `--timeout 0` there is no time to ask anything. */
-  protected expectTime(): void {
+  protected assertTimeLeft(): void {
     if (this.flags.timeout === 0) throw this.timeoutError()
   }
 
@@ -132,7 +132,7 @@ export abstract class ConnectedCommand<T extends typeof Command> extends BaseCom
   /** Repeats the work with --watch. Each time has the whole --timeout. */
   protected override async workOrWatch(): Promise<void> {
     const {watch: seconds} = this.flags as {watch?: number}
-    if (seconds === undefined || this.rehearsal) return this.work()
+    if (seconds === undefined || this.recording) return this.work()
     if (this.sharedHttp) throw new UsageError('--watch has no end: leave it out here')
     const {watch} = await import('../../output/screen/watch.js')
     const {client, settings, context} = this

@@ -13,7 +13,7 @@ type Queue = queues.Queue
 
 /** For the commands that select queues and lose their messages. */
 export const lossFlags = {
-  ...RemovalCommand.ownFlags,
+  ...RemovalCommand.extensionFlags,
   'allow-data-loss': Flags.boolean({
     summary: 'With --where: rely on the counts of quorum queues and streams too, which can be seconds old',
   }),

@@ -15,7 +15,7 @@ export interface ErrorContext {
   client: HttpClient | undefined
   /** The option, variable or key that names the node. */
   nodeSource: string | undefined
-  wantsObject: boolean
+  isObjectFormat: boolean
   findNode: () => Promise<string>
   timeoutError: () => ToolError
 }
@@ -30,7 +30,7 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   if (error instanceof NodeNotRunning) return withNodeAdvice(error, context)
   if (!(error instanceof BrokerError)) return error
   const worded = await toOriginalText(error, context)
-  const isMisspelt = error instanceof VhostNotFound && client && context.stderr.isInteractive && !context.wantsObject
+  const isMisspelt = error instanceof VhostNotFound && client && context.stderr.isInteractive && !context.isObjectFormat
   return isMisspelt ? vhosts.withNameSuggestion(client, error.subject, worded) : worded
 }
 
@@ -53,11 +53,11 @@ function withNodeAdvice({message, subject, exit}: NodeNotRunning, {nodeSource = 
   return new ToolError(`${message} Set the URL of ${subject}, or do without ${nodeSource}.`, exit)
 }
 
-async function toOriginalText(error: BrokerError, {texts, wantsObject, findNode}: ErrorContext): Promise<ToolError> {
+async function toOriginalText(error: BrokerError, {texts, isObjectFormat, findNode}: ErrorContext): Promise<ToolError> {
   const found = texts[error.name]?.(error.subject)
   if (!found) return error
   const {text, exit, json} = found
-  if (!json || !wantsObject) return new ToolError(text, exit, {layout: 'block'})
+  if (!json || !isObjectFormat) return new ToolError(text, exit, {layout: 'block'})
   const object = {message: json, node: await findNode(), result: 'error'}
   return new ToolError(JSON.stringify(object), exit, {layout: 'bare'})
 }

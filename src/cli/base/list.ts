@@ -54,7 +54,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
   }
 
   protected override validate(): void {
-    if (this.isEverywhere && this.askedVhost !== undefined)
+    if (this.isEverywhere && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts exclude each other')
     this.askedColumns = this.readColumns()
     const {sort} = this.order
@@ -89,7 +89,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
   protected override get listOptions() {
     const options = super.listOptions
     const all = this.vhostColumn
-      ? options.banner?.replace(/ ?\.{3}$/, ` in vhost ${this.askedVhost} ...`)
+      ? options.banner?.replace(/ ?\.{3}$/, ` in vhost ${this.explicitVhost} ...`)
       : options.banner
     const banner = this.selection ? all?.replace(/^Listing /m, 'Listing matching ') : all
     return {
@@ -117,7 +117,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
     const missing = this.describeUnavailable(names)
     const replaced = names.flatMap((name) => columns[name]?.inPlaceOf ?? [])
     const gap = missing ?? (replaced.length > 0 ? `has no ${replaced[0]}` : undefined)
-    if (gap && !names.some((name) => columns[name]?.isOwn)) await this.preferNodeTool(gap)
+    if (gap && !names.some((name) => columns[name]?.isOwn)) await this.preferVia(gap)
     const needs = this.needsOf(names)
     const items = this.isEverywhere ? this.itemsEverywhere(needs) : this.items(needs)
     // Load the formatter while the broker works.
@@ -171,13 +171,13 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
   /** The column for --vhost to filter by, if the list is of all virtual hosts. */
   private get vhostColumn() {
     const {columns, flags} = this.statics
-    return this.askedVhost === undefined || flags?.vhost ? undefined : columns.vhost
+    return this.explicitVhost === undefined || flags?.vhost ? undefined : columns.vhost
   }
 
   /** Leaves out what --vhost, --match and --where do not name. */
   private narrow(items: R[]): R[] {
-    const {vhostColumn, askedVhost, selection} = this
-    const own = vhostColumn ? items.filter((item) => vhostColumn.read(item as never) === askedVhost) : items
+    const {vhostColumn, explicitVhost, selection} = this
+    const own = vhostColumn ? items.filter((item) => vhostColumn.read(item as never) === explicitVhost) : items
     return selection ? own.filter((item) => selection.includes(item)) : own
   }
 
@@ -225,11 +225,11 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
 
   /** People may have misspelt the name of a virtual host, for which the original prints an empty list. */
   private async describeMissingVhost(): Promise<string | undefined> {
-    if (this.formatterName !== 'aligned' || this.askedVhost === undefined) return undefined
+    if (this.formatterName !== 'aligned' || this.explicitVhost === undefined) return undefined
     const vhosts = await import('../../client/api/vhosts.js')
-    if (await vhosts.exists(this.client, this.askedVhost)) return undefined
-    const error = await vhosts.explainNotFound(this.client, this.askedVhost)
-    return (await vhosts.withNameSuggestion(this.client, this.askedVhost, error)).message
+    if (await vhosts.exists(this.client, this.explicitVhost)) return undefined
+    const error = await vhosts.explainNotFound(this.client, this.explicitVhost)
+    return (await vhosts.withNameSuggestion(this.client, this.explicitVhost, error)).message
   }
 
   /** An empty list may be wrong, since the API hides items that the user may not see. */
@@ -247,7 +247,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends BrokerCom
     const vhost = this.statics.flags?.vhost && !this.isEverywhere ? flags.vhost : undefined
     const {describeMissingAccess} = await import('../../client/api/access.js')
     const missing = await describeMissingAccess(client, vhost)
-    if (missing !== undefined || vhost === undefined || this.askedVhost !== undefined) return missing
+    if (missing !== undefined || vhost === undefined || this.explicitVhost !== undefined) return missing
     const {listsElsewhere} = await import('./arrange.js')
     const isElsewhere = await listsElsewhere(client, vhost, (other) => {
       this.flags = {...flags, vhost: other}

@@ -10,7 +10,7 @@ export abstract class LocalCommand<T extends typeof Command> extends BaseCommand
 
   /** JSON and YAML also have the node that the original would ask. @param value the result for these formats */
   protected async printResult(result: Term, value = result): Promise<void> {
-    if (!this.wantsObject) return this.printValue(result)
+    if (!this.isObjectFormat) return this.printValue(result)
     const node = fullName(this.flags.node ?? (this.context.env.RABBITMQ_NODENAME || 'rabbit'))
     await this.printValue(termMap({node, result: 'ok', value}))
   }

@@ -30,7 +30,7 @@ export const queueType = {
 
 /** A command between two clusters, where `client` is the new one. What it needs to know later stands in the new cluster. */
 export abstract class MigrationCommand<T extends typeof Command> extends PlanCommand<T> {
-  static override forOne = 'it moves applications between two'
+  static override singleClusterReason = 'it moves applications between two'
   static override section = 'Definitions'
   static override guides = ['blue-green-upgrade']
   static override access = 'the administrator tag on both clusters'
@@ -51,15 +51,15 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
     if (from === undefined) throw new UsageError('--from is missing: name the old cluster')
   }
 
-  protected override findSettings(): Promise<Settings> {
+  protected override resolveSettings(): Promise<Settings> {
     const {to} = this.sides
-    return to === undefined ? super.findSettings() : resolveCluster(to, this.flags, this.context)
+    return to === undefined ? super.resolveSettings() : resolveCluster(to, this.flags, this.context)
   }
 
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined}
-    this.old = await OldCluster.connect(this.context, String(this.sides.from), flags, this.rehearsal?.recorder)
+    this.old = await OldCluster.connect(this.context, String(this.sides.from), flags, this.recording?.recorder)
   }
 
   override async finally() {
@@ -77,7 +77,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
   protected override async compare() {
     const {'queue-type': type} = this.sides
     const target = await fetchMigrationTarget(this.client, type)
-    const {definitions, notes} = await translateDefinitions(this.old.client, target, this.askedVhost)
+    const {definitions, notes} = await translateDefinitions(this.old.client, target, this.explicitVhost)
     const wanted = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
     const leaves = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
     const comparison = await Comparison.fromDesiredState(this.client, {...wanted, notes}, {isExcluded: leaves})

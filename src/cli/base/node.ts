@@ -6,6 +6,6 @@ import {BrokerCommand} from './broker.js'
 export abstract class NodeCommand<T extends typeof Command> extends BrokerCommand<T> {
   protected override async prepare(): Promise<void> {
     await super.prepare()
-    await this.chooseNode()
+    await this.selectNode()
   }
 }

@@ -36,7 +36,7 @@ export const planFlags = {
 
 /** A command that plans changes, prints them, and makes them if the options allow all of them. */
 export abstract class PlanCommand<T extends typeof Command> extends BrokerCommand<T> {
-  static override isOwn = true
+  static override isExtension = true
   static override exits = {
     differs: 'Nothing was changed, for example because a change needs an option of its own',
     partial: 'Some changes were made and some were not',
@@ -56,7 +56,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
   }
 
   protected async makePlan() {
-    const isOnlyPlanned = this.flags['dry-run'] || this.statics.isReadOnly || this.rehearsal !== undefined
+    const isOnlyPlanned = this.flags['dry-run'] || this.statics.isReadOnly || this.recording !== undefined
     this.comparison = await this.compare().catch(async (error) => {
       // If somebody has deleted the virtual host of that run, users are still kept out.
       if (error instanceof BrokerError && !isOnlyPlanned) await this.finishEarlierRun()
@@ -119,7 +119,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
     await this.expectAllowed()
     await this.review()
     await assertAccess(client, changes)
-    if (!this.rehearsal) await this.writeUndo()
+    if (!this.recording) await this.writeUndo()
     const caller = await session.whoami(client)
     const {shutdown, signal} = this.context
     const stopDeferring = shutdown.defer(() =>
@@ -132,7 +132,7 @@ export abstract class PlanCommand<T extends typeof Command> extends BrokerComman
       signal,
       io: this.io,
     })
-    if (!this.rehearsal) await verifyChanges(client, comparison, caller.name)
+    if (!this.recording) await verifyChanges(client, comparison, caller.name)
     redactErrors(this.io.redactor, changes, comparison.secrets)
     await this.printPlan()
     stopDeferring()

@@ -13,7 +13,7 @@ import type {Targets, Words} from './selected.js'
  * Without --yes it only lists them.
  */
 export abstract class RemovalCommand<T extends typeof Command, R> extends ActionCommand<T> {
-  static ownFlags = {...selecting, ...consent}
+  static extensionFlags = {...selecting, ...consent}
   static override exits = {
     differs: 'With --match or --where: nothing was changed, since --yes is missing',
     partial: 'With --match or --where: some were left, for the reasons that are printed',
@@ -38,8 +38,8 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends Action
     if (match === undefined && where === undefined) return
     const {readSelection} = await import('../views/conditions.js')
     const {columns, flags} = this.statics
-    const isNarrowed = this.askedVhost !== undefined && columns.vhost && !flags?.vhost
-    const more = isNarrowed ? [`vhost=${this.askedVhost}`] : []
+    const isNarrowed = this.explicitVhost !== undefined && columns.vhost && !flags?.vhost
+    const more = isNarrowed ? [`vhost=${this.explicitVhost}`] : []
     const all = [...(where ?? []), ...this.ownConditions(), ...more]
     this.selection = readSelection({match, where: all}, columns, this.nameColumn)
   }
@@ -50,7 +50,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends Action
   }
 
   private get selecting() {
-    return this.flags as unknown as InferredFlags<typeof RemovalCommand.ownFlags>
+    return this.flags as unknown as InferredFlags<typeof RemovalCommand.extensionFlags>
   }
 
   private get nameColumn(): string {
@@ -58,8 +58,8 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends Action
   }
 
   /** The node's own tool knows no selection. */
-  protected override get isOwn(): boolean {
-    return super.isOwn || this.selection !== undefined
+  protected override get isExtension(): boolean {
+    return super.isExtension || this.selection !== undefined
   }
 
   protected override get formatterName(): FormatterName {

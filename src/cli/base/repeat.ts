@@ -18,8 +18,8 @@ const asking = ['authenticate_user', 'node_health_check', 'ping', 'plugins:is_en
 
 /** Whether a command only asks the broker, so that it can be repeated. */
 export function isQuestion(id: string, Class: CommandClass): boolean {
-  const {prototype, reason, verifyWith} = Class
-  if (reason !== undefined || verifyWith !== undefined || !(prototype instanceof BrokerCommand)) return false
+  const {prototype, viaReason, verifyWith} = Class
+  if (viaReason !== undefined || verifyWith !== undefined || !(prototype instanceof BrokerCommand)) return false
   return asking.includes(id) || prototype instanceof CheckCommand || prototype instanceof ListCommand
 }
 

@@ -16,7 +16,7 @@ export abstract class ShowCommand<T extends typeof Command> extends NodeCommand<
 
   protected override async work(): Promise<void> {
     const {message, object = {result: 'ok', value: message}} = await this.answer()
-    await this.printValue(this.wantsObject ? termMap(object) : message)
+    await this.printValue(this.isObjectFormat ? termMap(object) : message)
   }
 
   /** Asks the broker. */

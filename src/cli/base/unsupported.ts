@@ -11,7 +11,7 @@ export const columnNames = (...names: string[]): Record<string, true> =>
 /** A command that the management API cannot do. rmqctl checks the arguments, and the node's own tool does the rest (--via). */
 export abstract class UnsupportedCommand<T extends typeof Command> extends BaseCommand<T> {
   /** Why the management API cannot do it, as a clause. */
-  static override reason: string
+  static override viaReason: string
   static columns: Record<string, true> = {}
 
   protected override get statics() {
@@ -27,9 +27,9 @@ export abstract class UnsupportedCommand<T extends typeof Command> extends BaseC
     return 'via'
   }
 
-  protected override async callNode(): Promise<void> {
+  protected override async runVia(): Promise<void> {
     this.validate()
-    await super.callNode()
+    await super.runVia()
   }
 
   /** Never called, since `route` sends every call to the node's own tool. */

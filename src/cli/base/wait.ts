@@ -39,21 +39,21 @@ export abstract class WaitCommand<T extends typeof Command> extends NodeCommand<
     } catch (error) {
       throw error instanceof TimedOut && error.limit === 'deadline' ? await this.stillWaitingError() : error
     }
-    if (this.wantsObject) await this.printValue(termMap({node: `${this.flags.node}`, result: 'ok'}))
+    if (this.isObjectFormat) await this.printValue(termMap({node: `${this.flags.node}`, result: 'ok'}))
   }
 
   /** Asks the broker. Returns a sentence that says why the command still waits, or `undefined` when it need not. */
   protected abstract findObstacle(): Promise<string | undefined>
 
   protected async stillWaitingError(): Promise<ToolError> {
-    if (!this.wantsObject) return new ToolError(this.complaint, 'unavailable', {layout: 'block'})
+    if (!this.isObjectFormat) return new ToolError(this.complaint, 'unavailable', {layout: 'block'})
     const object = termMap({message: this.complaint, node: `${this.flags.node}`, result: 'error'})
-    return new ToolError((await this.valueText(object)).trimEnd(), 'unavailable', {layout: 'bare'})
+    return new ToolError((await this.formatValue(object)).trimEnd(), 'unavailable', {layout: 'bare'})
   }
 
   /** For a command that waits for other nodes, in a cluster that has none. */
   protected async printDoesNotApply(): Promise<void> {
-    if (this.wantsObject) await this.printValue(termMap({message: `${alone} check does not apply`, result: 'ok'}))
+    if (this.isObjectFormat) await this.printValue(termMap({message: `${alone} check does not apply`, result: 'ok'}))
     else if (!this.isQuiet) await this.printValue(`${alone} command does not apply`)
   }
 }

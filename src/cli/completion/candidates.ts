@@ -22,9 +22,9 @@ export async function findCandidates(context: Context, program: Program, words: 
   const start = words.at(-1) ?? ''
   const found = await findCommand(context, before, program)
   const Class = found.command && (await loadCommand(manifest, found.command.id))
-  if (Class?.takesAll || found.command?.id === 'help')
+  if (Class?.wrapsCommand || found.command?.id === 'help')
     return findCandidates(context, program, await withoutCommand(words))
-  const options = !Class ? globals : tool.isOriginal ? originalOptionsOf(Class) : optionsOf(Class)
+  const options = !Class ? globals : tool.isCompatibilityMode ? originalOptionsOf(Class) : optionsOf(Class)
   const offer = await offerAt({found, Class, options, before, start, context})
   const candidates = offer.candidates.filter(
     ({value}) => value !== '' && value.startsWith(start) && cellForTerminal(value) === value,

@@ -37,15 +37,15 @@ export const original: Pages = {
     const {entry} = command
     const args = Object.values(entry.args).map((arg) => `<${arg.name}>\n\t${describeArgument(arg, entry)}\n`)
     const flags = visibleOptions(entry.flags)
-      .filter(({isOwn}) => !isOwn)
+      .filter(({isExtension}) => !isExtension)
       .map((flag) => `${optionText(flag)}\n\t${flag.summary}\n`)
     const examples = examplesOf(tool, command).map((example) => ` ${example}\n`)
     const guides = entry.guides.map((guide) => ` * ${guideUrl(guide)}\n`)
     return `${[
       usageOf(tool, command, bold(stream)),
       `${entry.description ?? entry.summary}.\n`,
-      ...(entry.gap ? [`Over HTTP: ${entry.gap}.\n`] : []),
-      ...(entry.reason ? [`The node's own ${tool.name} does it, by --via: ${entry.reason}.\n`] : []),
+      ...(entry.limitation ? [`Over HTTP: ${entry.limitation}.\n`] : []),
+      ...(entry.viaReason ? [`The node's own ${tool.name} does it, by --via: ${entry.viaReason}.\n`] : []),
       ...(entry.access ? [`The user needs ${entry.access}.\n`] : []),
       ...section('Arguments and Options', [...args, ...flags], bold(stream)),
       ...section('Examples', examples, bold(stream)),

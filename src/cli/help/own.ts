@@ -91,11 +91,11 @@ export const own: Pages = {
     )
     const part = (heading: string, text: string) => (text === '' ? [] : [`${bold(stream)(heading)}\n${text}`])
     const sentences = [
-      entry.flags.match?.isOwn &&
+      entry.flags.match?.isExtension &&
         'In place of the name, --match and --where select several. They are listed first: add --yes to go ahead.',
-      entry.reason &&
-        `The management API cannot do this: ${entry.reason}. With --via, the node's own ${originalOf(topic)} does it.`,
-      entry.gap && `Over the management API: ${entry.gap}.`,
+      entry.viaReason &&
+        `The management API cannot do this: ${entry.viaReason}. With --via, the node's own ${originalOf(topic)} does it.`,
+      entry.limitation && `Over the management API: ${entry.limitation}.`,
       entry.access && (entry.access === 'no broker' ? 'This needs no broker.' : `The user needs ${entry.access}.`),
     ]
     return [
@@ -189,7 +189,7 @@ const regrouped: Record<string, string> = {
 }
 
 const groupOf = ({name, entry}: Command): string =>
-  entry.reason && entry.section !== 'Deprecated' ? onNode : (regrouped[name] ?? entry.section)
+  entry.viaReason && entry.section !== 'Deprecated' ? onNode : (regrouped[name] ?? entry.section)
 
 const rank = (heading: string): number =>
   firstGroups.includes(heading) ? firstGroups.indexOf(heading) : firstGroups.length + 1 + lastGroups.indexOf(heading)

@@ -161,7 +161,7 @@ interface Definitions {
   flags: FlagInput
   sharedFlags?: FlagInput
   /** Options that the command has only under rmqctl's own name. */
-  ownFlags?: FlagInput
+  extensionFlags?: FlagInput
 }
 
 const withTable = new WeakMap<object, FlagInput>()
@@ -174,12 +174,12 @@ const withoutTable = new WeakMap<object, FlagInput>()
  */
 export function optionsOf(Class: Omit<Definitions, 'args'>, isTable = true): FlagInput {
   const known = isTable ? withTable : withoutTable
-  const {sharedFlags, ownFlags, flags} = Class
+  const {sharedFlags, extensionFlags, flags} = Class
   const options = known.get(Class) ?? {
     ...globals,
     ...(isTable && tableSwitches),
     ...sharedFlags,
-    ...ownFlags,
+    ...extensionFlags,
     ...flags,
   }
   known.set(Class, options)
@@ -189,7 +189,7 @@ export function optionsOf(Class: Omit<Definitions, 'args'>, isTable = true): Fla
 /** The same under the name of an original tool. */
 export const originalOptionsOf = (Class: Omit<Definitions, 'args'>, isTable = true): FlagInput =>
   Object.fromEntries(
-    Object.entries(optionsOf(Class, isTable)).filter(([name]) => !(name in {...consent, ...Class.ownFlags})),
+    Object.entries(optionsOf(Class, isTable)).filter(([name]) => !(name in {...consent, ...Class.extensionFlags})),
   )
 
 /** The arguments of a command line. Where a command takes --match and --where, they stand in place of the first one, a name. */
@@ -197,8 +197,8 @@ export const argumentsOf = (Class: Definitions, options: Given): ArgInput =>
   selectsObjects(Class, options) ? Object.fromEntries(Object.entries(Class.args).slice(1)) : Class.args
 
 /** Whether a command line names its objects by --match or --where. */
-export const selectsObjects = ({ownFlags = {}}: Definitions, options: Given): boolean =>
-  Object.keys(selecting).some((name) => name in ownFlags && options.has(name))
+export const selectsObjects = ({extensionFlags = {}}: Definitions, options: Given): boolean =>
+  Object.keys(selecting).some((name) => name in extensionFlags && options.has(name))
 
 /** The options that were given. */
 interface Given {

@@ -8,7 +8,7 @@ import type {Switches} from './tokenize.js'
 /** A command that is ready to run. */
 export interface Runnable {
   /** Checks the command line without running it. @throws UsageError */
-  checkWords(): Promise<void>
+  checkCommandLine(): Promise<void>
   /** Runs the command. */
   start(): Promise<void>
 }
@@ -21,24 +21,24 @@ export interface CommandClass {
   /** Options that all commands of its kind take, such as all lists. */
   sharedFlags?: Switches
   /** Options that it has only under rmqctl's own name. */
-  ownFlags?: Switches
+  extensionFlags?: Switches
   defaultFormatter: FormatterName
   /** The columns that a list can print, by name. */
   columns?: object
   /** Why the management API cannot serve it, if it cannot. */
-  reason?: string
+  viaReason?: string
   /** The command that shows what this one has changed; missing if it changes nothing. */
   verifyWith?: string
   /** Whether it is known to change nothing. */
   isReadOnly?: boolean
   /** Why it works with one cluster at a time, as a clause; missing if several are possible. */
-  forOne?: string | undefined
+  singleClusterReason?: string | undefined
   /** Whether its first argument is a file that it writes. */
   writesFile?: boolean
   /** Whether all words after its name belong to another command. */
-  takesAll?: boolean
+  wrapsCommand?: boolean
   /** Whether it ignores its arguments. */
-  ignoresMore?: boolean
+  ignoresExtraArgs?: boolean
   new (argv: string[], config: Config): Runnable
 }
 

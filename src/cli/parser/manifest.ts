@@ -11,14 +11,14 @@ export interface Entry {
   section: string
   examples: string[]
   guides: string[]
-  gap?: string
+  limitation?: string
   access?: string
   /** Why the management API cannot do it; missing if it can. */
-  reason?: string
+  viaReason?: string
   /** The meanings of exit codes that are particular to it, by their names in `exitCodes`. */
   exits?: Partial<Record<Exit, string>>
   /** Whether only rmqctl has the command, and none of RabbitMQ's tools. */
-  isOwn?: true
+  isExtension?: true
   args: Record<
     string,
     {name: string; description?: string; required?: boolean; multiple?: boolean; secret?: 'all' | 'value'}
@@ -33,7 +33,7 @@ export interface Entry {
       hidden?: boolean
       type: string
       /** Whether the command has it only under rmqctl's own name. */
-      isOwn?: true
+      isExtension?: true
     }
   >
   /** The columns that it prints, or that its conditions are about. */
@@ -60,7 +60,7 @@ export interface Manifest {
 /** Where the program finds its commands: in the build, or in the sources for tests and `bin/dev.js`. */
 export interface Registry {
   /** Reads the aliases of each command by its id, and the ids that only rmqctl has. The caller may change the result. */
-  readNames(): {names: Manifest['names']; own: string[]}
+  readNames(): {names: Manifest['names']; extensions: string[]}
   /** Reads the whole manifest, which is much larger than the names. */
   readManifest(): Pick<Manifest, 'version' | 'commands'>
   /** Loads the file of a command. */
@@ -72,8 +72,8 @@ export interface Registry {
  * needed: the rest is read when it is first used.
  */
 export function readManifest(registry: Registry, tool: Tool): Manifest {
-  const {names, own} = registry.readNames()
-  if (tool.isOriginal) for (const id of own) delete names[id]
+  const {names, extensions} = registry.readNames()
+  if (tool.isCompatibilityMode) for (const id of extensions) delete names[id]
   let whole: Pick<Manifest, 'version' | 'commands'> | undefined
   const all = () => (whole ??= registry.readManifest())
   return {

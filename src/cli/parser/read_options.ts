@@ -20,14 +20,18 @@ export async function readOptions(
   Class: CommandClass,
   env: NodeJS.ProcessEnv,
 ): Promise<Invocation> {
-  if (Class.takesAll && invocation.args.length > 0) return {...invocation, options: new Map()}
-  const words = invocation.tool.isOriginal ? invocation.words : withOwnOptions(invocation.words, optionsOf(Class))
+  if (Class.wrapsCommand && invocation.args.length > 0) return {...invocation, options: new Map()}
+  const words = invocation.tool.isCompatibilityMode
+    ? invocation.words
+    : withOwnOptions(invocation.words, optionsOf(Class))
   const {options: general} = words === invocation.words ? invocation : await scan(words, globals)
   const formatter = lastValue(general, 'formatter')?.toLowerCase()
   const isTable = (formatter ?? Class.defaultFormatter) === 'table'
-  const definitions = invocation.tool.isOriginal ? originalOptionsOf(Class, isTable) : optionsOf(Class, isTable)
+  const definitions = invocation.tool.isCompatibilityMode
+    ? originalOptionsOf(Class, isTable)
+    : optionsOf(Class, isTable)
   const {args, options: all, invalid} = await scan(words, definitions)
-  if (!invocation.tool.isOriginal) expectValue(invalid, definitions)
+  if (!invocation.tool.isCompatibilityMode) expectValue(invalid, definitions)
   if (invalid.length > 0) throw invalidOptions(invocation, invalid)
   // `--no-quiet` means the same as no `--quiet`.
   const options = new Map([...all].filter(([name, value]) => value !== false || mayBeNegated(definitions[name])))
@@ -35,12 +39,12 @@ export async function readOptions(
   if (options.get('help') !== true) {
     if (formatter !== undefined && !formatterNames.includes(formatter as FormatterName))
       throw new UsageError(`unknown formatter '${formatter}', use one of ${formatterNames.join(', ')}`)
-    if (!invocation.tool.isOriginal) expectNode(options, definitions)
+    if (!invocation.tool.isCompatibilityMode) expectNode(options, definitions)
     expectOneMatch(words, options)
     checkCount(Class, given, options)
     if (isDryRunByVariable(Class, env)) options.set('dry-run', true)
   }
-  return {...invocation, args: Class.ignoresMore ? [] : given, options}
+  return {...invocation, args: Class.ignoresExtraArgs ? [] : given, options}
 }
 
 const mayBeNegated = (definition?: Switches[string]) => definition?.type === 'boolean' && definition.allowNo
@@ -69,6 +73,6 @@ function checkCount(Class: CommandClass, given: readonly string[], options: Opti
       `--match and --where stand in place of the name: leave out '${withoutSecrets(given[0] ?? '')}'`,
     )
   if (given.length < args.filter(({required}) => required).length) throw UsageError.notEnough()
-  if (given.length > args.length && !Class.ignoresMore && !args.some(({multiple}) => multiple))
+  if (given.length > args.length && !Class.ignoresExtraArgs && !args.some(({multiple}) => multiple))
     throw UsageError.tooMany()
 }

@@ -23,7 +23,7 @@ export async function reportError(
 ): Promise<number> {
   const {tool, typed} = invocation
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
-    if (!tool.isOriginal) {
+    if (!tool.isCompatibilityMode) {
       io.error(await (await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
       return error.exitCode
     }
@@ -36,7 +36,7 @@ export async function reportError(
   if (error instanceof ToolError) {
     // The broker repeats values that it refuses, such as a URI with its password.
     if (error.report !== '') io.error(withoutSecrets(error.report))
-    if (!tool.isOriginal && isAlone) {
+    if (!tool.isCompatibilityMode && isAlone) {
       const options = 'options' in invocation ? invocation.options : undefined
       const advice = (await import('./usage_errors.js')).connectionAdvice(error, env, options)
       if (advice) io.error(advice)

@@ -19,7 +19,7 @@ const ownTopics: Readonly<Record<string, string>> = {
 /** The tool that the user called. */
 export interface Tool {
   /** Whether it is one of RabbitMQ's six tools, which lack the commands that only rmqctl has. */
-  readonly isOriginal: boolean
+  readonly isCompatibilityMode: boolean
   /** `rmqctl`, or the name of one of the six tools. */
   readonly name: string
   /** The topic of its own commands; '' for `rmqctl` and `rabbitmqctl`. */
@@ -32,11 +32,11 @@ export interface Tool {
 export function toolNamed(path: string): Tool {
   const name = basename(path).replace(/\.\w+$/, '')
   // It has a command line of its own, in src/cli/rabbitmqadmin/.
-  if (name === 'rabbitmqadmin') return {isOriginal: true, name, topic: '', subtopics: []}
+  if (name === 'rabbitmqadmin') return {isCompatibilityMode: true, name, topic: '', subtopics: []}
   return isOriginal(name)
-    ? {isOriginal: true, name, topic: topics[name], subtopics: []}
+    ? {isCompatibilityMode: true, name, topic: topics[name], subtopics: []}
     : {
-        isOriginal: false,
+        isCompatibilityMode: false,
         name: 'rmqctl',
         topic: '',
         subtopics: [...Object.values(topics).slice(1), ...Object.keys(ownTopics)],

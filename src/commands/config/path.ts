@@ -12,6 +12,6 @@ export default class Path extends ConfigCommand<typeof Path> {
 
   protected override async work() {
     const path = locateConfig(findGivenConfig(this.flags, this.context.env), this.context.env)
-    await this.printValue(this.wantsObject ? termMap({path}) : path)
+    await this.printValue(this.isObjectFormat ? termMap({path}) : path)
   }
 }

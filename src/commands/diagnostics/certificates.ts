@@ -5,5 +5,5 @@ export default class Certificates extends UnsupportedCommand<typeof Certificates
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['configure', 'ssl']
-  static override reason = 'the management API shows where the certificate files are, but not what is in them'
+  static override viaReason = 'the management API shows where the certificate files are, but not what is in them'
 }

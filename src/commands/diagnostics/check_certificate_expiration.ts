@@ -41,7 +41,7 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
   }
 
   protected override async probe() {
-    await this.expectAnswering('the certificates that expire')
+    await this.assertServingNode('the certificates that expire')
     const {unit, within} = this.flags
     const {passed, expired} = await health.checkCertificates(this.client, within, unit)
     const period = within === 1 ? unit.slice(0, -1) : unit

@@ -16,7 +16,7 @@ export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<type
   }
 
   protected override async probe() {
-    await this.expectAnswering('the state of the metadata store')
+    await this.assertServingNode('the state of the metadata store')
     const {passed} = await health.checkMetadataStore(this.client)
     return metadataStoreVerdict(`${this.flags.node}`, passed)
   }

@@ -18,7 +18,7 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends CheckComm
   }
 
   protected override async probe() {
-    await this.expectAnswering('the state of the metadata store')
+    await this.assertServingNode('the state of the metadata store')
     const {passed} = await health.checkMetadataStoreWithData(this.client)
     return metadataStoreVerdict(`${this.flags.node}`, passed)
   }

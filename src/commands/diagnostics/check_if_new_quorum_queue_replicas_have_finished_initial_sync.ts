@@ -10,6 +10,6 @@ export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extend
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'quorum-queues']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = timeout
 }

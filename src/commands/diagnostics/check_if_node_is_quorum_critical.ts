@@ -10,7 +10,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['quorum-queues', 'upgrade']
-  static override gap = 'the check fails for a node in maintenance mode, because such a node does not answer'
+  static override limitation = 'the check fails for a node in maintenance mode, because such a node does not answer'
   static override access = 'the management tag'
   static override flags = timeout
 
@@ -27,7 +27,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   }
 
   protected override async probe() {
-    await this.expectAnswering('the queues with a minimum quorum')
+    await this.assertServingNode('the queues with a minimum quorum')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkQuorum(this.client)
     if (passed && reason) return singleNodeVerdict(node)

@@ -37,7 +37,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
 
   private async alarms() {
     const {node} = this.flags
-    if (await this.isAnswering()) return health.listLocalAlarms(this.client, node)
+    if (await this.isServingNode()) return health.listLocalAlarms(this.client, node)
     return (await health.listAlarms(this.client)).filter((alarm) => alarm.node === node)
   }
 }

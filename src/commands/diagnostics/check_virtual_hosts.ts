@@ -17,7 +17,7 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
 
   protected override async probe() {
     const node = `${this.flags.node}`
-    const down = await ((await this.isAnswering())
+    const down = await ((await this.isServingNode())
       ? health.listDownVhosts(this.client, node)
       : vhosts.listDownOn(this.client, node))
     // With the erlang formatter, the original prints nothing when all virtual hosts are running.

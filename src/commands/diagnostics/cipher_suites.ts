@@ -10,7 +10,7 @@ export default class CipherSuites extends UnsupportedCommand<typeof CipherSuites
   static override examples = ['<%= config.bin %> <%= command.id %> --format openssl']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['ssl']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = {
     format: Flags.string({helpValue: '<name>', summary: 'Format of the suites: openssl, erlang or map'}),
     all: Flags.boolean({summary: 'Include suites that are disabled by default'}),

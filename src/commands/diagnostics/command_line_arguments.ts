@@ -6,5 +6,5 @@ export default class CommandLineArguments extends UnsupportedCommand<typeof Comm
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['runtime']
-  static override reason = runtime
+  static override viaReason = runtime
 }

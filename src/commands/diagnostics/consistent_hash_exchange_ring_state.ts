@@ -11,7 +11,7 @@ export default class ConsistentHashExchangeRingState extends UnsupportedCommand<
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders spread']
   static override section = 'Consistent Hash Exchange plugin'
   static override guides = ['exchanges']
-  static override reason = 'the management API shows the bindings of the exchange, but not its ring'
+  static override viaReason = 'the management API shows the bindings of the exchange, but not its ring'
   static override args = {exchange: Args.string({required: true, description: 'Name of the exchange'})}
   static override flags = vhost
 }

@@ -10,7 +10,7 @@ export default class ConsumeEventStream extends UnsupportedCommand<typeof Consum
   static override examples = ["<%= config.bin %> <%= command.id %> --duration 60 --pattern 'queue.*'"]
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['logging']
-  static override reason = follow
+  static override viaReason = follow
   static override flags = {
     pattern: Flags.string({helpValue: '<pattern>', summary: 'Regular expression for the event types to show'}),
     ...duration,

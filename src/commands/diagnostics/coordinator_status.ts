@@ -7,5 +7,5 @@ export default class CoordinatorStatus extends UnsupportedCommand<typeof Coordin
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['streams', 'monitoring']
-  static override reason = runtime
+  static override viaReason = runtime
 }

@@ -8,5 +8,5 @@ export default class DisableAuthAttemptSourceTracking extends UnsupportedCommand
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['monitoring']
-  static override reason = setting
+  static override viaReason = setting
 }

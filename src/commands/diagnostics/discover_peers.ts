@@ -7,6 +7,6 @@ export default class DiscoverPeers extends UnsupportedCommand<typeof DiscoverPee
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['cluster-formation']
-  static override reason = code
+  static override viaReason = code
   static override flags = timeout
 }

@@ -6,6 +6,6 @@ export default class ErlangCookieHash extends UnsupportedCommand<typeof ErlangCo
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['clustering', 'cli']
-  static override reason = 'the management API does not reveal the Erlang cookie'
+  static override viaReason = 'the management API does not reveal the Erlang cookie'
   static override flags = timeout
 }

@@ -19,7 +19,7 @@ export default class ErlangCookieSources extends LocalCommand<typeof ErlangCooki
 
   protected override async work() {
     const sources = findCookieSources(this.flags['erlang-cookie'], this.context.env)
-    if (this.wantsObject) return this.printValue(termMap(cookieTerms(sources)))
+    if (this.isObjectFormat) return this.printValue(termMap(cookieTerms(sources)))
     const lines = cookieLines(sources, bold(this.io.stdout))
     if (this.formatterName === 'string') for (const line of lines) await this.printValue(line)
     else await this.printValue(lines)

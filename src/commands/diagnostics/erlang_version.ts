@@ -34,7 +34,7 @@ export default class ErlangVersion extends ShowCommand<typeof ErlangVersion> {
         'this tool does not run on Erlang, so it has no Erlang version of its own',
         'leave out --offline',
       )
-    await this.expectAnswering('the version of Erlang/OTP')
+    await this.assertServingNode('the version of Erlang/OTP')
     const {erlang_version, erlang_full_version} = await overview.getRuntime(this.client)
     return {message: this.flags.details ? erlang_full_version : `Erlang/OTP ${erlang_version}`}
   }

@@ -8,12 +8,12 @@ export default class IsBooting extends ShowCommand<typeof IsBooting> {
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
-  static override gap =
+  static override limitation =
     'a booting node is recognised only once it runs plugins, and a node that is down looks the same as one that was stopped'
   static override access = 'the monitoring tag'
   static override flags = timeout
 
-  protected override expectNode(node: string) {
+  protected override assertNode(node: string) {
     return nodes.assertMember(this.client, node)
   }
 

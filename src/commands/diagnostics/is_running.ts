@@ -9,11 +9,11 @@ export default class IsRunning extends ShowCommand<typeof IsRunning> {
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
-  static override gap = 'a node that is down looks the same as a node on which only RabbitMQ was stopped'
+  static override limitation = 'a node that is down looks the same as a node on which only RabbitMQ was stopped'
   static override access = 'the monitoring tag'
   static override flags = timeout
 
-  protected override expectNode(node: string) {
+  protected override assertNode(node: string) {
     return nodes.assertMember(this.client, node)
   }
 

@@ -9,6 +9,6 @@ export default class ListNetworkInterfaces extends UnsupportedCommand<typeof Lis
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['networking']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = {...offline, ...timeout}
 }

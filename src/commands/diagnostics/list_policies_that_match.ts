@@ -17,7 +17,7 @@ export default class ListPoliciesThatMatch extends BrokerCommand<typeof ListPoli
   static override isReadOnly = true
   static override section = 'Policies'
   static override guides = ['parameters']
-  static override gap =
+  static override limitation =
     'policies with the same priority are sorted by name, after the one that applies; patterns with references back, recursion or possessive quantifiers are rejected'
   static override access = 'the management tag and access to the virtual host'
   static override args = {name: Args.string({required: true, description: 'Name of the queue or exchange'})}
@@ -38,13 +38,13 @@ export default class ListPoliciesThatMatch extends BrokerCommand<typeof ListPoli
   protected override async work() {
     try {
       const rows = (await this.policies()).map((policy) => toRow(mirrorColumns, Object.keys(mirrorColumns), policy))
-      if (this.wantsObject)
+      if (this.isObjectFormat)
         await this.printValue(termMap({policies: rows.map((row) => new TermMap(row)), result: 'ok'}))
       else if (rows.length > 0) await this.printRows(rows)
       else await this.printValue([])
     } catch (error) {
       if (!(error instanceof QueueNotFound)) throw error
-      if (!this.wantsObject) throw objectNotFoundError()
+      if (!this.isObjectFormat) throw objectNotFoundError()
       const message = 'object (queue, exchange) not found'
       await this.printValue(termMap({message, policies: [], result: 'error'}))
     }

@@ -20,7 +20,7 @@ export default class Listeners extends NodeCommand<typeof Listeners> {
   protected override async work() {
     const {node = ''} = this.flags
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
-    if (this.wantsObject) {
+    if (this.isObjectFormat) {
       await this.printValue(termMap({result: 'ok', node, listeners: listeners.map(listenerMap)}))
     } else if (this.formatterName === 'csv' || this.formatterName === 'erlang') {
       await this.printRows(listeners.map(listenerRow))

@@ -10,7 +10,7 @@ export default class LogTail extends UnsupportedCommand<typeof LogTail> {
   static override examples = ['<%= config.bin %> <%= command.id %> --number 100']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['logging']
-  static override reason = disk
+  static override viaReason = disk
   static override flags = {
     number: Flags.integer({char: 'N', helpValue: '<count>', summary: 'Number of lines to print'}),
     ...timeout,

@@ -9,6 +9,6 @@ export default class LogTailStream extends UnsupportedCommand<typeof LogTailStre
   static override examples = ['<%= config.bin %> <%= command.id %> --duration 60']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['logging']
-  static override reason = follow
+  static override viaReason = follow
   static override flags = {...duration, ...timeout}
 }

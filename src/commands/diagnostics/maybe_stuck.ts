@@ -7,6 +7,6 @@ export default class MaybeStuck extends UnsupportedCommand<typeof MaybeStuck> {
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['runtime']
-  static override reason = code
+  static override viaReason = code
   static override flags = timeout
 }

@@ -34,7 +34,7 @@ export default class MemoryBreakdown extends NodeCommand<typeof MemoryBreakdown>
 
   protected override async work() {
     const report = new MemoryReport(await nodes.getMemory(this.client, `${this.flags.node}`))
-    if (this.wantsObject) await this.printValue(report.object)
+    if (this.isObjectFormat) await this.printValue(report.object)
     else if (this.formatterName === 'csv') await this.printRows([report.row])
     else if (this.flags.formatter) await this.printValue(report.term)
     else this.io.print(`${report.lines(this.flags.unit)}\n`)

@@ -8,6 +8,6 @@ export default class MessageSizeStats extends UnsupportedCommand<typeof MessageS
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = timeout
 }

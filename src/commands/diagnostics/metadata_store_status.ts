@@ -6,5 +6,5 @@ export default class MetadataStoreStatus extends UnsupportedCommand<typeof Metad
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['metadata-store']
-  static override reason = runtime
+  static override viaReason = runtime
 }

@@ -8,7 +8,7 @@ export default class Observer extends UnsupportedCommand<typeof Observer> {
   static override examples = ['<%= config.bin %> <%= command.id %> --interval 10']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['runtime']
-  static override reason = code
+  static override viaReason = code
   static override flags = {
     interval: Flags.integer({char: 'i', helpValue: '<seconds>', summary: 'Seconds between two updates'}),
   }

@@ -7,6 +7,6 @@ export default class OsEnv extends UnsupportedCommand<typeof OsEnv> {
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['configure']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = timeout
 }

@@ -11,7 +11,7 @@ export default class ReclaimQuorumMemory extends UnsupportedCommand<typeof Recla
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
   static override section = 'Operations'
   static override guides = ['quorum-queues', 'memory-use']
-  static override reason = code
+  static override viaReason = code
   static override args = {queue: Args.string({required: true, description: 'Name of the queue'})}
   static override flags = vhost
 }

@@ -6,5 +6,5 @@ export default class RemoteShell extends UnsupportedCommand<typeof RemoteShell> 
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['cli']
-  static override reason = code
+  static override viaReason = code
 }

@@ -17,6 +17,6 @@ export default class ResetNodeAuthAttemptMetrics extends NodeCommand<typeof Rese
   protected override async work() {
     const {node = ''} = this.flags
     await attempts.reset(this.client, node)
-    if (this.wantsObject) await this.printValue(termMap({node, result: 'ok'}))
+    if (this.isObjectFormat) await this.printValue(termMap({node, result: 'ok'}))
   }
 }

@@ -14,7 +14,7 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
   static override isReadOnly = true
   static override section = 'Configuration and Environment'
   static override guides = ['networking']
-  static override gap = 'this machine resolves the name, not the node'
+  static override limitation = 'this machine resolves the name, not the node'
   static override access = 'no broker'
   static override args = {hostname: Args.string({required: true, description: 'Host name to resolve'})}
   static override flags = {
@@ -38,12 +38,12 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
   /** With --via the node resolves the name, otherwise this machine does. */
   protected override async route() {
     if (!this.flags.offline)
-      this.call = await this.planCall('the management API cannot resolve a host name on a node').catch(() => undefined)
+      this.call = await this.planVia('the management API cannot resolve a host name on a node').catch(() => undefined)
     return this.call ? 'via' : 'local'
   }
 
-  protected override callNode() {
-    return super.callNode(this.call)
+  protected override runVia() {
+    return super.runVia(this.call)
   }
 
   protected override banner() {
@@ -62,10 +62,10 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
     if (addresses.length === 0) {
       const message = 'Hostname does not resolve (resolution failed with an nxdomain)'
       const object = termMap({result: 'error', node, message})
-      const text = this.wantsObject ? (await this.valueText(object)).trimEnd() : `Error:\n${message}`
+      const text = this.isObjectFormat ? (await this.formatValue(object)).trimEnd() : `Error:\n${message}`
       throw new ToolError(text, 'dataError', {layout: 'bare'})
     }
     const object = termMap({result: 'ok', node, hostname, address_family: family, addresses})
-    await this.printValue(this.wantsObject ? object : addresses.join('\n'))
+    await this.printValue(this.isObjectFormat ? object : addresses.join('\n'))
   }
 }

@@ -8,6 +8,6 @@ export default class ResolverInfo extends UnsupportedCommand<typeof ResolverInfo
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['networking']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = offline
 }

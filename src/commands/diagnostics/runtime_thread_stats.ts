@@ -9,7 +9,7 @@ export default class RuntimeThreadStats extends UnsupportedCommand<typeof Runtim
   static override examples = ['<%= config.bin %> <%= command.id %> --sample-interval 10']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['runtime']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = {
     'sample-interval': Flags.integer({char: 'i', helpValue: '<seconds>', summary: 'How long to measure'}),
   }

@@ -15,7 +15,7 @@ export default class ServerVersion extends ShowCommand<typeof ServerVersion> {
   }
 
   protected override async answer() {
-    await this.expectAnswering('the version of RabbitMQ')
+    await this.assertServingNode('the version of RabbitMQ')
     return {message: (await overview.get(this.client)).rabbitmq_version}
   }
 }

@@ -12,7 +12,7 @@ export default class StreamStatus extends UnsupportedCommand<typeof StreamStatus
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['streams']
-  static override reason = runtime
+  static override viaReason = runtime
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
   static override flags = {
     tracking: Flags.boolean({summary: 'Show the consumer offsets and publishing ids that the stream tracks'}),

@@ -7,6 +7,6 @@ export default class TlsVersions extends UnsupportedCommand<typeof TlsVersions> 
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['ssl']
-  static override reason = runtime
+  static override viaReason = runtime
   static override flags = timeout
 }

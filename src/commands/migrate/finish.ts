@@ -25,8 +25,8 @@ export default class Finish extends MigrationCommand<typeof Finish> {
 
   protected override async work() {
     await assertMarkerMatches(this.old, this.client)
-    const {old, client, askedVhost} = this
-    const links = (await listLinks(client)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
+    const {old, client, explicitVhost} = this
+    const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
     const both = {old: old.client, new: client}
     const staying = links.find(({home}) => home === 'old')
     if (staying)
@@ -34,7 +34,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
         `the home of '${staying.name}' in vhost '${staying.vhost}' is still ${old.name}: run migrate switch`,
       )
     await this.expectNobody()
-    const left = await findNonEmptyQueue(old.client, askedVhost)
+    const left = await findNonEmptyQueue(old.client, explicitVhost)
     if (left) {
       const messages = countOf(left)
       throw refusal(
@@ -45,9 +45,9 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     }
     // Counting takes seconds, in which somebody may have connected.
     await this.expectNobody()
-    await removeLinks(both, askedVhost)
+    await removeLinks(both, explicitVhost)
     if ((await listLinks(client)).length === 0) await clearMigrationMarker(old, client)
-    const late = await findNonEmptyQueue(old.client, askedVhost)
+    const late = await findNonEmptyQueue(old.client, explicitVhost)
     if (late)
       throw new ToolError(
         `somebody has published to '${late.name}' in vhost '${late.vhost}' on ${old.name} in the meantime: run migrate start, switch and finish once more.`,
@@ -55,14 +55,14 @@ export default class Finish extends MigrationCommand<typeof Finish> {
       )
     await this.makePlan()
     if (this.comparison.plan.changes.length > 0) await this.printPlan()
-    const place = askedVhost === undefined ? '' : ` in vhost '${askedVhost}'`
+    const place = explicitVhost === undefined ? '' : ` in vhost '${explicitVhost}'`
     this.printEnd(
       `Nothing connects the clusters${place} any more. ${old.name} has no messages and no clients${place && ' there'}.`,
     )
   }
 
   private async expectNobody() {
-    const [client] = await listConnectedApplications(this.old.client, this.askedVhost)
+    const [client] = await listConnectedApplications(this.old.client, this.explicitVhost)
     if (client) throw refusal(`${formatApplication(client)} is still connected to ${this.old.name}`)
   }
 }

@@ -17,7 +17,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
 
   protected override async work() {
     await this.preview()
-    for (const {application, queues} of await listQueueUsage(this.old.client, this.askedVhost)) {
+    for (const {application, queues} of await listQueueUsage(this.old.client, this.explicitVhost)) {
       const places = groupsOf(queues, ({vhost}) => vhost).map((own) =>
         formatSubjects(own.map((queue) => ({kind: 'queue', ...queue}))),
       )

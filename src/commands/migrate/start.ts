@@ -93,9 +93,9 @@ export default class Start extends MigrationCommand<typeof Start> {
   }
 
   private async listQueues(): Promise<QueuePair[]> {
-    const {old, client, askedVhost} = this
+    const {old, client, explicitVhost} = this
     const known =
-      askedVhost === undefined ? (await vhosts.list(old.client, ['name'])).map(({name}) => name) : [askedVhost]
+      explicitVhost === undefined ? (await vhosts.list(old.client, ['name'])).map(({name}) => name) : [explicitVhost]
     const there = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
     const shared = known.filter((name) => there.has(name))
     return (await Promise.all(shared.map((name) => listQueuePairs({old: old.client, new: client}, name)))).flat()

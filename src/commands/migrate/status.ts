@@ -21,8 +21,8 @@ export default class Status extends MigrationCommand<typeof Status> {
 
   protected override async work() {
     await assertMarkerMatches(this.old, this.client)
-    const {old, client, askedVhost} = this
-    const links = (await listLinks(client)).filter(({vhost}) => askedVhost === undefined || vhost === askedVhost)
+    const {old, client, explicitVhost} = this
+    const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
     const all = await fetchLinkProgress({old: old.client, new: client}, links)
     const isForPeople = this.formatterName === 'aligned'
     // A queue needs a look while it is missing, or has messages where its consumers are not.
@@ -36,7 +36,7 @@ export default class Status extends MigrationCommand<typeof Status> {
     const lacking = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (lacking.length > 0)
       this.io.warn(`The new cluster lacks ${counted(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
-    const people = await listConnectedApplications(old.client, askedVhost)
+    const people = await listConnectedApplications(old.client, explicitVhost)
     for (const client of people.slice(0, shown)) this.io.warn(`Still on ${old.name}: ${formatApplication(client)}`)
     if (people.length > shown) this.io.warn(`… and ${people.length - shown} more applications`)
   }

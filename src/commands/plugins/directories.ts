@@ -9,7 +9,7 @@ export default class Directories extends UnsupportedCommand<typeof Directories> 
   static override examples = ['<%= config.bin %> <%= command.id %> --offline']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
-  static override reason = pluginsFile
+  static override viaReason = pluginsFile
   static override flags = pluginModes
 
   protected override validate() {

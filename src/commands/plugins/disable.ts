@@ -10,7 +10,7 @@ export default class Disable extends UnsupportedCommand<typeof Disable> {
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_shovel']
   static override section = 'Plugin Management'
   static override guides = ['plugins']
-  static override reason = pluginsFile
+  static override viaReason = pluginsFile
   static override args = {plugin: Args.string({multiple: true, description: 'Plugins to disable'})}
   static override flags = {all: Flags.boolean({summary: 'Disable all plugins'}), ...pluginModes}
 

@@ -10,7 +10,7 @@ export default class Enable extends UnsupportedCommand<typeof Enable> {
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_shovel rabbitmq_shovel_management']
   static override section = 'Plugin Management'
   static override guides = ['plugins']
-  static override reason = pluginsFile
+  static override viaReason = pluginsFile
   static override args = {plugin: Args.string({multiple: true, description: 'Plugins to enable'})}
   static override flags = {all: Flags.boolean({summary: 'Enable all plugins'}), ...pluginModes}
 

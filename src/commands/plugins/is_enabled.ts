@@ -13,7 +13,7 @@ export default class IsEnabled extends NodeCommand<typeof IsEnabled> {
   static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
-  static override gap = 'the API cannot read the enabled plugins file of a stopped node (--offline)'
+  static override limitation = 'the API cannot read the enabled plugins file of a stopped node (--offline)'
   static override access = 'the monitoring tag'
   static override args = {plugin: Args.string({required: true, multiple: true, description: 'Plugins to check'})}
   static override flags = {
@@ -34,20 +34,20 @@ export default class IsEnabled extends NodeCommand<typeof IsEnabled> {
   }
 
   protected override async work() {
-    await this.preferNodeTool(delay)
+    await this.preferVia(delay)
     const {node} = this.flags
     const active = await plugins.listRunning(this.client, `${node}`)
     const missing = this.args.plugin.filter((name) => !active.includes(name))
     if (missing.length === 0)
       return this.say(capitalize(`${describePlugins(this.args.plugin)} enabled on node ${node}`))
     const message = `${capitalize(`${describePlugins(missing)} not enabled on node ${node}. `)}Enabled plugins and dependencies: ${active.join(', ')}`
-    if (!this.wantsObject) throw new ToolError(message, 'unavailable', {layout: 'block'})
-    const text = await this.valueText(termMap({message, result: 'error'}))
+    if (!this.isObjectFormat) throw new ToolError(message, 'unavailable', {layout: 'block'})
+    const text = await this.formatValue(termMap({message, result: 'error'}))
     throw new ToolError(text.trimEnd(), 'unavailable', {layout: 'bare'})
   }
 
   private say(message: string) {
-    return this.printValue(this.wantsObject ? termMap({message, result: 'ok'}) : message)
+    return this.printValue(this.isObjectFormat ? termMap({message, result: 'ok'}) : message)
   }
 }
 

@@ -13,7 +13,7 @@ export default class List extends NodeCommand<typeof List> {
   static override isReadOnly = true
   static override section = 'Plugin Management'
   static override guides = ['plugins']
-  static override gap = 'disabled plugins and the dependencies of plugins are not listed'
+  static override limitation = 'disabled plugins and the dependencies of plugins are not listed'
   static override access = 'the monitoring tag'
   static override args = {
     pattern: Args.string({default: '.*', description: 'Regular expression for the names of the plugins'}),
@@ -42,10 +42,11 @@ export default class List extends NodeCommand<typeof List> {
 
   protected override async work() {
     const {enabled, 'implicitly-enabled': implicitly, formatter, node, verbose, minimal} = this.flags
-    await this.preferNodeTool(delay)
+    await this.preferVia(delay)
     const isMatch = compileBytePattern(this.args.pattern)
-    if (!enabled && !implicitly) await this.warnOfGap('does not list disabled plugins', '; only enabled ones are shown')
-    if (verbose) await this.warnOfGap('does not list the dependencies of plugins', '; they are left empty')
+    if (!enabled && !implicitly)
+      await this.warnOfLimitation('does not list disabled plugins', '; only enabled ones are shown')
+    if (verbose) await this.warnOfLimitation('does not list the dependencies of plugins', '; they are left empty')
     const detail = verbose ? 'verbose' : minimal ? 'minimal' : 'normal'
     const active = await plugins.listActive(this.client, `${node}`)
     const shown = active.filter(

@@ -9,7 +9,7 @@ export default class SetPlugins extends UnsupportedCommand<typeof SetPlugins> {
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_management rabbitmq_stream']
   static override section = 'Plugin Management'
   static override guides = ['plugins']
-  static override reason = pluginsFile
+  static override viaReason = pluginsFile
   static override args = {plugin: Args.string({multiple: true, description: 'Plugins to enable'})}
   static override flags = pluginModes
 

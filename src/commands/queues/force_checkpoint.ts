@@ -8,6 +8,6 @@ export default class ForceCheckpoint extends UnsupportedCommand<typeof ForceChec
   static override examples = ["<%= config.bin %> <%= command.id %> --queue-pattern '^orders'"]
   static override section = 'Replication'
   static override guides = ['quorum-queues']
-  static override reason = code
+  static override viaReason = code
   static override flags = {...patterns, ...errorsOnly}
 }

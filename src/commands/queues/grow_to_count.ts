@@ -11,7 +11,7 @@ export default class GrowToCount extends UnsupportedCommand<typeof GrowToCount> 
   static override examples = ['<%= config.bin %> <%= command.id %> 3 all']
   static override section = 'Cluster'
   static override guides = ['quorum-queues']
-  static override reason = replicas
+  static override viaReason = replicas
   static override args = {
     node_count: Args.string({required: true, description: 'Number of replicas that each queue should have'}),
     strategy: Args.string({

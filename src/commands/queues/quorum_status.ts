@@ -13,7 +13,7 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
   static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['quorum-queues']
-  static override gap =
+  static override limitation =
     'up to 3.13.6 the API shows only which replicas are online and which one leads; the other columns are empty'
   static override access = 'the management tag and access to the virtual host'
   static override args = {queue: Args.string({required: true, description: 'Name of the quorum queue'})}
@@ -36,7 +36,7 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
     const {replicas, isPartial} = await status.get(this.client, this.flags.vhost, this.args.queue)
     if (isPartial) {
       const {rabbitmq_version: release} = await overview.get(this.client)
-      await this.warnOfGap(
+      await this.warnOfLimitation(
         `of RabbitMQ ${release} shows only which replicas are online and which one leads`,
         '; the other columns are empty',
       )

@@ -12,7 +12,7 @@ export default class Rebalance extends SummaryCommand<typeof Rebalance> {
   static override examples = ['<%= config.bin %> <%= command.id %> all']
   static override section = 'Cluster'
   static override guides = ['quorum-queues']
-  static override gap =
+  static override limitation =
     'the API can only rebalance all replicated queues, so patterns are rejected; it does not report when it has finished, so the counts are printed once no leader moves any more'
   static override access = 'the administrator tag'
   static override isForAllVhosts = true
@@ -50,7 +50,7 @@ export default class Rebalance extends SummaryCommand<typeof Rebalance> {
   }
 
   protected override async work() {
-    if (!this.wantsObject) return super.work()
+    if (!this.isObjectFormat) return super.work()
     const {rabbitmq_version: release} = await overview.get(this.client)
     await this.printValue(await this.withNode(leaderTerms(await this.rows(), release)))
   }

@@ -13,7 +13,7 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@three --errors-only']
   static override section = 'Cluster'
   static override guides = ['quorum-queues']
-  static override gap = 'replicas are removed queue by queue, and only from 3.11.19 on'
+  static override limitation = 'replicas are removed queue by queue, and only from 3.11.19 on'
   static override access = 'the administrator tag'
   static override isForAllVhosts = true
   static override verifyWith = 'queues quorum_status'

@@ -8,7 +8,7 @@ export default class TransferLeadership extends UnsupportedCommand<typeof Transf
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices rabbit@mq2']
   static override section = 'Replication'
   static override guides = ['quorum-queues']
-  static override reason = 'the management API can only rebalance the leaders of all queues at once'
+  static override viaReason = 'the management API can only rebalance the leaders of all queues at once'
   static override args = {
     queue: Args.string({required: true, description: 'Name of the queue'}),
     node: Args.string({required: true, description: 'Node that should become the leader'}),

@@ -21,7 +21,7 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices --partitions 5']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override gap = 'this takes several requests; if one fails, the earlier ones are undone'
+  static override limitation = 'this takes several requests; if one fails, the earlier ones are undone'
   static override access = 'the management tag and permission to configure, write and read what it declares'
   static override verifyWith = 'list_queues'
   static override args = {name: Args.string({required: true, description: 'Name of the super stream'})}

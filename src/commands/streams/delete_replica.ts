@@ -9,7 +9,7 @@ export default class DeleteReplica extends UnsupportedCommand<typeof DeleteRepli
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events rabbit@mq3']
   static override section = 'Replication'
   static override guides = ['streams']
-  static override reason = replicas
+  static override viaReason = replicas
   static override args = {
     queue: Args.string({required: true, description: 'Name of the stream'}),
     node: Args.string({required: true, description: 'Node to remove the replica from'}),

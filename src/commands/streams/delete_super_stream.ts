@@ -11,7 +11,7 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override gap = 'this takes several requests; if one fails, the error names what is left'
+  static override limitation = 'this takes several requests; if one fails, the error names what is left'
   static override access = 'the management tag and permission to configure what it deletes'
   static override verifyWith = 'list_queues'
   static override args = {name: Args.string({required: true, description: 'Name of the super stream'})}

@@ -11,7 +11,7 @@ export default class Grow extends UnsupportedCommand<typeof Grow> {
   static override examples = ["<%= config.bin %> <%= command.id %> rabbit@mq3 all --queue-pattern '^events'"]
   static override section = 'Cluster'
   static override guides = ['streams']
-  static override reason = replicas
+  static override viaReason = replicas
   static override args = {
     node: Args.string({required: true, description: 'Node to put replicas on'}),
     strategy: Args.string({

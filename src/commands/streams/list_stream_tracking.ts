@@ -17,7 +17,7 @@ export default class ListStreamTracking extends BrokerCommand<typeof ListStreamT
   static override isReadOnly = true
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override gap = 'not available before 3.13'
+  static override limitation = 'not available before 3.13'
   static override access = 'the management tag and permission to read the stream'
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
   static override flags = {

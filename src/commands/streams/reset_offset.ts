@@ -9,7 +9,7 @@ export default class ResetOffset extends UnsupportedCommand<typeof ResetOffset> 
   static override examples = ['<%= config.bin %> <%= command.id %> --stream orders --reference billing']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override reason = code
+  static override viaReason = code
   static override flags = {...streamReference, ...vhost}
 
   protected override validate() {

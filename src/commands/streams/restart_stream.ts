@@ -11,7 +11,7 @@ export default class RestartStream extends UnsupportedCommand<typeof RestartStre
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events']
   static override section = 'Replication'
   static override guides = ['streams']
-  static override reason = replicas
+  static override viaReason = replicas
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
   static override flags = {
     'preferred-leader-node': Flags.string({helpValue: '<node>', summary: 'Preferred node for the new leader'}),

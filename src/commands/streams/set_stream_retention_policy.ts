@@ -13,7 +13,7 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices 7D']
   static override section = 'Policies'
   static override guides = ['streams']
-  static override gap =
+  static override limitation =
     'the API can set the retention only through a policy: if it has to change, the command fails and prints the set_policy command to run'
   static override access = 'the management tag and access to the virtual host'
   static override verifyWith = 'list_policies'
@@ -39,7 +39,7 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     if (wanted === undefined) throw new ToolError('invalid_max_age', 'unavailable', {layout: 'block'})
     const {ageMs, policy} = await this.retention()
     if (ageMs === wanted) return
-    await this.preferNodeTool('can set the retention of a stream only through a policy')
+    await this.preferVia('can set the retention of a stream only through a policy')
     throw new ToolError(retentionAdvice({vhost: this.flags.vhost, name, age}, policy), 'unavailable')
   }
 

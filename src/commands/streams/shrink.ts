@@ -9,7 +9,7 @@ export default class Shrink extends UnsupportedCommand<typeof Shrink> {
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@mq3']
   static override section = 'Cluster'
   static override guides = ['streams']
-  static override reason = replicas
+  static override viaReason = replicas
   static override args = {node: Args.string({required: true, description: 'Node to remove replicas from'})}
   static override flags = errorsOnly
 }

@@ -8,7 +8,7 @@ export default class TransferLeadership extends UnsupportedCommand<typeof Transf
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events rabbit@mq2']
   static override section = 'Replication'
   static override guides = ['streams']
-  static override reason = 'the management API can only rebalance the leaders of all queues at once'
+  static override viaReason = 'the management API can only rebalance the leaders of all queues at once'
   static override args = {
     stream: Args.string({required: true, description: 'Name of the stream'}),
     node: Args.string({required: true, description: 'Node that should become the leader'}),

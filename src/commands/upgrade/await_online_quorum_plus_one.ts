@@ -8,7 +8,7 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 600']
   static override section = 'Upgrade'
   static override guides = ['quorum-queues', 'upgrade']
-  static override gap = 'works only for the node that answers'
+  static override limitation = 'works only for the node that answers'
   static override access = 'the monitoring tag'
   static override defaultTimeout = 120
 
@@ -32,7 +32,7 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
 
   protected override async work() {
     if ((await nodes.list(this.client, ['name'])).length === 1) return this.printDoesNotApply()
-    await this.expectAnswering('the outcome of this health check')
+    await this.assertServingNode('the outcome of this health check')
     await super.work()
   }
 

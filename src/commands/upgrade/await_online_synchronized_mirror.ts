@@ -9,7 +9,7 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 600']
   static override section = 'Upgrade'
   static override guides = ['ha', 'upgrade']
-  static override gap = 'works only for the node that answers'
+  static override limitation = 'works only for the node that answers'
   static override access = 'the monitoring tag'
   static override defaultTimeout = 120
 
@@ -24,7 +24,7 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
   protected override async work() {
     await mirrors.assertMirroringSupported(this.client)
     if ((await nodes.list(this.client, ['name'])).length === 1) return this.printDoesNotApply()
-    await this.expectAnswering('the outcome of this health check')
+    await this.assertServingNode('the outcome of this health check')
     await super.work()
   }
 

@@ -6,5 +6,5 @@ export default class Drain extends UnsupportedCommand<typeof Drain> {
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Upgrade'
   static override guides = ['upgrade']
-  static override reason = maintenance
+  static override viaReason = maintenance
 }

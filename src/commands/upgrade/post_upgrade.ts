@@ -9,7 +9,7 @@ export default class PostUpgrade extends SummaryCommand<typeof PostUpgrade> {
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Upgrade'
   static override guides = ['upgrade']
-  static override gap =
+  static override limitation =
     'the API does not report when it has finished, so the counts are printed once no leader moves any more'
   static override access = 'the administrator tag'
   static override verifyWith = 'list_queues name leader'
@@ -24,7 +24,7 @@ export default class PostUpgrade extends SummaryCommand<typeof PostUpgrade> {
   }
 
   protected override async work() {
-    if (!this.wantsObject) return super.work()
+    if (!this.isObjectFormat) return super.work()
     const {rabbitmq_version: release} = await overview.get(this.client)
     await this.printValue(await this.withNode(leaderTerms(await this.rows(), release)))
   }

@@ -36,7 +36,7 @@ describe('the manifest', () => {
 
   it('has an entry for each file, and a test for each command that the API serves', () => {
     expect(Object.keys(commands)).toEqual(idsIn('src/commands', '.ts'))
-    const served = Object.keys(commands).filter((id) => !commands[id]?.reason)
+    const served = Object.keys(commands).filter((id) => !commands[id]?.viaReason)
     expect(idsIn('test/commands', '.test.ts')).toEqual([...served, 'node_commands'].sort())
   })
 
@@ -44,8 +44,8 @@ describe('the manifest', () => {
     const toolOf = (id: string) => (id.includes(':') ? `rabbitmq-${id.split(':')[0]}` : 'rabbitmqctl')
     const isOriginal = (id: string) =>
       catalogue.some(({name, tools}) => name === nameOf(id) && tools.includes(toolOf(id)))
-    for (const {id, aliases, isOwn = false} of Object.values(commands))
-      expect({id, isOwn}).toEqual({id, isOwn: ![id, ...aliases].some(isOriginal)})
+    for (const {id, aliases, isExtension = false} of Object.values(commands))
+      expect({id, isOwn: isExtension}).toEqual({id, isOwn: ![id, ...aliases].some(isOriginal)})
   })
 
   it('uses each name only once', () => {
@@ -104,7 +104,7 @@ describe.each(Object.values(commands))('$id', ({id, aliases, summary, descriptio
   })
 
   it('has the same name in every tool', () => {
-    for (const alias of entry.isOwn ? [] : aliases)
+    for (const alias of entry.isExtension ? [] : aliases)
       expect(alias).toMatch(new RegExp(`^(diagnostics|queues|streams|plugins|upgrade):${name}$`))
   })
 
@@ -146,9 +146,11 @@ describe.each(Object.values(commands))('$id', ({id, aliases, summary, descriptio
 
   it('documents the permissions that it needs, and what the API lacks', () => {
     const original =
-      entry.isOwn || entry.reason ? undefined : catalogue.find((each) => each.name === name && each.class !== 'none')
+      entry.isExtension || entry.viaReason
+        ? undefined
+        : catalogue.find((each) => each.name === name && each.class !== 'none')
     if (original && !original.local && name !== 'authenticate_user') expect(entry.access).toMatch(/^the .*[^.]$/)
-    if (original?.class === 'partial') expect(entry.gap).toMatch(/[^.]$/)
+    if (original?.class === 'partial') expect(entry.limitation).toMatch(/[^.]$/)
   })
 })
 
@@ -193,18 +195,21 @@ const beyondVhosts = [
 ].flatMap((line) => line.split(' '))
 
 describe('--vhost', () => {
-  const served = Object.values(commands).filter(({reason, access}) => !reason && access && access !== 'no broker')
+  const served = Object.values(commands).filter(({viaReason, access}) => !viaReason && access && access !== 'no broker')
 
-  it.each(served.filter(({isOwn}) => !isOwn).map(({id}) => id))('has an effect in %s, or is refused', async (id) => {
-    const {default: Class} = await import(
-      new URL(`../../../src/commands/${id.replace(':', '/')}.ts`, import.meta.url).href
-    )
-    const ways = {
-      takes: 'vhost' in (Class.flags ?? {}),
-      narrows: 'vhost' in (Class.columns ?? {}) && !('vhost' in (Class.flags ?? {})) && !Class.isForAllVhosts,
-      refuses: Class.isForAllVhosts === true,
-      concernsNone: beyondVhosts.includes(id),
-    }
-    expect(Object.values(ways).filter(Boolean), JSON.stringify(ways)).toEqual([true])
-  })
+  it.each(served.filter(({isExtension}) => !isExtension).map(({id}) => id))(
+    'has an effect in %s, or is refused',
+    async (id) => {
+      const {default: Class} = await import(
+        new URL(`../../../src/commands/${id.replace(':', '/')}.ts`, import.meta.url).href
+      )
+      const ways = {
+        takes: 'vhost' in (Class.flags ?? {}),
+        narrows: 'vhost' in (Class.columns ?? {}) && !('vhost' in (Class.flags ?? {})) && !Class.isForAllVhosts,
+        refuses: Class.isForAllVhosts === true,
+        concernsNone: beyondVhosts.includes(id),
+      }
+      expect(Object.values(ways).filter(Boolean), JSON.stringify(ways)).toEqual([true])
+    },
+  )
 })

@@ -54,7 +54,7 @@ const valid: Record<string, string> = {definition: '{"max-length":1}', node: 'ra
 const options: Record<string, string[][]> = {update_vhost_metadata: [['-d', 'x'], ['--protected-from-deletion']]}
 
 const cases = Object.values(commands)
-  .filter(({id, reason, columns, isOwn}) => !reason && !columns && !isOwn && !id.startsWith('list_'))
+  .filter(({id, viaReason, columns, isExtension}) => !viaReason && !columns && !isExtension && !id.startsWith('list_'))
   .flatMap(({id, args, flags}) => {
     const names = Object.keys(args)
     return [...names.filter((name) => namesOfObjects.includes(name)), ...(flags.vhost ? ['--vhost'] : [])]

@@ -4,7 +4,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {Capture} from '../../../output/capture.js'
 import type {Context} from '../../../output/context.js'
 import {ActionCommand} from '../../base/action.js'
-import {BaseCommand, type Rehearsal} from '../../base/base.js'
+import {BaseCommand, type Recording} from '../../base/base.js'
 import {BrokerCommand} from '../../base/broker.js'
 import {printHelp} from '../../help/index.js'
 import {findCommand} from '../../parser/find_command.js'
@@ -27,7 +27,7 @@ export interface Batch {
   quiet: boolean
   silent: boolean
   /** Set under `explain` and `--print-curl`. */
-  rehearsal: Rehearsal | undefined
+  recording: Recording | undefined
 }
 
 /** One command of a batch. */
@@ -86,16 +86,16 @@ export async function prepareJob({number, words}: Line, batch: Batch): Promise<J
   const claims = isNamed ? claimsOf(command.id, vhost, invocation.args) : claimsOfAll
   if (invocation.options.get('help') === true)
     return new Job(number, claims, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
-  if (Class.reason !== undefined || (batch.settings.isViaAlways && Class.prototype instanceof BrokerCommand))
+  if (Class.viaReason !== undefined || (batch.settings.isViaAlways && Class.prototype instanceof BrokerCommand))
     throw new ToolError("a batch cannot run commands that need the node's own tool", 'usage')
   const create = (config: CommandConfig) => {
     const created = createCommand(Class, config)
     if (created instanceof BrokerCommand) created.adopt(batch.settings, batch.client)
-    if (batch.rehearsal && created instanceof BaseCommand) created.rehearsal = {recorder: batch.rehearsal.recorder}
+    if (batch.recording && created instanceof BaseCommand) created.recording = {recorder: batch.recording.recorder}
     return created
   }
   // The check sees the same kind of streams as the run.
-  await create({invocation, context: new Capture(context).context}).checkWords()
+  await create({invocation, context: new Capture(context).context}).checkCommandLine()
   // The command is created again when its turn comes: while thousands wait, their words take the least memory.
   const isChange = Class.prototype instanceof ActionCommand && Class.verifyWith !== undefined
   return new Job(number, claims, isChange, {invocation, context}, (config) => create(config).start())

@@ -7,7 +7,7 @@ import {shellWord, shellWords} from '../../../lib/shell_quote.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {cellForTerminal, escapeInQuotes} from '../../../output/terminal.js'
 import type {CommandClass, CommandConfig} from '../../parser/load.js'
-import {rehearse} from './record.js'
+import {recordCommand} from './record.js'
 
 /** In characters. Linux allows 128 kB for one argument. */
 const longestArgument = 30_000
@@ -19,7 +19,7 @@ const longestArgument = 30_000
  */
 export async function printCurl(Class: CommandClass, config: CommandConfig): Promise<void> {
   const {io} = config.context
-  const {recorder, route, error} = await rehearse(Class, config)
+  const {recorder, route, error} = await recordCommand(Class, config)
   io.print(linesOf(recorder, new Secrets(io.redactor)).join(''))
   if (error) throw error
   if (route !== 'http')

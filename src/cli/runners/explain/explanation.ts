@@ -1,17 +1,17 @@
 import type {Recorder} from '../../../client/http/recorder.js'
 import {withoutSecrets} from '../../../lib/redact.js'
 import {shellWords} from '../../../lib/shell_quote.js'
-import type {Rehearsal} from '../../base/base.js'
+import type {Recording} from '../../base/base.js'
 import type {Entry} from '../../parser/manifest.js'
 
 /** How many characters of a body to show. Definitions may have many more. */
 const longest = 2000
 
 /** Says what would serve a command, with which requests or which command line, and why. */
-export function explanation(name: string, {gap}: Entry, {route, call, recorder}: Rehearsal): string {
+export function explanation(name: string, {limitation}: Entry, {route, call, recorder}: Recording): string {
   if (route === 'local') return `${name} is answered by this program: nothing is sent to a broker or a node.`
   if (!call)
-    return [`${name} is served by the management API.`, ...requestsOf(recorder), ...describeGap(gap)].join('\n')
+    return [`${name} is served by the management API.`, ...requestsOf(recorder), ...describeGap(limitation)].join('\n')
   const stdin = call.stdin === undefined ? [] : ['The password goes to its standard input.']
   return [
     `${name} is served by the node's own tool, reached by ${call.source}, ${call.why}:`,

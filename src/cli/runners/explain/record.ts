@@ -1,26 +1,29 @@
 import type {Command} from '@oclif/core/command'
 import {Recorder} from '../../../client/http/recorder.js'
 import {Capture} from '../../../output/capture.js'
-import type {BaseCommand, Rehearsal} from '../../base/base.js'
+import type {BaseCommand, Recording} from '../../base/base.js'
 import type {CommandClass, CommandConfig} from '../../parser/load.js'
 import {createCommand} from '../../parser/load.js'
 
 /** What a command would do, up to its first error. */
-export interface Rehearsed extends Rehearsal {
+export interface RecordingResult extends Recording {
   /** The error, if one shows without changing anything. */
   error?: unknown
 }
 
 /** Runs a command without changing anything: requests that only read are sent, and all others are recorded. */
-export async function rehearse(Class: CommandClass, {invocation, context}: CommandConfig): Promise<Rehearsed> {
+export async function recordCommand(
+  Class: CommandClass,
+  {invocation, context}: CommandConfig,
+): Promise<RecordingResult> {
   // The output is discarded, but the command may read stdin.
   const capture = new Capture(context, {openStdin: () => context.io.root.stdin})
   const command = createCommand(Class, {invocation, context: capture.context})
   const recorder = new Recorder()
-  const rehearsal: Rehearsal = {recorder}
+  const rehearsal: Recording = {recorder}
   // Every command extends this class.
   const rehearsed = command as BaseCommand<typeof Command>
-  rehearsed.rehearsal = rehearsal
+  rehearsed.recording = rehearsal
   try {
     await Promise.race([command.start(), recorder.over])
     return rehearsal

@@ -77,8 +77,8 @@ export async function runFleet(Class: CommandClass, {invocation, context}: Comma
   const {options, name} = invocation
   const single = ofOne.find((option) => options.has(option))
   if (single) throw new UsageError(`--${single} is for one cluster: leave it out, or name a single profile`)
-  if (Class.forOne !== undefined)
-    throw new UsageError(`${name} works with one cluster at a time, since ${Class.forOne}`)
+  if (Class.singleClusterReason !== undefined)
+    throw new UsageError(`${name} works with one cluster at a time, since ${Class.singleClusterReason}`)
   const [file = '-'] = invocation.args
   if (Class.writesFile && file !== '-')
     throw new UsageError(`${file} has room for one cluster: use - for standard output, or name a single profile`)

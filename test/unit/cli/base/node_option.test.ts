@@ -28,7 +28,8 @@ function exampleOf(id: string): string[] {
 }
 
 const served = Object.values(commands).filter(
-  ({reason, isOwn, access}) => reason === undefined && !isOwn && access !== undefined && !/^no(t| )/.test(access),
+  ({viaReason, isExtension, access}) =>
+    viaReason === undefined && !isExtension && access !== undefined && !/^no(t| )/.test(access),
 )
 /** `version` needs no broker if it is called as rmqctl, so it is called as rabbitmqctl. */
 const programOf = (id: string) => (id === 'version' ? 'rabbitmqctl' : 'rmqctl')

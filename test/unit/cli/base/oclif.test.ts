@@ -105,7 +105,7 @@ describe("oclif's Command", () => {
   it('lets another command change nothing while it is only explained', async () => {
     const recorder = new Recorder()
     await work((command) => {
-      command.rehearsal = {recorder}
+      command.recording = {recorder}
       return command.config.runCommand('delete_user', ['alice'])
     })
     expect(recorder.requests).toMatchObject([{method: 'DELETE', path: '/api/users/alice'}])
