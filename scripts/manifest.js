@@ -26,6 +26,8 @@ export function extractNames({commands}) {
 }
 
 function createEntry(id, Class) {
+  if (!['read', 'write'].includes(Class.effect))
+    throw new TypeError(`The command ${id} needs \`static override effect = 'read' as const\`, or 'write'.`)
   const {aliases, summary, description, usage = usageOf(id, Class), section, examples} = Class
   const {guides, limitation, access, viaReason, isExtension, columns = {}, exits, sharedFlags, extensionFlags} = Class
   return {

@@ -9,7 +9,7 @@ import {readOptions} from './cli/parser/read_options.js'
 import {reportError} from './cli/parser/report_error.js'
 import {scan} from './cli/parser/tokenize.js'
 import {toolNamed} from './cli/parser/tools.js'
-import {findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
+import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {areSeveral, askedProfiles} from './cli/runners/fleet/requested_profiles.js'
 import {exitCodes} from './lib/errors.js'
 import {type Context, createContext} from './output/context.js'
@@ -80,7 +80,7 @@ async function runCommand(context: Context, found: Invocation, command: Command)
   const {options, tool} = invocation
   if (options.get('help') === true) return (await import('./cli/help/index.js')).printHelp(io, invocation)
   for (const name of findIgnoredVariables(env)) io.warn(`Warning: ${name} is ignored: use the option instead.`)
-  if (isDryRunByVariable(Class, env)) io.warn('Note: this is a dry run, because RMQCTL_DRY_RUN is set.')
+  if (isDryRunByVariable(Class, env)) io.warn(dryRunNote)
   const config = {invocation, context}
   if (!tool.isCompatibilityMode && areSeveral(askedProfiles(invocation, env)))
     return (await import('./cli/runners/fleet/run.js')).runFleet(Class, config)

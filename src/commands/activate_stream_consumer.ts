@@ -1,9 +1,9 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {expectReference, streamReference} from '../cli/flags/node_options.js'
 import {vhost} from '../cli/parser/flags.js'
 import {code} from '../cli/via/reasons.js'
 
-export default class ActivateStreamConsumer extends UnsupportedCommand<typeof ActivateStreamConsumer> {
+export default class ActivateStreamConsumer extends ViaCommand<typeof ActivateStreamConsumer> {
   static override summary = 'Elect a new active consumer for a stream consumer group'
   static override usage = 'activate_stream_consumer --stream <stream> --reference <reference> [--vhost <vhost>]'
   static override aliases = ['streams:activate_stream_consumer']

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {expectKey, signingKey} from '../cli/flags/signing_keys.js'
 import {signingKeys} from '../cli/via/reasons.js'
 
-export default class AddUaaKey extends UnsupportedCommand<typeof AddUaaKey> {
+export default class AddUaaKey extends ViaCommand<typeof AddUaaKey> {
   static override summary = 'Add a signing key for OAuth 2 tokens (old name of add_signing_key)'
   static override usage = 'add_uaa_key <name> [--json=<json_key>] [--pem=<public_key>] [--pem-file=<pem_file>]'
   static override examples = ['<%= config.bin %> <%= command.id %> key-1 --pem-file /etc/rabbitmq/key-1.pem']

@@ -1,12 +1,13 @@
 import * as Flags from '@oclif/core/flags'
-import {PlanCommand, planFlags} from '../cli/base/plan.js'
+import {ApiCommand} from '../cli/base/api.js'
+import {PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
 import {readText} from '../cli/flags/definition_files.js'
 import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {assertExpectedPlan} from '../operations/definitions/apply/expected_plan.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 
-export default class Apply extends PlanCommand<typeof Apply> {
+export default class Apply extends ApiCommand<typeof Apply> {
   static override summary = 'Make the broker match definitions files'
   static override description =
     'Make the broker match definitions files. Objects that the files do not list stay, unless --prune is given. A change that could lose something needs an option of its own: without it nothing at all is changed'
@@ -34,16 +35,22 @@ export default class Apply extends PlanCommand<typeof Apply> {
     }),
   }
   static override verifyWith = 'diff'
+  static override isExtension = true
+  static override exits = planExits
+  static override limits = {idleMs: 0}
+  static override effect = 'write' as const
 
-  protected override get allowed() {
-    return this.flags
-  }
+  private readonly planRunner = new PlanRunner(this, {
+    compare: () => this.compare(),
+    getFlags: () => this.flags,
+    dependsOn: (vhost, comparison) => !comparison || comparison.vhosts.has(vhost) || this.flags['prune-vhosts'],
+    review: async (comparison) => {
+      if (this.flags.expect !== undefined)
+        await assertExpectedPlan(await readText(this.io, this.flags.expect), comparison)
+    },
+  })
 
-  protected override dependsOn(vhost: string) {
-    return this.comparison === undefined || this.comparison.vhosts.has(vhost) || this.flags['prune-vhosts']
-  }
-
-  protected override compare() {
+  private compare() {
     const {vhost, override: overrides} = this.flags
     const options = {context: this.context, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
     return Comparison.fromFiles(this.client, this.args.file as unknown as string[], options, reachOf(this.flags))
@@ -54,8 +61,17 @@ export default class Apply extends PlanCommand<typeof Apply> {
     return this.flags['dry-run'] ? 'Planning changes ...' : 'Applying definitions ...'
   }
 
-  protected override async review() {
-    if (this.flags.expect !== undefined)
-      await assertExpectedPlan(await readText(this.io, this.flags.expect), this.comparison)
+  protected override reportInterruption() {}
+
+  protected override preview() {
+    return this.planRunner.preview()
+  }
+
+  protected override progress() {
+    return this.planRunner.progress
+  }
+
+  protected override work() {
+    return this.planRunner.apply()
   }
 }

@@ -15,7 +15,6 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
   static override description = "Check a user's password; fails if the broker rejects it"
   static override usage = 'authenticate_user <username> <password>'
   static override examples = ['<%= config.bin %> <%= command.id %> alice < password.txt']
-  static override isReadOnly = true
   static override section = 'Users'
   static override guides = ['access-control']
   static override args = {
@@ -24,6 +23,7 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
       Args.string({description: 'Password; if omitted, it is read from standard input or prompted for'}),
     ),
   }
+  static override effect = 'read' as const
 
   protected override banner() {
     return `Authenticating user "${this.args.username}" ...`

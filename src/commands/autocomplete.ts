@@ -17,7 +17,6 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   ]
   static override usage = 'autocomplete [prefix]'
   static override examples = ['<%= config.bin %> <%= command.id %> list_q']
-  static override isReadOnly = true
   static override section = 'Help'
   static override guides = ['cli']
   static override args = {
@@ -28,6 +27,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
     }),
   }
   static override flags = timeout
+  static override effect = 'read' as const
 
   /** The topic, if the arguments name one, and the prefix. */
   private get wanted(): {topic: string; prefix: string} {

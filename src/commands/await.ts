@@ -27,13 +27,13 @@ export default class Await extends BaseCommand<typeof Await> {
     '<%= config.bin %> <%= command.id %> --timeout 60 check_queue orders messages=0',
     '<%= config.bin %> <%= command.id %> diagnostics check_alarms',
   ]
-  static override isReadOnly = true
   static override access = 'the permissions that the check needs'
   static override section = 'Monitoring, observability and health checks'
   static override exits = {temporary: 'The check did not pass in time'}
   static override args = {
     command: Args.string({multiple: true, required: true, description: 'Check with its arguments and options'}),
   }
+  static override effect = 'read' as const
 
   private obstacle = ''
 

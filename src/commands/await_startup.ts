@@ -14,6 +14,7 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override access =
     'the management tag; the monitoring tag to wait for another node than the one that answers and, up to 4.1.0, to see whether it accepts clients'
   static override defaultTimeout = 300
+  static override effect = 'read' as const
 
   /** The command waits for the API to answer, so an API that is down is no reason to use the node's own tool. */
   protected override get avoidsVia() {

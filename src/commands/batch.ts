@@ -1,13 +1,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import type {Job} from '../cli/runners/batch/jobs.js'
 import {prepareJobs, readBatch} from '../cli/runners/batch/read.js'
 import {Printer, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
 import {exitCodes} from '../lib/errors.js'
 
-export default class Batch extends BrokerCommand<typeof Batch> {
+export default class Batch extends ApiCommand<typeof Batch> {
   static override isExtension = true
   static override summary = 'Run the commands in a file, one per line, in one process'
   static override description =
@@ -33,19 +33,17 @@ export default class Batch extends BrokerCommand<typeof Batch> {
   }
 
   static override limits = {sockets: 100}
+  static override effect = 'write' as const
 
   private jobs: Job[] = []
 
   protected override async prepare() {
     await super.prepare()
-    const {invocation, context, client, flags, recording} = this
-    if (!this.settings) return
-    const {settings} = this
+    const {invocation, context, connection, flags, recording} = this
     this.jobs = await prepareJobs(await readBatch(this.io, this.args.file), {
       invocation,
       context,
-      client,
-      settings,
+      connection,
       recording,
       ...flags,
     })

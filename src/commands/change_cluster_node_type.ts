@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {membership} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
-export default class ChangeClusterNodeType extends UnsupportedCommand<typeof ChangeClusterNodeType> {
+export default class ChangeClusterNodeType extends ViaCommand<typeof ChangeClusterNodeType> {
   static override summary = 'Change a stopped cluster member to a disc or RAM node'
   static override usage = 'change_cluster_node_type <disc | ram>'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 disc']

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {connectionWords} from '../cli/parser/connection_args.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as overview from '../client/api/overview.js'
@@ -32,7 +32,7 @@ import type {Context} from '../output/context.js'
 /** The levels of what must be repaired before the upgrade. */
 const serious = new Set(['stops', 'breaks'])
 
-export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
+export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override isExtension = true
   static override isForAllVhosts = true
   static override summary = 'Find out what an upgrade of RabbitMQ would stop, break or change'
@@ -44,7 +44,6 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
     '<%= config.bin %> <%= command.id %> 4.3 --file definitions.json',
   ]
   static override ignoresDryRun = true
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['upgrade']
   static override access = 'the management tag; with the administrator tag, nothing is left out'
@@ -62,6 +61,7 @@ export default class CheckUpgrade extends BrokerCommand<typeof CheckUpgrade> {
     verbose: Flags.boolean({summary: 'Show all findings of the same kind'}),
     ...timeout,
   }
+  static override effect = 'read' as const
 
   protected override validate() {
     const {release} = this.args

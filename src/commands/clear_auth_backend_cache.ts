@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {code} from '../cli/via/reasons.js'
 
-export default class ClearAuthBackendCache extends UnsupportedCommand<typeof ClearAuthBackendCache> {
+export default class ClearAuthBackendCache extends ViaCommand<typeof ClearAuthBackendCache> {
   static override summary = 'Clear the cache of authentication results'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Auth Backend Cache plugin'

@@ -1,16 +1,15 @@
+import {ApiCommand} from '../cli/base/api.js'
 import {describeGaps, printReport} from '../cli/base/description.js'
-import {NodeCommand} from '../cli/base/node.js'
 import {timeout, watching} from '../cli/parser/flags.js'
 import {ClusterReport} from '../cli/views/cluster_status.js'
 import * as cluster from '../client/api/cluster.js'
 
-export default class ClusterStatus extends NodeCommand<typeof ClusterStatus> {
+export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
   static override summary = 'Show cluster members, versions, alarms, partitions, listeners and feature flags'
   static override description =
     'Show cluster members, versions, alarms, partitions, listeners and feature flags, as one node sees them'
   static override aliases = ['diagnostics:cluster_status']
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
-  static override isReadOnly = true
   static override section = 'Cluster'
   static override guides = ['clustering', 'cluster-formation']
   static override limitation =
@@ -18,6 +17,8 @@ export default class ClusterStatus extends NodeCommand<typeof ClusterStatus> {
   static override access = 'the monitoring tag; on 3.10 the administrator tag to see feature flags'
   static override flags = {...timeout, ...watching}
   static override defaultTimeout = 60
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Cluster status of node ${this.flags.node} ...`

@@ -15,7 +15,6 @@ export default class Completion extends BaseCommand<typeof Completion> {
   static override examples = [
     '<%= config.bin %> <%= command.id %> bash > ~/.local/share/bash-completion/completions/rmqctl',
   ]
-  static override isReadOnly = true
   static override access = 'no broker'
   static override section = 'Help'
   static override args = {
@@ -24,6 +23,7 @@ export default class Completion extends BaseCommand<typeof Completion> {
   static override flags = {
     for: Flags.string({helpValue: '<tool>', summary: 'Link to rmqctl that the script is for, such as rabbitmqctl'}),
   }
+  static override effect = 'read' as const
 
   protected override validate() {
     const {shell} = this.args

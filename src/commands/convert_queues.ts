@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {PlanCommand, planFlags} from '../cli/base/plan.js'
+import {ApiCommand} from '../cli/base/api.js'
+import {PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
 import {vhost} from '../cli/parser/flags.js'
 import {readMatch} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
@@ -9,7 +10,7 @@ import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
 
-export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
+export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override summary = 'Turn classic queues into quorum queues, with their messages'
   static override description =
     'Turn classic queues, mirrored ones too, into quorum queues of the same name, with their messages, bindings and arguments. Without names, this means all queues of the virtual host that can be converted, except those whose consumers could not use a quorum queue. Whatever ends in the middle, nothing is lost: run the command again, and it goes on. Messages that are published through an exchange meanwhile may be delivered twice, and so may some if rmqctl or the broker is killed'
@@ -38,10 +39,15 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
     }),
   }
   static override verifyWith = 'list_queues'
+  static override isExtension = true
+  static override exits = planExits
+  static override limits = {idleMs: 0}
+  static override effect = 'write' as const
 
-  protected override get allowed() {
-    return {...this.flags, replace: true}
-  }
+  private readonly planRunner = new PlanRunner(this, {
+    compare: () => this.compare(),
+    getFlags: () => ({...this.flags, replace: true}),
+  })
 
   protected override validate() {
     readMatch(this.flags.match)
@@ -55,7 +61,7 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
     return (this.args.queue ?? []) as unknown as string[]
   }
 
-  protected override async compare() {
+  private async compare() {
     const {client, flags, names} = this
     const chosen = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
     const {definitions, notes} = await planQuorumConversion(client, {
@@ -71,5 +77,19 @@ export default class ConvertQueues extends PlanCommand<typeof ConvertQueues> {
   protected override banner() {
     if (!this.io.stdout.isInteractive) return undefined
     return this.flags['dry-run'] ? 'Planning changes ...' : 'Converting queues ...'
+  }
+
+  protected override reportInterruption() {}
+
+  protected override preview() {
+    return this.planRunner.preview()
+  }
+
+  protected override progress() {
+    return this.planRunner.progress
+  }
+
+  protected override work() {
+    return this.planRunner.apply()
   }
 }

@@ -1,11 +1,9 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {unit} from '../cli/flags/node_options.js'
 import {timeout} from '../cli/parser/flags.js'
 import {setting} from '../cli/via/reasons.js'
 
-export default class DeactivateFreeDiskSpaceMonitoring extends UnsupportedCommand<
-  typeof DeactivateFreeDiskSpaceMonitoring
-> {
+export default class DeactivateFreeDiskSpaceMonitoring extends ViaCommand<typeof DeactivateFreeDiskSpaceMonitoring> {
   static override summary = 'Stop monitoring the free disk space of the node'
   static override aliases = ['diagnostics:deactivate_free_disk_space_monitoring']
   static override examples = ['<%= config.bin %> <%= command.id %>']

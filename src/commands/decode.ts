@@ -1,24 +1,49 @@
-import {decryptionComplaints, decryptTerm, EncryptionCommand, passphrase, secretValue} from '../cli/base/encryption.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {
+  decryptionMessages,
+  decryptTerm,
+  encryptionFlags,
+  passphrase,
+  runCipher,
+  secretValue,
+  validateCipher,
+} from '../cli/base/encryption.js'
+import {printLocalResult} from '../cli/base/print.js'
+import type {Method} from '../cli/flags/ciphers.js'
 import {getEncryptedPart} from '../cli/flags/ciphers.js'
 import {parseValue} from '../lib/erlang/parse.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
-export default class Decode extends EncryptionCommand<typeof Decode> {
+export default class Decode extends BaseCommand<typeof Decode> {
   static override summary = 'Decrypt a value from advanced.config'
   static override description = 'Decrypt an Erlang term that was encrypted with encode; contacts no broker'
   static override usage = 'decode value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = [`<%= config.bin %> <%= command.id %> '{encrypted, <<"...">>}' < passphrase.txt`]
+  static override section = 'Configuration and Environment'
+  static override guides = ['configure#configuration-encryption']
   static override args = {
     value: secretValue('Encrypted value, as encode prints it'),
     passphrase,
   }
+  static override flags = encryptionFlags
+  static override defaultFormatter: FormatterName = 'erlang'
+  static override effect = 'read' as const
+  static override access = 'no broker'
 
-  protected override readonly complaints = decryptionComplaints
+  protected override validate() {
+    validateCipher(this.args, this.flags, decryptionMessages)
+  }
 
   protected override banner() {
     return 'Decrypting an advanced.config (Erlang term) value...'
   }
 
-  protected override async convert(value: string, passphrase: string) {
-    return decryptTerm(getEncryptedPart(parseValue(value)), passphrase, this.flags)
+  protected override async work() {
+    const {args, flags: method} = this
+    const result = await runCipher(this, {args, method, messages: decryptionMessages, convert})
+    await printLocalResult(this, result)
   }
 }
+
+const convert = async (value: string, passphrase: string, method: Method) =>
+  decryptTerm(getEncryptedPart(parseValue(value)), passphrase, method)

@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {membership} from '../cli/via/reasons.js'
 
-export default class DecommissionMqttNode extends UnsupportedCommand<typeof DecommissionMqttNode> {
+export default class DecommissionMqttNode extends ViaCommand<typeof DecommissionMqttNode> {
   static override summary = 'Remove a node from the group that tracks MQTT client IDs'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@mq3']
   static override section = 'MQTT plugin'

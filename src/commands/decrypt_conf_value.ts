@@ -1,29 +1,54 @@
-import {decryptionComplaints, decryptTerm, EncryptionCommand, passphrase, secretValue} from '../cli/base/encryption.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {
+  decryptionMessages,
+  decryptTerm,
+  encryptionFlags,
+  passphrase,
+  runCipher,
+  secretValue,
+  validateCipher,
+} from '../cli/base/encryption.js'
+import {printLocalResult} from '../cli/base/print.js'
+import type {Method} from '../cli/flags/ciphers.js'
 import {getEncryptedPart} from '../cli/flags/ciphers.js'
 import {parseValue} from '../lib/erlang/parse.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
 const prefix = 'encrypted:'
 
-export default class DecryptConfValue extends EncryptionCommand<typeof DecryptConfValue> {
+export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {
   static override summary = 'Decrypt a value from rabbitmq.conf'
   static override description = 'Decrypt an Erlang term that was encrypted with encrypt_conf_value; contacts no broker'
   static override usage =
     'decrypt_conf_value value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = ['<%= config.bin %> <%= command.id %> encrypted:... < passphrase.txt']
+  static override section = 'Configuration and Environment'
+  static override guides = ['configure#configuration-encryption']
   static override args = {
     value: secretValue('Encrypted value, as encrypt_conf_value prints it, with or without double quotes'),
     passphrase,
   }
+  static override flags = encryptionFlags
+  static override defaultFormatter: FormatterName = 'erlang'
+  static override effect = 'read' as const
+  static override access = 'no broker'
 
-  protected override readonly complaints = decryptionComplaints
+  protected override validate() {
+    validateCipher(this.args, this.flags, decryptionMessages)
+  }
 
   protected override banner() {
     return 'Decrypting a rabbitmq.conf string value...'
   }
 
-  protected override async convert(value: string, passphrase: string) {
-    const text = value.startsWith(prefix) ? value : getEncryptedPart(parseValue(value))
-    const base64 = text.startsWith(prefix) ? text.slice(prefix.length) : text
-    return decryptTerm(base64, passphrase, this.flags)
+  protected override async work() {
+    const {args, flags: method} = this
+    const result = await runCipher(this, {args, method, messages: decryptionMessages, convert})
+    await printLocalResult(this, result)
   }
+}
+
+async function convert(value: string, passphrase: string, method: Method) {
+  const text = value.startsWith(prefix) ? value : getEncryptedPart(parseValue(value))
+  return decryptTerm(text.startsWith(prefix) ? text.slice(prefix.length) : text, passphrase, method)
 }

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {shovelNotFound} from '../cli/views/links.js'
 import {ShovelNotFound} from '../client/api/broker_errors.js'
@@ -8,7 +8,7 @@ import * as overview from '../client/api/overview.js'
 import * as shovels from '../client/api/shovels.js'
 import {HttpError, ToolError} from '../lib/errors.js'
 
-export default class DeleteShovel extends BrokerCommand<typeof DeleteShovel> {
+export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
   static override summary = 'Delete a dynamic shovel'
   static override usage = 'delete_shovel [--vhost <vhost>] <name>'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders to-archive']
@@ -22,6 +22,7 @@ export default class DeleteShovel extends BrokerCommand<typeof DeleteShovel> {
     ...vhost,
     force: Flags.boolean({summary: 'Delete it even if it is protected; needs --via'}),
   }
+  static override effect = 'write' as const
 
   protected override banner() {
     return `Deleting shovel ${this.args.name} in vhost ${this.flags.vhost}`

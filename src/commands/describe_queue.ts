@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {connectionWords} from '../cli/parser/connection_args.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {getDetails} from '../client/api/queue_details.js'
@@ -11,13 +11,12 @@ import {createFindingStyle} from '../operations/diagnostics/text.js'
 import {fromJson} from '../output/columns.js'
 import {bold} from '../output/io.js'
 
-export default class DescribeQueue extends BrokerCommand<typeof DescribeQueue> {
+export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
   static override isExtension = true
   static override summary = 'Show all about one queue: its policies, bindings, consumers and problems'
   static override description =
     'Show all about one queue: its state, replicas, messages and limits, which policy is in effect and why others are not, its bindings, the application behind each consumer, where dead letters go, and what doctor finds about it'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override access =
@@ -25,6 +24,7 @@ export default class DescribeQueue extends BrokerCommand<typeof DescribeQueue> {
   static override args = {queue: Args.string({required: true, description: 'Name of the queue'})}
   static override flags = {...vhost, ...timeout}
   static override defaultFormatter = 'string' as const
+  static override effect = 'read' as const
 
   protected override async work() {
     const {vhost} = this.flags

@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster} from '../config/clusters.js'
@@ -16,7 +15,7 @@ import {renderPlan} from '../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../operations/definitions/report/report.js'
 import {listUnfinishedItems} from '../operations/recreate/journal.js'
 
-export default class Diff extends BrokerCommand<typeof Diff> {
+export default class Diff extends ApiCommand<typeof Diff> {
   static override isExtension = true
   static override summary = 'Show what apply would change'
   static override description =
@@ -30,7 +29,6 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     '<%= config.bin %> <%= command.id %> --from staging --to production',
   ]
   static override ignoresDryRun = true
-  static override isReadOnly = true
   static override section = 'Definitions'
   static override access =
     'the administrator tag for users, permissions and limits; access to the virtual host for everything else'
@@ -47,6 +45,7 @@ export default class Diff extends BrokerCommand<typeof Diff> {
     'exit-code': Flags.boolean({summary: 'Exit with 2 if there are differences'}),
   }
   static override limits = {idleMs: 0}
+  static override effect = 'read' as const
 
   private get files() {
     return (this.args.file ?? []) as unknown as string[]
@@ -85,7 +84,7 @@ export default class Diff extends BrokerCommand<typeof Diff> {
   }
 
   protected override banner() {
-    return this.io.stdout.isInteractive ? `Comparing definitions with ${this.brokerName} ...` : undefined
+    return this.io.stdout.isInteractive ? `Comparing definitions with ${this.connection.name} ...` : undefined
   }
 
   protected override async work() {

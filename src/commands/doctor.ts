@@ -41,7 +41,6 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   ]
   static override singleClusterReason = undefined
   static override ignoresDryRun = true
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['management', 'troubleshooting-networking']
   static override access = 'the management tag; with the administrator tag, nothing is left out'
@@ -53,6 +52,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     verbose: Flags.boolean({summary: 'Show also the checks that passed, and all problems of the same kind'}),
   }
   static override defaultFormatter = 'string' as const
+  static override effect = 'read' as const
 
   protected override banner() {
     return 'Looking for problems ...'

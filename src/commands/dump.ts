@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {writeText} from '../cli/flags/definition_files.js'
 import {vhost} from '../cli/parser/flags.js'
 import {VhostNotFound} from '../client/api/broker_errors.js'
@@ -12,7 +12,7 @@ import {dump} from '../operations/definitions/export/dump.js'
 import {serializeDefinitions} from '../operations/definitions/export/serialize.js'
 import {describeItem} from '../operations/definitions/load/naming.js'
 
-export default class Dump extends BrokerCommand<typeof Dump> {
+export default class Dump extends ApiCommand<typeof Dump> {
   static override isExtension = true
   static override summary = 'Write a clean definitions file to start from'
   static override description =
@@ -33,6 +33,7 @@ export default class Dump extends BrokerCommand<typeof Dump> {
   }
   static override writesFile = true
   static override limits = {idleMs: 0}
+  static override effect = 'read' as const
 
   protected override validate() {
     const {file = '-'} = this.args

@@ -1,27 +1,44 @@
-import {EncryptionCommand, encryptionComplaints, encryptTerm, passphrase, secretValue} from '../cli/base/encryption.js'
-import {atom, type Term, Tuple} from '../lib/erlang/term.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {
+  encryptionFlags,
+  encryptionMessages,
+  encryptTerm,
+  passphrase,
+  runCipher,
+  secretValue,
+  validateCipher,
+} from '../cli/base/encryption.js'
+import {printLocalResult} from '../cli/base/print.js'
+import {atom, Tuple} from '../lib/erlang/term.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
-export default class Encode extends EncryptionCommand<typeof Encode> {
+export default class Encode extends BaseCommand<typeof Encode> {
   static override summary = 'Encrypt a value for advanced.config'
   static override description = 'Encrypt an Erlang term for advanced.config; contacts no broker'
   static override usage = 'encode value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = [`<%= config.bin %> <%= command.id %> '<<"bunny">>' < passphrase.txt`]
+  static override section = 'Configuration and Environment'
+  static override guides = ['configure#configuration-encryption']
   static override args = {
     value: secretValue('Erlang term, not an expression; if omitted, it is read from standard input or prompted for'),
     passphrase,
   }
+  static override flags = encryptionFlags
+  static override defaultFormatter: FormatterName = 'erlang'
+  static override effect = 'read' as const
+  static override access = 'no broker'
 
-  protected override readonly complaints = encryptionComplaints
+  protected override validate() {
+    validateCipher(this.args, this.flags, encryptionMessages)
+  }
 
   protected override banner() {
     return 'Encrypting value to be used in advanced.config...'
   }
 
-  protected override convert(value: string, passphrase: string) {
-    return encryptTerm(value, passphrase, this.flags)
-  }
-
-  protected override async printConverted(encrypted: Term) {
-    await this.printResult(new Tuple([atom('encrypted'), encrypted]))
+  protected override async work() {
+    const {args, flags: method} = this
+    const result = await runCipher(this, {args, method, messages: encryptionMessages, convert: encryptTerm})
+    await printLocalResult(this, new Tuple([atom('encrypted'), result]))
   }
 }

@@ -1,30 +1,46 @@
-import {EncryptionCommand, encryptionComplaints, encryptTerm, passphrase, secretValue} from '../cli/base/encryption.js'
-import type {Term} from '../lib/erlang/term.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {
+  encryptionFlags,
+  encryptionMessages,
+  encryptTerm,
+  passphrase,
+  runCipher,
+  secretValue,
+  validateCipher,
+} from '../cli/base/encryption.js'
+import {printLocalResult} from '../cli/base/print.js'
+import type {FormatterName} from '../output/formatters/index.js'
 
-export default class EncryptConfValue extends EncryptionCommand<typeof EncryptConfValue> {
+export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {
   static override summary = 'Encrypt a value for rabbitmq.conf'
   static override description =
     'Encrypt an Erlang term for rabbitmq.conf and print it after `encrypted:`; contacts no broker'
   static override usage =
     'encrypt_conf_value value passphrase [--cipher <cipher>] [--hash <hash>] [--iterations <iterations>]'
   static override examples = [`<%= config.bin %> <%= command.id %> '"bunny"' < passphrase.txt`]
+  static override section = 'Configuration and Environment'
+  static override guides = ['configure#configuration-encryption']
   static override args = {
     value: secretValue('Erlang term, not an expression; if omitted, it is read from standard input or prompted for'),
     passphrase,
   }
+  static override flags = encryptionFlags
+  static override defaultFormatter: FormatterName = 'erlang'
+  static override effect = 'read' as const
+  static override access = 'no broker'
 
-  protected override readonly complaints = encryptionComplaints
+  protected override validate() {
+    validateCipher(this.args, this.flags, encryptionMessages)
+  }
 
   protected override banner() {
     return 'Encrypting value to be used in rabbitmq.conf...'
   }
 
-  protected override convert(value: string, passphrase: string) {
-    return encryptTerm(value, passphrase, this.flags)
-  }
-
-  protected override async printConverted(encrypted: Term) {
-    if (this.flags.formatter === undefined) return this.io.log(`encrypted:${encrypted}`)
-    await this.printResult(encrypted)
+  protected override async work() {
+    const {args, flags: method} = this
+    const result = await runCipher(this, {args, method, messages: encryptionMessages, convert: encryptTerm})
+    if (this.flags.formatter === undefined) this.io.log(`encrypted:${result}`)
+    else await printLocalResult(this, result)
   }
 }

@@ -1,18 +1,19 @@
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import * as environment from '../client/api/environment.js'
 import {parseTerm, withText} from '../lib/erlang/parse.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
-export default class Environment extends NodeCommand<typeof Environment> {
+export default class Environment extends ApiCommand<typeof Environment> {
   static override summary = 'Print the application environment of a node as Erlang terms'
   static override aliases = ['diagnostics:environment']
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
-  static override isReadOnly = true
   static override section = 'Configuration and Environment'
   static override guides = ['configure', 'monitoring']
   static override limitation = 'works only for the node that answers, and only from 3.9.27, 3.10.13 and 3.11.5 on'
   static override access = 'the administrator tag'
   static override defaultFormatter: FormatterName = 'erlang'
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Application environment of node ${this.flags.node} ...`

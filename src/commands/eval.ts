@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {code} from '../cli/via/reasons.js'
 
-export default class Eval extends UnsupportedCommand<typeof Eval> {
+export default class Eval extends ViaCommand<typeof Eval> {
   static override summary = 'Evaluate an Erlang expression on the node'
   static override description =
     'Evaluate an Erlang expression on the node; without an argument, read it from standard input'

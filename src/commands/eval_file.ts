@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {code} from '../cli/via/reasons.js'
 
-export default class EvalFile extends UnsupportedCommand<typeof EvalFile> {
+export default class EvalFile extends ViaCommand<typeof EvalFile> {
   static override summary = 'Evaluate a file of Erlang expressions on the node'
   static override usage = 'eval_file <file path>'
   static override examples = ['<%= config.bin %> <%= command.id %> /tmp/check.erl']

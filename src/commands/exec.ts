@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {offline} from '../cli/flags/node_options.js'
 
-export default class Exec extends UnsupportedCommand<typeof Exec> {
+export default class Exec extends ViaCommand<typeof Exec> {
   static override summary = "Evaluate an Elixir expression in the node's own tool"
   static override usage = 'exec <expression> [--offline]'
   static override examples = ["<%= config.bin %> <%= command.id %> '1 + 1' --offline"]

@@ -8,6 +8,7 @@ import {nameWithoutSecrets} from '../cli/parser/masking.js'
 import {readOptions} from '../cli/parser/read_options.js'
 import {reportError} from '../cli/parser/report_error.js'
 import {indexOfArgument} from '../cli/parser/tokenize.js'
+import {dryRunNote, isDryRunByVariable} from '../cli/parser/variables.js'
 import {explanation} from '../cli/runners/explain/explanation.js'
 import {recordCommand} from '../cli/runners/explain/record.js'
 import {AlreadyReported, ToolError} from '../lib/errors.js'
@@ -25,6 +26,7 @@ export default class Explain extends BaseCommand<typeof Explain> {
   static override args = {
     command: Args.string({multiple: true, required: true, description: 'Command with its arguments and options'}),
   }
+  static override effect = 'read' as const
 
   protected override async work() {
     const {context} = this
@@ -37,6 +39,7 @@ export default class Explain extends BaseCommand<typeof Explain> {
     try {
       const Class = await loadCommand(found.manifest, command.id)
       const invocation = await readOptions(found, Class, context.env)
+      if (isDryRunByVariable(Class, context.env)) this.io.warn(dryRunNote)
       if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
       const {error, ...recording} = await recordCommand(Class, {invocation, context})
       if (recording.recorder.requests.length > 0 || recording.call || !error)

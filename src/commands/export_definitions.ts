@@ -1,13 +1,13 @@
 import {dirname} from 'node:path'
 
 import * as Args from '@oclif/core/args'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {expectJson, expectThere, formatFlag, writeText} from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions.js'
 import {stringify} from '../lib/json.js'
 
-export default class ExportDefinitions extends BrokerCommand<typeof ExportDefinitions> {
+export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitions> {
   static override summary = 'Export users, virtual hosts, queues and all other definitions to a file'
   static override description =
     'Export users, virtual hosts, queues and all other definitions to a file, or with --vhost those of one virtual host. A new file is readable only by its owner, because it contains password hashes'
@@ -26,6 +26,7 @@ export default class ExportDefinitions extends BrokerCommand<typeof ExportDefini
   static override flags = {...vhost, ...formatFlag, ...timeout}
   static override writesFile = true
   static override limits = {idleMs: 0}
+  static override effect = 'read' as const
 
   protected override get avoidsVia() {
     return this.args.file_path !== '-'

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {linkEntry, linkRows, permissionNote} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
@@ -7,12 +7,11 @@ import * as session from '../client/api/session.js'
 import {byBytes} from '../lib/byte_order.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
-export default class FederationStatus extends NodeCommand<typeof FederationStatus> {
+export default class FederationStatus extends ApiCommand<typeof FederationStatus> {
   static override summary = 'List the federation links of a node'
   static override aliases = ['diagnostics:federation_status']
   static override usage = 'federation_status [--only-down]'
   static override examples = ['<%= config.bin %> <%= command.id %> --only-down --formatter json']
-  static override isReadOnly = true
   static override section = 'Federation plugin'
   static override guides = ['federation']
   static override limitation = 'an error of more than one word is shown as text, not as an Erlang term'
@@ -23,9 +22,11 @@ export default class FederationStatus extends NodeCommand<typeof FederationStatu
     'only-down': Flags.boolean({summary: 'List only links that are down'}),
   }
   static override defaultFormatter: FormatterName = 'erlang'
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   /** People get a list. */
-  protected override get formatterName(): FormatterName {
+  override get formatterName(): FormatterName {
     return this.flags.formatter === undefined && this.io.stdout.isInteractive ? 'aligned' : super.formatterName
   }
 

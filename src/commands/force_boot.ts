@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {disk} from '../cli/via/reasons.js'
 
-export default class ForceBoot extends UnsupportedCommand<typeof ForceBoot> {
+export default class ForceBoot extends ViaCommand<typeof ForceBoot> {
   static override summary = 'Let a node start next time without waiting for the other members'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1']
   static override section = 'Cluster'

@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
 import {code} from '../cli/via/reasons.js'
 
-export default class ForceGc extends UnsupportedCommand<typeof ForceGc> {
+export default class ForceGc extends ViaCommand<typeof ForceGc> {
   static override summary = 'Run garbage collection on all processes of the node'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'

@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {membership} from '../cli/via/reasons.js'
 
-export default class ForceReset extends UnsupportedCommand<typeof ForceReset> {
+export default class ForceReset extends ViaCommand<typeof ForceReset> {
   static override summary = 'Reset a stopped node without asking its cluster'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq3']
   static override section = 'Cluster'

@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {disk} from '../cli/via/reasons.js'
 
-export default class ForceStandaloneKhepriBoot extends UnsupportedCommand<typeof ForceStandaloneKhepriBoot> {
+export default class ForceStandaloneKhepriBoot extends ViaCommand<typeof ForceStandaloneKhepriBoot> {
   static override summary = 'Turn a stopped cluster member into a cluster of its own'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1']
   static override section = 'Cluster'

@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {membership} from '../cli/via/reasons.js'
 
-export default class ForgetClusterNode extends UnsupportedCommand<typeof ForgetClusterNode> {
+export default class ForgetClusterNode extends ViaCommand<typeof ForgetClusterNode> {
   static override summary = 'Remove a stopped node from the cluster'
   static override usage = 'forget_cluster_node [--offline] <existing_cluster_member_node>'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1 rabbit@mq2']

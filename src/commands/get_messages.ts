@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {looksLeft, messageText, payloadBytes, rowOf} from '../cli/views/messages.js'
 import {QueueNotFound} from '../client/api/broker_errors.js'
@@ -13,7 +13,7 @@ import {assertDeadLettersArrive} from '../operations/messages/move/capacity.js'
 import {fromJson} from '../output/columns.js'
 import {assertUnbuffered} from '../output/delivery.js'
 
-export default class GetMessages extends BrokerCommand<typeof GetMessages> {
+export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override isExtension = true
   static override summary = 'Show messages of a queue'
   static override description =
@@ -44,6 +44,7 @@ export default class GetMessages extends BrokerCommand<typeof GetMessages> {
     ...timeout,
   }
   static override defaultFormatter = 'table' as const
+  static override effect = 'write' as const
 
   private printed = 0
 

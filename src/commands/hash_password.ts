@@ -23,7 +23,6 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override usage = 'hash_password <cleartext_password> [--hashing-algorithm <algorithm>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet < password.txt']
   static override guides = ['passwords']
-  static override isReadOnly = true
   static override args = {
     cleartext_password: secret(
       Args.string({description: 'Password; if omitted, it is read from standard input or prompted for'}),
@@ -36,6 +35,7 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
       summary: 'Hash function: sha256, sha512 or md5',
     }),
   }
+  static override effect = 'read' as const
 
   protected override validate() {
     const {'hashing-algorithm': algorithm} = this.flags

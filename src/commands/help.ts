@@ -12,10 +12,10 @@ export default class Help extends BaseCommand<typeof Help> {
   static override aliases = ['diagnostics:help', 'queues:help', 'streams:help', 'plugins:help', 'upgrade:help']
   static override usage = 'help (<command> | [--list-commands])'
   static override examples = ['<%= config.bin %> <%= command.id %> list_queues']
-  static override isReadOnly = true
   static override section = 'Help'
   static override args = {command: Args.string({multiple: true, description: 'Command to show help for'})}
   static override flags = {'list-commands': Flags.boolean({summary: 'Print only the list of commands'})}
+  static override effect = 'read' as const
 
   private get wanted() {
     const {manifest, tool, topic} = this.invocation

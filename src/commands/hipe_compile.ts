@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {disk} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
-export default class HipeCompile extends UnsupportedCommand<typeof HipeCompile> {
+export default class HipeCompile extends ViaCommand<typeof HipeCompile> {
   static override summary = 'Compile RabbitMQ to native code; does nothing from 3.8 on'
   static override examples = ['<%= config.bin %> <%= command.id %> /tmp/hipe']
   static override section = 'Deprecated'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {expectJson, expectThere, formatFlag, parseDefinitions, readText} from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions.js'
@@ -9,7 +9,7 @@ import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'
 import type {JsonObject} from '../lib/json.js'
 
-export default class ImportDefinitions extends BrokerCommand<typeof ImportDefinitions> {
+export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitions> {
   static override summary = 'Import definitions from a file'
   static override description =
     'Import definitions from a file. With --vhost, import only those of one virtual host, without users and permissions'
@@ -30,6 +30,7 @@ export default class ImportDefinitions extends BrokerCommand<typeof ImportDefini
     ...timeout,
   }
   static override limits = {idleMs: 0}
+  static override effect = 'write' as const
 
   private size = 0
 

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {membership} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
-export default class JoinCluster extends UnsupportedCommand<typeof JoinCluster> {
+export default class JoinCluster extends ViaCommand<typeof JoinCluster> {
   static override summary = 'Add a stopped node to a cluster'
   static override usage = 'join_cluster [--disc] <existing_cluster_member>'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 rabbit@mq1']

@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
 import {runtime} from '../cli/via/reasons.js'
 
-export default class ListChannelInterceptors extends UnsupportedCommand<typeof ListChannelInterceptors> {
+export default class ListChannelInterceptors extends ViaCommand<typeof ListChannelInterceptors> {
   static override summary = 'List the channel interceptors in their order'
   static override usage = 'list_channel_interceptors [--no-table-headers]'
   static override aliases = ['diagnostics:list_channel_interceptors']

@@ -1,9 +1,10 @@
-import {LocalCommand} from '../cli/base/local.js'
+import {BaseCommand} from '../cli/base/base.js'
+import {printLocalResult} from '../cli/base/print.js'
 import {listUsableCiphers} from '../cli/flags/ciphers.js'
 import {atoms} from '../lib/erlang/term.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
-export default class ListCiphers extends LocalCommand<typeof ListCiphers> {
+export default class ListCiphers extends BaseCommand<typeof ListCiphers> {
   static override summary = 'List the ciphers that encode and decode support'
   static override description =
     'List the ciphers that encode and decode support. They come from Node.js: NODE_OPTIONS=--openssl-legacy-provider adds legacy ones'
@@ -12,12 +13,14 @@ export default class ListCiphers extends LocalCommand<typeof ListCiphers> {
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['configure#configuration-encryption']
   static override defaultFormatter: FormatterName = 'erlang'
+  static override effect = 'read' as const
+  static override access = 'no broker'
 
   protected override banner() {
     return 'Listing supported ciphers ...'
   }
 
   protected override async work() {
-    await this.printResult(atoms(listUsableCiphers()))
+    await printLocalResult(this, atoms(listUsableCiphers()))
   }
 }

@@ -50,7 +50,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   }
 
   /** The original streams one list of consumers per queue, which is visible with the erlang and string formatters. */
-  protected override async printRows(rows: Iterable<Row>) {
+  override async printRows(rows: Iterable<Row>) {
     const all = [...rows]
     const terms = [...this.byQueue.values()].map((group) => group.map(rowTerm))
     if (this.formatterName === 'erlang') await this.printValue(terms)

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import * as attempts from '../client/api/auth_attempts.js'
 import {TermMap, termMap} from '../lib/erlang/term.js'
 import {fields, toRow} from '../output/columns.js'
@@ -8,11 +8,10 @@ import type {FormatterName} from '../output/formatters/index.js'
 const counts = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'] as const
 const columns = fields<attempts.AuthAttemptCounts>()('remote_address', 'username', ...counts)
 
-export default class ListNodeAuthAttemptStats extends NodeCommand<typeof ListNodeAuthAttemptStats> {
+export default class ListNodeAuthAttemptStats extends ApiCommand<typeof ListNodeAuthAttemptStats> {
   static override summary = 'Show how many login attempts on the node succeeded and failed'
   static override aliases = ['diagnostics:list_node_auth_attempt_stats']
   static override examples = ['<%= config.bin %> <%= command.id %> --by-source']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['access-control', 'monitoring']
   static override access = 'the monitoring tag'
@@ -20,6 +19,8 @@ export default class ListNodeAuthAttemptStats extends NodeCommand<typeof ListNod
     'by-source': Flags.boolean({summary: 'List attempts by client address and user name, if the node tracks these'}),
   }
   static override defaultFormatter: FormatterName = 'table'
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override banner() {
     // The original has this line feed too.

@@ -1,9 +1,9 @@
 import {columnArgs} from '../cli/base/list.js'
-import {columnNames, UnsupportedCommand} from '../cli/base/unsupported.js'
+import {columnNames, ViaCommand} from '../cli/base/via.js'
 import {verbose} from '../cli/flags/node_options.js'
 import {vhost} from '../cli/parser/flags.js'
 
-export default class ListStreamConsumerGroups extends UnsupportedCommand<typeof ListStreamConsumerGroups> {
+export default class ListStreamConsumerGroups extends ViaCommand<typeof ListStreamConsumerGroups> {
   static override summary = 'List the stream consumer groups with a single active consumer'
   static override usage = 'list_stream_consumer_groups [--vhost <vhost>] [<column> ...]'
   static override aliases = ['diagnostics:list_stream_consumer_groups', 'streams:list_stream_consumer_groups']

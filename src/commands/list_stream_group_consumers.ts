@@ -1,9 +1,9 @@
 import {columnArgs} from '../cli/base/list.js'
-import {columnNames, UnsupportedCommand} from '../cli/base/unsupported.js'
+import {columnNames, ViaCommand} from '../cli/base/via.js'
 import {expectReference, streamReference, verbose} from '../cli/flags/node_options.js'
 import {vhost} from '../cli/parser/flags.js'
 
-export default class ListStreamGroupConsumers extends UnsupportedCommand<typeof ListStreamGroupConsumers> {
+export default class ListStreamGroupConsumers extends ViaCommand<typeof ListStreamGroupConsumers> {
   static override summary = 'List the consumers of a stream consumer group'
   static override usage =
     'list_stream_group_consumers --stream <stream> --reference <reference> [--vhost <vhost>] [<column> ...]'

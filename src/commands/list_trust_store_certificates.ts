@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {runtime} from '../cli/via/reasons.js'
 
-export default class ListTrustStoreCertificates extends UnsupportedCommand<typeof ListTrustStoreCertificates> {
+export default class ListTrustStoreCertificates extends ViaCommand<typeof ListTrustStoreCertificates> {
   static override summary = 'List the certificates in the trust store'
   static override aliases = ['diagnostics:list_trust_store_certificates']
   static override examples = ['<%= config.bin %> <%= command.id %>']

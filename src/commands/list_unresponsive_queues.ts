@@ -1,10 +1,10 @@
 import * as Flags from '@oclif/core/flags'
 
 import {columnArgs} from '../cli/base/list.js'
-import {columnNames, UnsupportedCommand} from '../cli/base/unsupported.js'
+import {columnNames, ViaCommand} from '../cli/base/via.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 
-export default class ListUnresponsiveQueues extends UnsupportedCommand<typeof ListUnresponsiveQueues> {
+export default class ListUnresponsiveQueues extends ViaCommand<typeof ListUnresponsiveQueues> {
   static override summary = 'List the queues that do not respond in time'
   static override usage =
     'list_unresponsive_queues [--local] [--queue-timeout <seconds>] [<column> ...] [--no-table-headers]'

@@ -3,7 +3,6 @@ import * as Flags from '@oclif/core/flags'
 
 import {ActionCommand} from '../cli/base/action.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import type {Settings} from '../config/resolve.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {fetchMovableCount} from '../operations/messages/move/counts.js'
@@ -73,7 +72,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
         'differs',
       )
     const place = {vhost: toVhost, name: to}
-    return withCancellation(this.context, this.settings as Settings, async (client, cancellation) => {
+    return withCancellation(this.context, this.settings, async (client, cancellation) => {
       const open = toExchange ? openExchangeDestination : openQueueDestination
       const destination = await open(client, place, source, total, isLossAllowed)
       const result = await withRouteCleanup(destination.route, async () => {

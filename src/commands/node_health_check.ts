@@ -1,4 +1,4 @@
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as health from '../client/api/health.js'
 import {isBrokerAtLeast} from '../client/api/versions.js'
@@ -7,17 +7,18 @@ import {ToolError} from '../lib/errors.js'
 
 const advice = 'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.'
 
-export default class NodeHealthCheck extends NodeCommand<typeof NodeHealthCheck> {
+export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> {
   static override summary = 'Run the deprecated health check of a node; does nothing from 3.13 on'
   static override aliases = ['diagnostics:node_health_check']
   static override examples = ['<%= config.bin %> <%= command.id %>']
-  static override isReadOnly = true
   static override section = 'Deprecated'
   static override guides = ['monitoring']
   static override limitation = 'the API has this check up to 3.12; from 3.13 on it does nothing, as in the original'
   static override access = 'the management tag'
   static override flags = timeout
   static override defaultTimeout = 70
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   private isNoOp = false
 
@@ -41,7 +42,7 @@ export default class NodeHealthCheck extends NodeCommand<typeof NodeHealthCheck>
   protected override async work() {
     const {node = ''} = this.flags
     if (!this.isNoOp) {
-      const reason = await health.checkNode(this.client, this.settings?.node?.name)
+      const reason = await health.checkNode(this.client, this.settings.node?.name)
       if (reason !== undefined)
         throw new ToolError(`Error: health check failed. Message: ${reason}`, 'software', {layout: 'block'})
       await this.printValue('Health check passed')

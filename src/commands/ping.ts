@@ -1,22 +1,22 @@
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {timeout} from '../cli/parser/flags.js'
 import {NodeNotRunning} from '../client/api/broker_errors.js'
 import * as nodes from '../client/api/nodes.js'
 import {ToolError} from '../lib/errors.js'
 
-export default class Ping extends BrokerCommand<typeof Ping> {
+export default class Ping extends ApiCommand<typeof Ping> {
   static override summary = 'Check that a node answers and accepts the credentials'
   static override description =
     'Check that the management API answers and accepts the credentials. For any other node of the cluster, check that it is running'
   static override aliases = ['diagnostics:ping']
   static override examples = ['<%= config.bin %> <%= command.id %> --timeout 5']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation = 'checks the management API, not the operating system process of the node'
   static override access = 'the management tag'
   static override flags = timeout
   static override defaultTimeout = 60
+  static override effect = 'read' as const
 
   protected override async prepare() {
     await super.prepare()
@@ -31,7 +31,7 @@ export default class Ping extends BrokerCommand<typeof Ping> {
   }
 
   protected override async work() {
-    const {node} = this.settings ?? {}
+    const {node} = this.settings
     if (node) await nodes.assertRunning(this.client, node.name)
     await this.printValue('Ping succeeded')
   }

@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
 import {code} from '../cli/via/reasons.js'
 
-export default class ReconcileVhosts extends UnsupportedCommand<typeof ReconcileVhosts> {
+export default class ReconcileVhosts extends ViaCommand<typeof ReconcileVhosts> {
   static override summary = 'Start virtual hosts on all nodes where they are not running'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Virtual hosts'

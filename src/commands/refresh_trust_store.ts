@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {code} from '../cli/via/reasons.js'
 
-export default class RefreshTrustStore extends UnsupportedCommand<typeof RefreshTrustStore> {
+export default class RefreshTrustStore extends ViaCommand<typeof RefreshTrustStore> {
   static override summary = 'Reload the certificates of the trust store'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Trust Store plugin'

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {disk} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
-export default class RenameClusterNode extends UnsupportedCommand<typeof RenameClusterNode> {
+export default class RenameClusterNode extends ViaCommand<typeof RenameClusterNode> {
   static override summary = 'Rename nodes of a stopped cluster (before RabbitMQ 4.0)'
   static override usage = 'rename_cluster_node <oldnode1> <newnode1> [oldnode2] [newnode2] ...'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@old rabbit@new']

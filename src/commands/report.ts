@@ -1,22 +1,22 @@
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {findAvailable, type Part, partsOfNode, partsOfVhost, without} from '../cli/base/report_parts.js'
 import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
-import type {Settings} from '../config/resolve.js'
 import {byBytes} from '../lib/byte_order.js'
 import {MissingFromApi, ToolError, UsageError} from '../lib/errors.js'
 
-export default class Report extends NodeCommand<typeof Report> {
+export default class Report extends ApiCommand<typeof Report> {
   static override summary = 'Print a status report of a node, its cluster and every virtual host, for support'
   static override aliases = ['diagnostics:report']
   static override examples = ['<%= config.bin %> <%= command.id %> > report.txt']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation =
     'the report lacks the command-line arguments and environment variables of the node, and whatever the help of the included commands says is missing; if a part fails, its error goes to stderr'
   static override access = 'the monitoring tag; the administrator tag to see all parts'
   static override exits = {partial: 'Some parts of the report are missing'}
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   private failed = 0
 
@@ -33,7 +33,7 @@ export default class Report extends NodeCommand<typeof Report> {
     const {rabbitmq_version: release} = await overview.get(this.client)
     // The parts need not look for the node again.
     const {node} = this.flags
-    if (node) this.settings = {...(this.settings as Settings), node: {name: node, source: '--node', isFound: true}}
+    if (node) this.connection.confirmNode(node)
     const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(byBytes)
     const {manifest} = this.invocation
     const ofNode = findAvailable(this.io, partsOfNode(release), manifest)

@@ -1,16 +1,14 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import type {Settings} from '../config/resolve.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {fetchMovableCount} from '../operations/messages/move/counts.js'
 import {formatRequeueResult, requeueDeadLetters} from '../operations/messages/move/requeue.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource} from '../operations/messages/move/source_destination.js'
 
-export default class RequeueMessages extends BrokerCommand<typeof RequeueMessages> {
+export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> {
   static override isExtension = true
   static override summary = 'Send dead letters back to the queues that they come from'
   static override description =
@@ -28,6 +26,7 @@ export default class RequeueMessages extends BrokerCommand<typeof RequeueMessage
     count: Flags.integer({min: 1, helpValue: '<count>', summary: 'How many to take (default: all that are there now)'}),
     ...timeout,
   }
+  static override effect = 'write' as const
 
   protected override banner() {
     return `Sending dead letters of queue '${this.args.queue}' in vhost '${this.flags.vhost}' back ...`
@@ -36,7 +35,7 @@ export default class RequeueMessages extends BrokerCommand<typeof RequeueMessage
   protected override async work() {
     const source = await fetchMoveSource(this.client, {vhost: this.flags.vhost, name: this.args.queue})
     const total = await fetchMovableCount(this.client, source, this.flags.count)
-    await withCancellation(this.context, this.settings as Settings, async (client, cancellation) => {
+    await withCancellation(this.context, this.settings, async (client, cancellation) => {
       const {result, given} = await requeueDeadLetters(client, this.io, source, {total, signal: cancellation.signal})
       if (given) await this.printResultAs(formatRequeueResult(source, given, this.flags.count && total))
       if (given?.get(source.name)) this.io.warn('What stayed comes from no queue that sends its dead letters here.')

@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {membership} from '../cli/via/reasons.js'
 
-export default class Reset extends UnsupportedCommand<typeof Reset> {
+export default class Reset extends ViaCommand<typeof Reset> {
   static override summary = 'Reset a stopped node and remove it from its cluster'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq3']
   static override section = 'Nodes'

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import * as statistics from '../client/api/statistics.js'
 
-export default class ResetStatsDb extends BrokerCommand<typeof ResetStatsDb> {
+export default class ResetStatsDb extends ApiCommand<typeof ResetStatsDb> {
   static override summary = 'Reset the statistics of the management plugin'
   static override examples = ['<%= config.bin %> <%= command.id %> --all']
   static override section = 'Management plugin'
@@ -11,6 +11,7 @@ export default class ResetStatsDb extends BrokerCommand<typeof ResetStatsDb> {
   static override verifyWith = 'list_queues'
   static override ignoresExtraArgs = true
   static override flags = {all: Flags.boolean({summary: 'Reset the statistics of all nodes'})}
+  static override effect = 'write' as const
 
   protected override async prepare() {
     await super.prepare()

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import * as federation from '../client/api/federation.js'
 
-export default class RestartFederationLink extends NodeCommand<typeof RestartFederationLink> {
+export default class RestartFederationLink extends ApiCommand<typeof RestartFederationLink> {
   static override summary = 'Restart a federation link'
   static override examples = ['<%= config.bin %> <%= command.id %> 5c470aa2']
   static override section = 'Federation plugin'
@@ -13,6 +13,8 @@ export default class RestartFederationLink extends NodeCommand<typeof RestartFed
   static override args = {
     link_id: Args.string({required: true, description: 'Id of the link, as federation_status prints it'}),
   }
+  static override effect = 'write' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Restarting federation link ${this.args.link_id} on node ${this.flags.node}`

@@ -1,12 +1,12 @@
 import * as Args from '@oclif/core/args'
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {shovelNotFound} from '../cli/views/links.js'
 import {ShovelNotFound} from '../client/api/broker_errors.js'
 import * as shovels from '../client/api/shovels.js'
 import {ToolError} from '../lib/errors.js'
 
-export default class RestartShovel extends NodeCommand<typeof RestartShovel> {
+export default class RestartShovel extends ApiCommand<typeof RestartShovel> {
   static override summary = 'Restart a dynamic shovel'
   static override usage = 'restart_shovel <name>'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders to-archive']
@@ -17,6 +17,8 @@ export default class RestartShovel extends NodeCommand<typeof RestartShovel> {
   static override verifyWith = 'shovel_status'
   static override args = {name: Args.string({required: true, description: 'Name of the shovel to restart'})}
   static override flags = vhost
+  static override effect = 'write' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Restarting dynamic Shovel ${this.args.name} in virtual host ${this.flags.vhost} on node ${this.flags.node}`

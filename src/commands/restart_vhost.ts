@@ -1,10 +1,10 @@
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {VhostNotFound} from '../client/api/broker_errors.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {HttpError, ToolError} from '../lib/errors.js'
 
-export default class RestartVhost extends NodeCommand<typeof RestartVhost> {
+export default class RestartVhost extends ApiCommand<typeof RestartVhost> {
   static override summary = 'Restart a virtual host that has failed on a node'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders --node rabbit@mq2']
   static override section = 'Virtual hosts'
@@ -12,6 +12,8 @@ export default class RestartVhost extends NodeCommand<typeof RestartVhost> {
   static override access = 'the administrator tag'
   static override verifyWith = 'diagnostics check_virtual_hosts'
   static override flags = {...vhost, ...timeout}
+  static override effect = 'write' as const
+  static override actsOnNode = true
 
   private get where() {
     return `vhost '${this.flags.vhost}' on node '${this.flags.node}'`

@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {listeners} from '../cli/via/reasons.js'
 
-export default class ResumeListeners extends UnsupportedCommand<typeof ResumeListeners> {
+export default class ResumeListeners extends ViaCommand<typeof ResumeListeners> {
   static override summary = 'Accept client connections again'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'

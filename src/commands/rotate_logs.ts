@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {disk} from '../cli/via/reasons.js'
 
-export default class RotateLogs extends UnsupportedCommand<typeof RotateLogs> {
+export default class RotateLogs extends ViaCommand<typeof RotateLogs> {
   static override summary = "Rotate the node's logs; fails from 3.10 on, where they rotate by themselves"
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Nodes'

@@ -1,9 +1,9 @@
 import {columnArgs} from '../cli/base/list.js'
-import {columnNames, UnsupportedCommand} from '../cli/base/unsupported.js'
+import {columnNames, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
 import {runtime} from '../cli/via/reasons.js'
 
-export default class SchemaInfo extends UnsupportedCommand<typeof SchemaInfo> {
+export default class SchemaInfo extends ViaCommand<typeof SchemaInfo> {
   static override summary = 'List the tables of the Mnesia database'
   static override usage = 'schema_info [--no-table-headers] [<column> ...]'
   static override aliases = ['diagnostics:schema_info']

@@ -1,12 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
 import {setting} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
-export default class SetChannelInterceptorPriorities extends UnsupportedCommand<
-  typeof SetChannelInterceptorPriorities
-> {
+export default class SetChannelInterceptorPriorities extends ViaCommand<typeof SetChannelInterceptorPriorities> {
   static override summary = 'Set the order of channel interceptors until the node restarts'
   static override usage = 'set_channel_interceptor_priorities <interceptor> <priority> [<interceptor> <priority> ...]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit_stamp 10']

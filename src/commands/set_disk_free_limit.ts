@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {expectDiskLimit} from '../cli/flags/thresholds.js'
 import {setting} from '../cli/via/reasons.js'
 
-export default class SetDiskFreeLimit extends UnsupportedCommand<typeof SetDiskFreeLimit> {
+export default class SetDiskFreeLimit extends ViaCommand<typeof SetDiskFreeLimit> {
   static override summary = 'Set how much disk space must stay free, until the node restarts'
   static override usage = 'set_disk_free_limit <disk_limit> | mem_relative <fraction>'
   static override examples = ['<%= config.bin %> <%= command.id %> 2GB']

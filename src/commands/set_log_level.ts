@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {setting} from '../cli/via/reasons.js'
 import {ToolError} from '../lib/errors.js'
 
 const levels = ['debug', 'info', 'warning', 'error', 'critical', 'none']
 
-export default class SetLogLevel extends UnsupportedCommand<typeof SetLogLevel> {
+export default class SetLogLevel extends ViaCommand<typeof SetLogLevel> {
   static override summary = 'Set the log level of the node until it restarts'
   static override examples = ['<%= config.bin %> <%= command.id %> debug']
   static override section = 'Configuration and Environment'

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {expectWatermark} from '../cli/flags/thresholds.js'
 import {setting} from '../cli/via/reasons.js'
 
-export default class SetVmMemoryHighWatermark extends UnsupportedCommand<typeof SetVmMemoryHighWatermark> {
+export default class SetVmMemoryHighWatermark extends ViaCommand<typeof SetVmMemoryHighWatermark> {
   static override summary = 'Set how much memory the node may use, until it restarts'
   static override usage = 'set_vm_memory_high_watermark <fraction> | absolute <value>'
   static override examples = ['<%= config.bin %> <%= command.id %> 0.6']

@@ -1,4 +1,4 @@
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {linkRows, permissionNote, shovelEntry} from '../cli/views/links.js'
 import * as overview from '../client/api/overview.js'
@@ -7,18 +7,19 @@ import * as shovels from '../client/api/shovels.js'
 import {byBytes} from '../lib/byte_order.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
-export default class ShovelStatus extends NodeCommand<typeof ShovelStatus> {
+export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
   static override summary = 'List shovels with their states, sources and destinations'
   static override aliases = ['diagnostics:shovel_status']
   static override usage = 'shovel_status'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
-  static override isReadOnly = true
   static override section = 'Shovel plugin'
   static override guides = ['shovel']
   static override access = 'the monitoring tag and permissions on the virtual hosts of the shovels'
   static override ignoresExtraArgs = true
   static override flags = vhost
   static override defaultFormatter: FormatterName = 'table'
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Shovel status on node ${this.flags.node}`

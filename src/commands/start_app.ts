@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {within} from '../cli/via/reasons.js'
 
-export default class StartApp extends UnsupportedCommand<typeof StartApp> {
+export default class StartApp extends ViaCommand<typeof StartApp> {
   static override summary = 'Start RabbitMQ in a runtime that is already running'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import {ApiCommand} from '../cli/base/api.js'
 import {describeGaps, printReport} from '../cli/base/description.js'
-import {NodeCommand} from '../cli/base/node.js'
 import {timeout, watching} from '../cli/parser/flags.js'
 import {StatusReport} from '../cli/views/status.js'
 import {isUnit} from '../cli/views/units.js'
@@ -8,12 +8,11 @@ import * as overview from '../client/api/overview.js'
 import * as status from '../client/api/status.js'
 import {UsageError} from '../lib/errors.js'
 
-export default class Status extends NodeCommand<typeof Status> {
+export default class Status extends ApiCommand<typeof Status> {
   static override summary =
     'Show the status of a node: runtime, plugins, files, alarms, memory, limits, totals and listeners'
   static override aliases = ['diagnostics:status']
   static override examples = ['<%= config.bin %> <%= command.id %> --unit mb']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation =
@@ -29,6 +28,8 @@ export default class Status extends NodeCommand<typeof Status> {
     ...watching,
   }
   static override defaultTimeout = 60
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override validate() {
     if (!isUnit(this.flags.unit)) throw this.unknownUnit('bytes, mb, mib, gb, gib, tb, tib')
@@ -52,6 +53,7 @@ export default class Status extends NodeCommand<typeof Status> {
   }
 
   private async release() {
+    await this.route()
     await this.prepare()
     return overview.getMajorVersion(this.client)
   }

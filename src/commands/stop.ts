@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {within} from '../cli/via/reasons.js'
 
-export default class Stop extends UnsupportedCommand<typeof Stop> {
+export default class Stop extends ViaCommand<typeof Stop> {
   static override summary = 'Stop the node and its runtime'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'

@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {within} from '../cli/via/reasons.js'
 
-export default class StopApp extends UnsupportedCommand<typeof StopApp> {
+export default class StopApp extends ViaCommand<typeof StopApp> {
   static override summary = 'Stop RabbitMQ but keep the runtime running'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'

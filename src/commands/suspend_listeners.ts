@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {listeners} from '../cli/via/reasons.js'
 
-export default class SuspendListeners extends UnsupportedCommand<typeof SuspendListeners> {
+export default class SuspendListeners extends ViaCommand<typeof SuspendListeners> {
   static override summary = 'Stop accepting client connections'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'

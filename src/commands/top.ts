@@ -1,13 +1,11 @@
 import * as Flags from '@oclif/core/flags'
-
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {App} from '../cli/top/app.js'
 import {look, secondsBetween} from '../cli/top/monitor.js'
 import {deliverRate, publishRate} from '../cli/top/queues.js'
 import {type Choice, firstChoice, type Snapshot} from '../cli/top/state.js'
 import {draw, rowsBeside} from '../cli/top/view.js'
-import {createHooks} from '../config/connect.js'
 import {sizeOf} from '../output/screen/frame.js'
 import {lineText} from '../output/screen/lines.js'
 
@@ -15,7 +13,7 @@ import {lineText} from '../output/screen/lines.js'
 const paper = {columns: 120, rows: 20 + rowsBeside + 1}
 const paperQueues = 20
 
-export default class Top extends BrokerCommand<typeof Top> {
+export default class Top extends ApiCommand<typeof Top> {
   static override isExtension = true
   static override summary = 'Watch the busiest queues, the nodes and their alarms'
   static override description =
@@ -25,7 +23,6 @@ export default class Top extends BrokerCommand<typeof Top> {
     '<%= config.bin %> <%= command.id %> --formatter json_stream --count 12',
   ]
   static override singleClusterReason = 'it fills the screen'
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override access = 'the management tag; the monitoring tag to see the nodes'
@@ -34,6 +31,7 @@ export default class Top extends BrokerCommand<typeof Top> {
     ...vhost,
     count: Flags.integer({min: 1, helpValue: '<number>', summary: 'Print this many times, and end'}),
   }
+  static override effect = 'read' as const
 
   protected override async work() {
     const choice = firstChoice(this.explicitVhost)
@@ -48,11 +46,7 @@ export default class Top extends BrokerCommand<typeof Top> {
 
   /** Each refresh has the time of --timeout for itself. */
   private look(choice: Choice, rows: number): Promise<Snapshot> {
-    return look(
-      this.settings ? this.client.share({...this.settings, hooks: createHooks(this.io, this.settings)}) : this.client,
-      choice,
-      rows,
-    )
+    return look(this.connection.withNewDeadline(this.io), choice, rows)
   }
 
   private async printFrames(choice: Choice) {

@@ -1,8 +1,8 @@
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as vhosts from '../client/api/vhosts.js'
 
-export default class TraceOff extends NodeCommand<typeof TraceOff> {
+export default class TraceOff extends ApiCommand<typeof TraceOff> {
   static override summary = 'Stop copying the messages of a virtual host to amq.rabbitmq.trace'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders']
   static override section = 'Virtual hosts'
@@ -11,6 +11,8 @@ export default class TraceOff extends NodeCommand<typeof TraceOff> {
   static override verifyWith = 'list_vhosts name tracing'
   static override ignoresExtraArgs = true
   static override flags = vhost
+  static override effect = 'write' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Stopping tracing for vhost "${this.flags.vhost}" ...`

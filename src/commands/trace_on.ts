@@ -1,8 +1,8 @@
-import {NodeCommand} from '../cli/base/node.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as vhosts from '../client/api/vhosts.js'
 
-export default class TraceOn extends NodeCommand<typeof TraceOn> {
+export default class TraceOn extends ApiCommand<typeof TraceOn> {
   static override summary = 'Copy the messages of a virtual host to its exchange amq.rabbitmq.trace'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders']
   static override section = 'Virtual hosts'
@@ -11,6 +11,8 @@ export default class TraceOn extends NodeCommand<typeof TraceOn> {
   static override verifyWith = 'list_vhosts name tracing'
   static override ignoresExtraArgs = true
   static override flags = vhost
+  static override effect = 'write' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Starting tracing for vhost "${this.flags.vhost}" ...`

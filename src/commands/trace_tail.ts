@@ -1,10 +1,8 @@
 import {setTimeout} from 'node:timers/promises'
 import * as Flags from '@oclif/core/flags'
-
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {connect} from '../config/connect.js'
-import type {Settings} from '../config/resolve.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
 import {
@@ -27,7 +25,7 @@ const pollMs = 250
 /** Whether a message is not delivered to another rmqctl that follows messages. */
 const isForeign = ({event, queues = []}: TraceEvent) => event === 'published' || !queues[0]?.startsWith(tapPrefix)
 
-export default class TraceTail extends BrokerCommand<typeof TraceTail> {
+export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override isExtension = true
   static override summary = 'Print messages as they pass through the broker'
   static override description =
@@ -62,6 +60,7 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
     enable: Flags.boolean({summary: 'Turn tracing on, and off again at the end if it was off'}),
     ...timeout,
   }
+  static override effect = 'write' as const
 
   protected override validate() {
     const {exchange, published, delivered, enable, formatter} = this.flags
@@ -80,7 +79,7 @@ export default class TraceTail extends BrokerCommand<typeof TraceTail> {
     if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
     const source =
       exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
-    const {timeout, ...endless} = this.settings as Settings
+    const {timeout, ...endless} = this.settings
     const client = connect(this.io, endless)
     const prefix = exchange === undefined ? await ensureTracing(client, vhost, enable) : tapPrefix
     const tap = new TapQueue(client, vhost, prefix)

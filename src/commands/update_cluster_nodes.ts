@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {membership} from '../cli/via/reasons.js'
 
-export default class UpdateClusterNodes extends UnsupportedCommand<typeof UpdateClusterNodes> {
+export default class UpdateClusterNodes extends ViaCommand<typeof UpdateClusterNodes> {
   static override summary = "Update the node's list of cluster members from a running member (before RabbitMQ 4.0)"
   static override usage = 'update_cluster_nodes <seed_node>'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 rabbit@mq1']

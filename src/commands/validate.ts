@@ -1,11 +1,11 @@
-import {LocalCommand} from '../cli/base/local.js'
+import {BaseCommand} from '../cli/base/base.js'
 import {files, overrideFlag} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {counted} from '../lib/text.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
 import {describeMissingDependencies} from '../operations/definitions/plan/dependencies.js'
 
-export default class Validate extends LocalCommand<typeof Validate> {
+export default class Validate extends BaseCommand<typeof Validate> {
   static override isExtension = true
   static override summary = 'Check definitions files without a broker'
   static override description =
@@ -16,6 +16,8 @@ export default class Validate extends LocalCommand<typeof Validate> {
   static override section = 'Definitions'
   static override args = files
   static override flags = {...vhost, ...overrideFlag}
+  static override effect = 'read' as const
+  static override access = 'no broker'
 
   protected override async work() {
     const wanted = await loadDesiredState(this.args.file as unknown as string[], {

@@ -1,16 +1,16 @@
-import {BrokerCommand} from '../cli/base/broker.js'
+import {ApiCommand} from '../cli/base/api.js'
 import * as overview from '../client/api/overview.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 
-export default class Version extends BrokerCommand<typeof Version> {
+export default class Version extends ApiCommand<typeof Version> {
   static override summary = 'Print the version of the broker and, in rmqctl, of rmqctl itself'
   static override aliases = ['diagnostics:version', 'plugins:version']
   static override examples = ['<%= config.bin %> <%= command.id %>']
-  static override isReadOnly = true
   static override section = 'Help'
   static override access = 'the management tag'
   static override defaultTimeout = 10
+  static override effect = 'read' as const
 
   protected override async work() {
     const {rabbitmq_version: version, node} = await overview.get(this.client)

@@ -1,11 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {UnsupportedCommand} from '../cli/base/unsupported.js'
+import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
 import {disk} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
-export default class Wait extends UnsupportedCommand<typeof Wait> {
+export default class Wait extends ViaCommand<typeof Wait> {
   static override summary = 'Wait until the node on this machine has started'
   static override usage = 'wait [<pidfile>] [--pid|-P <pid>]'
   static override aliases = ['diagnostics:wait']

@@ -1,33 +1,47 @@
-import type {Command} from '@oclif/core/command'
-import type {InferredArgs, InferredFlags} from '@oclif/core/interfaces'
+import {format} from 'node:util'
+
+import {Command} from '@oclif/core/command'
+import type {InferredArgs, InferredFlags, Input, ParserOutput} from '@oclif/core/interfaces'
+
 import type {Recorder} from '../../client/http/recorder.js'
 import type {Row, Term} from '../../lib/erlang/term.js'
-import type {Exit} from '../../lib/errors.js'
+import {AlreadyReported, type Exit, exitCodes, findExit, ToolError} from '../../lib/errors.js'
+import {type Context, createContext} from '../../output/context.js'
 import type {FormatOptions, ListOptions} from '../../output/formatters/formatter.js'
 import {type FormatterName, formatter, machineReadable} from '../../output/formatters/index.js'
+import type {Io} from '../../output/io.js'
 import {fold} from '../../output/terminal.js'
+import {built} from '../parser/built.js'
 import {globals, meaningless, tableSwitches} from '../parser/flags.js'
-import type {Runnable} from '../parser/load.js'
+import type {Invocation} from '../parser/invocation.js'
+import {type CommandClass, type CommandConfig, createCommand, type Effect} from '../parser/load.js'
 import {readValues} from '../parser/values.js'
 import type {NodeCall} from '../via/call.js'
-import {OclifCommand} from './oclif.js'
+import type {Connection} from './connection.js'
 
 const baseFlags = {...globals, ...tableSwitches}
 
-/** What serves a command: the management API, a node's own tool (`via`), or this program alone. */
-export type Route = 'http' | 'via' | 'local'
-
 export type CommandFlags<T extends typeof Command> = InferredFlags<typeof baseFlags & T['flags']>
 
-/** Records what a command would send, while nothing is changed: for `explain` and `--print-curl`. */
+/** What serves a command: the management API, the node's CLI tool (--via), or rmqctl alone. */
+export type Route = 'http' | 'via' | 'local'
+
+/** What a command would do, for `explain` and `--print-curl`. Nothing is changed while it is recorded. */
 export interface Recording {
   recorder: Recorder
   route?: Route
-  /** The command line for the node's own tool. */
+  /** The command line for the node's CLI tool. */
   call?: NodeCall
 }
 
-/** What a command has to say, in every form that a formatter may want. */
+/** What a command inherits from the command or runner that starts it. */
+export interface NestedConfig extends CommandConfig {
+  recording?: Recording | undefined
+  /** Its settings and sockets are shared. */
+  parent?: Connection | undefined
+}
+
+/** A result in every form that a formatter may need. */
 interface Result {
   text: string
   /** By default a table of the rows. */
@@ -36,42 +50,73 @@ interface Result {
   rows: Row[]
 }
 
-/** The base of every command: its arguments and options, the order of its steps, and ways to print. */
-export abstract class BaseCommand<T extends typeof Command> extends OclifCommand {
+/** Makes the compiler refuse the members of an oclif type that rmqctl does not implement. */
+type Only<T, Known extends keyof T> = T & {readonly [Other in Exclude<keyof T, Known>]: never}
+
+type Values = Record<string, unknown>
+
+/**
+ * The base of every command: its arguments and flags, the order of its steps, and its output. Extend it directly for a
+ * command that needs no broker.
+ *
+ * The build leaves out oclif's parser, help and error handling. The methods of oclif that would use them are overridden at the
+ * end of this class: they parse as rabbitmqctl does, write to `io`, and throw errors with the exit codes of `lib/errors.ts`.
+ */
+export abstract class BaseCommand<T extends typeof Command> extends Command {
   static override baseFlags = baseFlags
+  /** Required. RMQCTL_DRY_RUN skips a command that writes, and it needs --yes on several clusters. */
+  static effect: Effect
   /** The heading below which `help` lists the command. */
   static section = 'Other'
   /** Pages below rabbitmq.com/docs. */
   static guides: string[] = []
-  /** What is missing compared to the original, because the API lacks it: a sentence without its full stop. */
+  /** What is missing compared to rabbitmqctl, because the API lacks it: a sentence without its full stop. */
   static limitation?: string
   /** The user tag or the permission that the API requires. */
   static access?: string
-  /** What exit codes mean that this command uses in a way of its own, for its help. */
+  /** The meanings of exit codes that are particular to this command, for its help. */
   static exits: Partial<Record<Exit, string>> = {}
-  /** Whether it is a command of rmqctl alone, which none of RabbitMQ's tools has. */
+  /** Whether only rmqctl has the command, and none of RabbitMQ's CLI tools. */
   static isExtension = false
-  /** Why the management API cannot do it, as the end of a sentence; missing if it can. */
+  /** Why the management API cannot do it, as a clause; `undefined` if it can. */
   static viaReason?: string
-  /** Why it works with one cluster at a time, as a clause; missing if it can run on several. */
+  /** Why it works with one cluster at a time, as a clause; `undefined` if it can run on several. */
   static singleClusterReason: string | undefined = 'it asks no broker'
-  /** Whether all words after its name, options too, belong to another command. */
+  /** Whether all arguments and flags after its name belong to another command. */
   static wrapsCommand = false
-  /** Whether it ignores arguments, as some commands of the original do. */
+  /** Whether it ignores arguments, as some commands of rabbitmqctl do. */
   static ignoresExtraArgs = false
-  /** Whether it changes nothing and answers with its exit code. Then --dry-run does not skip it, which would look like success. */
+  /** Whether it runs despite --dry-run, because its exit code is its result, and skipping it would look like success. */
   static ignoresDryRun = false
-  /** Whether it is known to change nothing, so that it runs despite RMQCTL_DRY_RUN. `verifyWith` overrules it. */
-  static isReadOnly = false
   static defaultFormatter: FormatterName = 'string'
 
+  declare config: Only<Command['config'], 'bin' | 'runCommand' | 'version'>
+  readonly invocation: Invocation
+  context: Context
+  recording: Recording | undefined
   protected flags!: CommandFlags<T>
   protected args!: InferredArgs<T['args']>
+  /** The flags of the command line alone; `flags` may later hold values of the settings or of the broker. */
+  private commandLineFlags!: CommandFlags<T>
 
-  /** The options of the command line alone; `flags` may later hold values of the settings or of the broker. */
-  private givenFlags!: CommandFlags<T>
+  constructor(argv: string[], config: Command['config']) {
+    super(argv, config)
+    const {invocation, context, recording} = config as unknown as NestedConfig
+    this.invocation = invocation
+    this.context = context
+    this.recording = recording
+    this.config = {
+      bin: invocation.tool.name,
+      get version() {
+        return invocation.manifest.version
+      },
+      runCommand: (id: string, args: string[] = []) => this.runCommand(id, args),
+    } as unknown as typeof this.config
+  }
 
-  recording?: Recording
+  get io(): Io {
+    return this.context.io
+  }
 
   /** The static members of the command's class. */
   protected get statics() {
@@ -82,21 +127,40 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
     return this.flags['dry-run'] && !this.statics.ignoresDryRun
   }
 
+  /** Whether -q or -s was given. */
+  get isQuiet(): boolean {
+    return this.flags.quiet || this.flags.silent
+  }
+
   /** Checks the command line, as `start` does too. @throws UsageError */
   async checkCommandLine(): Promise<void> {
     await this.init()
     this.validate()
   }
 
+  /** Runs the command. Errors are thrown, and the caller reports them. */
+  async start(): Promise<void> {
+    try {
+      await this.init()
+      await this.run()
+    } catch (error) {
+      if (error instanceof AlreadyReported) throw error
+      await this.catch(error as Error)
+    } finally {
+      await this.finally(undefined)
+    }
+  }
+
   override async init(): Promise<void> {
-    await super.init()
+    this.warnIfCommandDeprecated()
+    this.warnIfFlagDeprecated(Object.fromEntries(this.invocation.options))
     const {args, flags} = await readValues(this.invocation, this.ctor)
     this.args = args as typeof this.args
     this.flags = flags as typeof this.flags
-    this.givenFlags = this.flags
+    this.commandLineFlags = this.flags
   }
 
-  /** Checks the command line, says what is about to happen, and does it. */
+  /** The steps of every command: route, validate, prepare, banner, work. */
   async run(): Promise<void> {
     const route = await this.route().catch((error) => {
       this.validate()
@@ -106,12 +170,13 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
     if (route === 'via') return this.runVia()
     for (const name of Object.keys(meaningless))
       if (this.invocation.options.has(name) && !this.ctor.flags?.[name])
-        this.io.warn(`Warning: --${name} means nothing over HTTP and is ignored.`)
+        this.warn(`--${name} means nothing over HTTP and is ignored.`)
     this.validate()
     if (this.recording && route === 'local') return
     await this.prepare()
     const banner = this.fullBanner()
-    if (banner !== undefined) this.printBanner(banner)
+    const isForPrograms = machineReadable.has(this.flags.formatter?.toLowerCase() ?? '')
+    if (banner !== undefined && !this.isQuiet && !isForPrograms) this.printBanner(banner)
     if (this.isDryRun) return this.preview()
     await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
   }
@@ -121,43 +186,25 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
     return 'local'
   }
 
-  /** Has the node's own tool do it. @throws AlreadyReported if the tool fails */
-  protected async runVia(call?: NodeCall): Promise<void> {
-    const {words, source, stdin} = call ?? (await this.planVia())
-    if (this.recording) return
-    const {run} = await import('../via/run.js')
-    await run(this.context.env, words, source, stdin)
-  }
-
-  /**
-   * Works out the command line for the node's own tool.
-   *
-   * @param reason why the management API does not do it, as the end of a sentence
-   * @throws ToolError if no setting says how to reach the tool, or if it cannot do the command
-   */
-  protected async planVia(reason = this.statics.viaReason): Promise<NodeCall> {
-    const {planCall} = await import('../via/call.js')
-    const secretAt = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
-    const {invocation, givenFlags: flags, recording} = this
-    const call = await planCall(this.context, {invocation, flags, secretAt, reason})
-    if (recording) recording.call = call
-    return call
-  }
-
-  /** Checks the values of arguments and options. Their number is right already. @throws UsageError */
+  /** Checks the values of arguments and flags. The parser has checked their number. @throws UsageError */
   protected validate(): void {}
 
-  /** Gets ready what the banner and the work need. */
+  /** Fetches what the banner and the work need. */
   protected async prepare(): Promise<void> {}
 
-  /** Says what is about to happen. */
+  /** The line that says what is about to happen. */
   protected banner(): string | undefined {
     return undefined
   }
 
-  /** The banner as it is printed. Base classes may complete it. */
+  /** The banner as it is printed. Base classes may add to it. */
   protected fullBanner(): string | undefined {
     return this.banner()
+  }
+
+  protected printBanner(banner: string): void {
+    const {stdout} = this.io
+    this.io.log(stdout.isInteractive ? fold(banner, stdout.columns || undefined) : banner)
   }
 
   /** What --dry-run does after the banner. */
@@ -165,91 +212,178 @@ export abstract class BaseCommand<T extends typeof Command> extends OclifCommand
 
   protected abstract work(): Promise<void>
 
-  /** Says how far the work is, such as `3 of 7 lines done`. People at a terminal read it if the work takes long. */
-  protected progress(): string {
-    return ''
-  }
-
-  /** Does the work, which some commands can repeat. */
+  /** Does the work, which `ApiCommand` repeats for --watch. */
   protected workOrWatch(): Promise<void> {
     return this.work()
   }
 
-  protected override lead(other: Runnable): void {
-    if (this.recording && other instanceof BaseCommand) other.recording = this.recording
+  /** Says how far the work is, such as `3 of 7 lines done`. A terminal shows it if the work takes long. */
+  protected progress(): string {
+    return ''
   }
 
-  /** Whether -q or -s was given. */
-  protected get isQuiet(): boolean {
-    return this.flags.quiet || this.flags.silent
+  /** Runs the command with the node's CLI tool. @throws AlreadyReported if the tool fails */
+  protected async runVia(plannedCall?: NodeCall): Promise<void> {
+    const call = plannedCall ?? (await this.planVia())
+    if (this.recording) return
+    const {run} = await import('../via/run.js')
+    await run(this.context.env, call.words, call.source, call.stdin)
   }
 
-  /** Whether the output is one JSON or YAML document, in which results and errors are objects. */
-  protected get isObjectFormat(): boolean {
-    return this.formatterName === 'json' || this.formatterName === 'yaml'
+  /**
+   * Builds the command line for the node's CLI tool.
+   *
+   * @param reason why the management API does not do it, as a clause
+   * @throws ToolError if no setting says how to reach the tool, or if it cannot run the command
+   */
+  protected async planVia(reason = this.statics.viaReason): Promise<NodeCall> {
+    const {planCall} = await import('../via/call.js')
+    const secretAt = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
+    const {context, invocation, commandLineFlags: flags, recording} = this
+    const call = await planCall(context, {invocation, flags, secretAt, reason})
+    if (recording) recording.call = call
+    return call
   }
 
-  /** Prints no banner if the output is for programs. */
-  private printBanner(banner: string): void {
-    if (!this.isQuiet && !machineReadable.has(this.flags.formatter?.toLowerCase() ?? '')) this.sayBanner(banner)
-  }
-
-  protected sayBanner(banner: string): void {
-    this.io.log(this.io.stdout.isInteractive ? fold(banner, this.io.stdout.columns || undefined) : banner)
-  }
-
-  protected async printValue(term: Term): Promise<void> {
-    this.io.printRedacted(await this.formatValue(term))
-  }
-
-  /** A value in the wanted format, with its line feed. */
-  protected async formatValue(term: Term): Promise<string> {
-    return (await formatter(this.formatterName)).value(this.io.redactor.term(term), this.formatOptions)
-  }
-
-  protected async printRows(rows: Iterable<Row>): Promise<void> {
-    await this.printRedactedRows(this.io.redactor.rows(rows))
-  }
-
-  /** Prints rows that were redacted already. */
-  protected async printRedactedRows(rows: Iterable<Row>): Promise<void> {
-    this.io.printRedacted((await formatter(this.formatterName)).rows(rows, this.formatOptions))
-  }
-
-  /** Prints a result in the form that suits the format: text for people, one object for JSON, or rows. */
-  protected async printResultAs({text, markdown, object, rows}: Result): Promise<void> {
-    const name = this.formatterName
-    if (name === 'string' || name === 'aligned') this.io.print(text)
-    else if (name === 'markdown' && markdown !== undefined) this.io.print(markdown)
-    else if (name === 'json' || name === 'yaml' || name === 'erlang') await this.printValue(object)
-    else await this.printRows(rows)
-  }
-
-  protected get formatterName(): FormatterName {
+  get formatterName(): FormatterName {
     const {defaultFormatter: name} = this.statics
     if (this.flags.formatter) return this.flags.formatter.toLowerCase() as FormatterName
     return this.io.stdout.isInteractive && (name === 'table' || name === 'pretty_table') ? 'aligned' : name
+  }
+
+  /** Whether the output is one JSON or YAML document, in which results and errors are objects. */
+  get isObjectFormat(): boolean {
+    return this.formatterName === 'json' || this.formatterName === 'yaml'
   }
 
   protected get formatOptions(): FormatOptions {
     return {
       headers: this.flags['table-headers'] && !this.flags.silent,
       padToHeader: this.flags['pad-to-header'],
-      terminal: this.io.stdout.isTTY === true,
+      terminal: this.io.stdout.isTTY,
       color: this.io.stdout.hasColor,
       list: this.formatterName === 'aligned' ? this.listOptions : undefined,
     }
   }
 
   protected get listOptions(): ListOptions {
+    const {stdout, options} = this.io
     const banner = this.isQuiet ? undefined : this.fullBanner()
-    return {
-      width: this.io.stdout.columns,
-      isAscii: this.io.options.isAscii,
-      columns: {},
-      key: [],
-      isChosen: false,
-      banner,
-    }
+    return {width: stdout.columns, isAscii: options.isAscii, columns: {}, key: [], isChosen: false, banner}
+  }
+
+  /** A value in the chosen format, redacted, with its newline. */
+  protected async formatValue(term: Term): Promise<string> {
+    return (await formatter(this.formatterName)).value(this.io.redactor.term(term), this.formatOptions)
+  }
+
+  async printValue(term: Term): Promise<void> {
+    this.io.printRedacted(await this.formatValue(term))
+  }
+
+  async printRows(rows: Iterable<Row>): Promise<void> {
+    await this.printRedactedRows(this.io.redactor.rows(rows))
+  }
+
+  protected async printRedactedRows(rows: Iterable<Row>): Promise<void> {
+    this.io.printRedacted((await formatter(this.formatterName)).rows(rows, this.formatOptions))
+  }
+
+  /** Prints a result in the form that suits the format: human-readable text, one object, or rows. */
+  async printResultAs({text, markdown, object, rows}: Result): Promise<void> {
+    const name = this.formatterName
+    if (name === 'string' || name === 'aligned') this.io.print(text)
+    else if (name === 'markdown' && markdown !== undefined) this.io.print(markdown)
+    else if (this.isObjectFormat || name === 'erlang') await this.printValue(object)
+    else await this.printRows(rows)
+  }
+
+  /** What a command that this one runs inherits. */
+  protected get inheritance(): Pick<NestedConfig, 'recording' | 'parent'> {
+    return {recording: this.recording}
+  }
+
+  /** Runs another command on the same broker: `this.config.runCommand`. */
+  private async runCommand(id: string, argv: string[]): Promise<void> {
+    const {parseNested} = await import('../parser/prepare.js')
+    const {context} = this
+    const {Class, invocation} = await parseNested(context, this.invocation.manifest.registry, {id, argv})
+    await createCommand(Class, {invocation, context, ...this.inheritance}).start()
+  }
+
+  static override run = runClass
+
+  protected override async _run(): Promise<never> {
+    return (await this.start()) as never
+  }
+
+  protected override async catch(error: Error): Promise<void> {
+    throw error
+  }
+
+  protected override async parse<F extends Values, B extends Values, A extends Values>(
+    options: Input<F, B, A> = this.ctor as never,
+    argv?: string[],
+  ): Promise<Only<ParserOutput<F, B, A>, 'args' | 'argv' | 'flags'>> {
+    const {parseNested} = await import('../parser/prepare.js')
+    const Class = options as unknown as CommandClass
+    const {manifest, command} = this.invocation
+    const nested = argv && (await parseNested(this.context, manifest.registry, {id: command?.id ?? '', argv, Class}))
+    const invocation = nested?.invocation ?? this.invocation
+    return {...(await readValues(invocation, Class)), argv: [...invocation.args]} as never
+  }
+
+  override log(message = '', ...values: unknown[]): void {
+    this.io.log(format(message, ...values))
+  }
+
+  override logToStderr(message = '', ...values: unknown[]): void {
+    this.io.error(format(message, ...values))
+  }
+
+  protected override logJson(json: unknown): void {
+    this.io.log(JSON.stringify(json, null, 2))
+  }
+
+  /** Prints nothing to a script in compatibility mode. */
+  override warn(input: Error | string): Error | string {
+    this.io.warn(`Warning: ${messageOf(input)}`)
+    return input
+  }
+
+  /** Without `exit`, the exit code is 69. With `exit: false`, the command goes on. */
+  override error(input: Error | string, options: {exit: false}): void
+  override error(input: Error | string, options?: {exit?: number}): never
+  override error(input: Error | string, {exit = exitCodes.unavailable}: {exit?: number | false} = {}): void {
+    const exitCode = exit || exitCodes.unavailable
+    const error = new ToolError(messageOf(input), findExit(exitCode), {exitCode, cause: input})
+    if (exit !== false) throw error
+    this.io.error(error.report)
+  }
+
+  override exit(exitCode = 0): never {
+    throw new AlreadyReported(exitCode)
+  }
+
+  protected override warnIfCommandDeprecated(): void {
+    const {state, deprecationOptions} = this.ctor
+    if (state === 'deprecated') this.warn(deprecationOptions?.message ?? `${this.invocation.name} is deprecated.`)
+  }
+
+  protected override warnIfFlagDeprecated(flags: Record<string, unknown>): void {
+    for (const name of Object.keys(flags))
+      if (this.ctor.flags?.[name]?.deprecated) this.warn(`--${name} is deprecated.`)
   }
 }
+
+/** Runs the command that it is called on, as in `ListQueues.run()`. @throws ToolError */
+async function runClass(this: unknown, argv: string[] = process.argv.slice(2)): Promise<never> {
+  const {findId, parseNested} = await import('../parser/prepare.js')
+  const Class = this as CommandClass
+  const context = createContext()
+  const id = Class.id ?? (await findId(built, Class))
+  const {invocation} = await parseNested(context, built, {id, argv: argv, Class})
+  return (await createCommand(Class, {invocation, context}).start()) as never
+}
+
+const messageOf = (input: Error | string) => (input instanceof Error ? input.message : input)

@@ -1,7 +1,8 @@
 import type {Command} from '@oclif/core/command'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
-import {NodeCommand} from './node.js'
+import type {Effect} from '../parser/load.js'
+import {ApiCommand} from './api.js'
 
 /** The result of a check. */
 export interface Verdict {
@@ -15,9 +16,10 @@ export interface Verdict {
 }
 
 /** A health check, whose exit code is the answer. With -s it prints nothing. */
-export abstract class CheckCommand<T extends typeof Command> extends NodeCommand<T> {
-  static override isReadOnly = true
-  static override exits: typeof NodeCommand.exits = {unavailable: 'The check failed, or the broker did not answer'}
+export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<T> {
+  static override effect: Effect = 'read'
+  static override actsOnNode = true
+  static override exits: typeof ApiCommand.exits = {unavailable: 'The check failed, or the broker did not answer'}
 
   /** For how many seconds the check must pass before `await` believes it, since some numbers of the broker are old. */
   get secondsToLast(): number {

@@ -1,16 +1,30 @@
 import type {Command} from '@oclif/core/command'
-import {type Profiles, readProfiles} from '../../config/profiles.js'
+import {Profiles, readProfiles} from '../../config/profiles.js'
 import {findGivenConfig} from '../../config/sources.js'
+import {parseToml} from '../../config/toml.js'
 import {byBytes} from '../../lib/byte_order.js'
+import {termMap} from '../../lib/erlang/term.js'
+import {UsageError} from '../../lib/errors.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 import {BaseCommand} from './base.js'
 
-/** A command about the settings of rmqctl, which prints a table. */
+type ProfileCheck = (profiles: Profiles) => Promise<void> | void
+
+/** A command that reads or edits the configuration file of rmqctl. */
 export abstract class ConfigCommand<T extends typeof Command> extends BaseCommand<T> {
   static override isExtension = true
   static override access = 'no broker'
   static override section = 'Configuration and Environment'
   static override defaultFormatter: FormatterName = 'table'
+
+  /** The configuration file. Set by `prepareEdit`. */
+  protected file = ''
+  private assertEditable: ProfileCheck = () => {}
+
+  protected override validate(): void {
+    if (this.statics.effect === 'write' && this.flags.profile !== undefined)
+      throw new UsageError('--profile has no meaning here: the name of the profile is an argument')
+  }
 
   /** Reads the config file. @throws ConfigError */
   protected profiles({mayBeMissing = false} = {}): Promise<Profiles> {
@@ -21,6 +35,25 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
   protected async printTable<R extends object>(rows: readonly R[]): Promise<void> {
     if (rows.length > 0) await this.printRows(rows.map((row) => Object.entries(row)))
     else if (this.formatterName !== 'table' && this.formatterName !== 'aligned') await this.printValue([])
+  }
+
+  /** Finds the file to edit. @param assertEditable is called now, and again while the file is locked */
+  protected async prepareEdit(assertEditable: ProfileCheck): Promise<void> {
+    const profiles = await this.profiles({mayBeMissing: true})
+    this.file = profiles.file
+    this.assertEditable = assertEditable
+    await assertEditable(profiles)
+  }
+
+  /** Rewrites the file. @param edit returns its new text; `location` names the profile in errors */
+  protected async saveEdit(profile: string, edit: (text: string, location: string) => string): Promise<void> {
+    const {context, file} = this
+    const {rewrite} = await import('../../config/file/writing.js')
+    await rewrite(context.shutdown, file, async (text) => {
+      await this.assertEditable(new Profiles(file, await parseToml(text, file), context))
+      return edit(text, `The profile ${JSON.stringify(profile)} in ${file}`)
+    })
+    if (this.isObjectFormat) await this.printValue(termMap({result: 'ok', profile, file}))
   }
 }
 

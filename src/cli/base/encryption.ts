@@ -1,17 +1,13 @@
 import * as Args from '@oclif/core/args'
-import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
-import type {InferredArgs} from '@oclif/core/interfaces'
 import {decodeTerm, encodeTerm} from '../../lib/erlang/external_term.js'
 import {parseValue} from '../../lib/erlang/parse.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
-import type {FormatterName} from '../../output/formatters/index.js'
 import {readSecrets} from '../../output/prompt.js'
 import {decrypt, defaults, encrypt, expectUsable, isCipher, isHash, type Method} from '../flags/ciphers.js'
 import {secret} from '../parser/masking.js'
-import type {CommandFlags} from './base.js'
-import {LocalCommand} from './local.js'
+import type {Printer} from './print.js'
 
 export const encryptionFlags = {
   cipher: Flags.string({
@@ -37,8 +33,8 @@ export const passphrase = secret(
 
 export const secretValue = (description: string) => secret(Args.string({description}))
 
-/** The original's sentences about arguments that it refuses. */
-interface Complaints {
+/** rabbitmqctl's messages for invalid arguments. */
+interface CipherMessages {
   missingValue?: string
   cipher: string
   hash: string
@@ -47,14 +43,14 @@ interface Complaints {
   value: string
 }
 
-export const encryptionComplaints: Complaints = {
+export const encryptionMessages: CipherMessages = {
   cipher: 'The requested cipher is not supported.',
   hash: 'The requested hash is not supported',
   iterations: 'The requested number of iterations is incorrect',
   value: 'Error during cipher operation',
 }
 
-export const decryptionComplaints: Complaints = {
+export const decryptionMessages: CipherMessages = {
   missingValue: 'not enough arguments: Please provide a value to decode and a passphrase',
   cipher: 'The requested cipher is not supported',
   hash: 'The requested hash is not supported',
@@ -70,45 +66,43 @@ export const encryptTerm = async (text: string, passphrase: string, method: Meth
 export const decryptTerm = async (base64: string, passphrase: string, method: Method): Promise<Term> =>
   decodeTerm(await decrypt(base64, passphrase, method))
 
-/** A command that encrypts or decrypts one value of a configuration file. */
-export abstract class EncryptionCommand<T extends typeof Command> extends LocalCommand<T> {
-  static override section = 'Configuration and Environment'
-  static override guides = ['configure#configuration-encryption']
-  static override flags = encryptionFlags
-  static override defaultFormatter: FormatterName = 'erlang'
+interface CipherArgs {
+  value?: string | undefined
+  passphrase?: string | undefined
+}
 
-  declare protected flags: CommandFlags<T> & Method
-  declare protected args: InferredArgs<T['args']> & {value?: string; passphrase?: string}
+/** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
+export function validateCipher(
+  {value}: CipherArgs,
+  {cipher, hash, iterations}: Method,
+  messages: CipherMessages,
+): void {
+  if (messages.missingValue !== undefined && value === undefined) throw new UsageError(messages.missingValue)
+  if (!isCipher(cipher)) throw UsageError.badArgument(messages.cipher)
+  if (!isHash(hash)) throw UsageError.badArgument(messages.hash)
+  if (iterations <= 0) throw UsageError.badArgument(messages.iterations)
+}
 
-  protected abstract readonly complaints: Complaints
-
-  protected override validate() {
-    const {cipher, hash, iterations} = this.flags
-    const {complaints} = this
-    if (complaints.missingValue !== undefined && this.args.value === undefined)
-      throw new UsageError(complaints.missingValue)
-    if (!isCipher(cipher)) throw UsageError.badArgument(complaints.cipher)
-    if (!isHash(hash)) throw UsageError.badArgument(complaints.hash)
-    if (iterations <= 0) throw UsageError.badArgument(complaints.iterations)
-  }
-
-  protected override async work() {
-    expectUsable(this.flags)
-    const given = [this.args.value, this.args.passphrase].filter((word) => word !== undefined)
-    const missing = ['Value to encode: ', 'Passphrase: '].slice(given.length)
-    const read = missing.length === 0 ? [] : await readSecrets(this.context, missing, this.isQuiet)
-    if (!read) throw new ToolError('not_enough_args', 'unavailable', {layout: 'block'})
-    const [value = '', passphrase = ''] = [...given, ...read]
-    const result = await this.convert(value, passphrase).catch((error: Error) => {
-      throw new ToolError(this.complaints.value, 'unavailable', {layout: 'block', cause: error})
-    })
-    await this.printConverted(result)
-  }
-
+interface CipherOperation {
+  args: CipherArgs
+  method: Method
+  messages: CipherMessages
   /** Encrypts or decrypts the value. */
-  protected abstract convert(value: string, passphrase: string): Promise<Term>
+  convert: (value: string, passphrase: string, method: Method) => Promise<Term>
+}
 
-  protected async printConverted(result: Term): Promise<void> {
-    await this.printResult(result)
-  }
+/** Encrypts or decrypts a value. Missing arguments are read from standard input. @throws ToolError (69) */
+export async function runCipher(
+  {context, isQuiet}: Printer,
+  {args, method, messages, convert}: CipherOperation,
+): Promise<Term> {
+  expectUsable(method)
+  const given = [args.value, args.passphrase].filter((arg) => arg !== undefined)
+  const prompts = ['Value to encode: ', 'Passphrase: '].slice(given.length)
+  const entered = prompts.length === 0 ? [] : await readSecrets(context, prompts, isQuiet)
+  if (!entered) throw new ToolError('not_enough_args', 'unavailable', {layout: 'block'})
+  const [value = '', passphrase = ''] = [...given, ...entered]
+  return convert(value, passphrase, method).catch((error: Error) => {
+    throw new ToolError(messages.value, 'unavailable', {layout: 'block', cause: error})
+  })
 }

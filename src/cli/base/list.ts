@@ -10,15 +10,16 @@ import {at, type Columns, chosenColumns, column, toRow} from '../../output/colum
 import type {Context} from '../../output/context.js'
 import {type FormatterName, formatter} from '../../output/formatters/index.js'
 import {arranging} from '../parser/flags.js'
+import type {Effect} from '../parser/load.js'
 import type {Selection} from '../views/conditions.js'
-import {BrokerCommand} from './broker.js'
+import {ApiCommand} from './api.js'
 
 /** For lists whose columns can be chosen: `name messages` or `name,messages`. */
 export const columnArgs = {column: Args.string({multiple: true, description: 'Columns to print, any of'})}
 
 /** A command that prints a table. Its class names the columns and fetches the items. */
-export abstract class ListCommand<T extends typeof Command, R> extends BrokerCommand<T> {
-  static override isReadOnly = true
+export abstract class ListCommand<T extends typeof Command, R> extends ApiCommand<T> {
+  static override effect: Effect = 'read'
   static override defaultFormatter: FormatterName = 'table'
   static sharedFlags = arranging
   static columns: Columns<never> = {}

@@ -13,7 +13,9 @@ import type {Change} from '../../operations/definitions/plan/plan.js'
 import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
 import {vhost} from '../parser/flags.js'
-import {PlanCommand} from './plan.js'
+import {ApiCommand} from './api.js'
+import type {PlanFlags} from './plan_runner.js'
+import {PlanRunner, planExits} from './plan_runner.js'
 
 export const clusters = {
   from: Flags.string({helpValue: '<cluster>', summary: 'Old cluster: a profile or a URL'}),
@@ -29,19 +31,24 @@ export const queueType = {
 }
 
 /** A command between two clusters, where `client` is the new one. What it needs to know later stands in the new cluster. */
-export abstract class MigrationCommand<T extends typeof Command> extends PlanCommand<T> {
+export abstract class MigrationCommand<T extends typeof Command> extends ApiCommand<T> {
+  static override isExtension = true
+  static override exits = planExits
+  static override limits = {idleMs: 0}
   static override singleClusterReason = 'it moves applications between two'
   static override section = 'Definitions'
   static override guides = ['blue-green-upgrade']
   static override access = 'the administrator tag on both clusters'
 
   protected old!: OldCluster
+  protected readonly planRunner = new PlanRunner(this, {compare: () => this.compare(), getFlags: () => this.planFlags})
 
   private get sides() {
     return this.flags as unknown as InferredFlags<typeof clusters & typeof queueType>
   }
 
-  protected override get allowed() {
+  /** The flags that allow destructive changes of definitions. */
+  protected get planFlags(): PlanFlags {
     return {}
   }
 
@@ -62,6 +69,16 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
     this.old = await OldCluster.connect(this.context, String(this.sides.from), flags, this.recording?.recorder)
   }
 
+  protected override reportInterruption() {}
+
+  protected override preview() {
+    return this.planRunner.preview()
+  }
+
+  protected override progress() {
+    return this.planRunner.progress
+  }
+
   override async finally() {
     await this.old?.client.close()
     await super.finally()
@@ -74,7 +91,7 @@ export abstract class MigrationCommand<T extends typeof Command> extends PlanCom
   }
 
   /** All virtual hosts, unless --vhost names one. What the new cluster has already may belong to somebody else, and stays. */
-  protected override async compare() {
+  protected async compare() {
     const {'queue-type': type} = this.sides
     const target = await fetchMigrationTarget(this.client, type)
     const {definitions, notes} = await translateDefinitions(this.old.client, target, this.explicitVhost)

@@ -1,18 +1,20 @@
 import type {Command} from '@oclif/core/command'
 import type {InferredFlags} from '@oclif/core/interfaces'
-import type {Row} from '../../lib/erlang/term.js'
+import type {Row, Term} from '../../lib/erlang/term.js'
 import type {Columns} from '../../output/columns.js'
 import {type FormatterName, formatter} from '../../output/formatters/index.js'
 import {consent, selecting} from '../parser/flags.js'
+import type {Effect} from '../parser/load.js'
 import type {Selection} from '../views/conditions.js'
-import {ActionCommand} from './action.js'
+import {ApiCommand} from './api.js'
 import type {Targets, Words} from './selected.js'
 
 /**
  * A command that removes one object by its name. Under rmqctl's own name, it also removes all that --match and --where select.
  * Without --yes it only lists them.
  */
-export abstract class RemovalCommand<T extends typeof Command, R> extends ActionCommand<T> {
+export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCommand<T> {
+  static override effect: Effect = 'write'
   static extensionFlags = {...selecting, ...consent}
   static override exits = {
     differs: 'With --match or --where: nothing was changed, since --yes is missing',
@@ -27,6 +29,9 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends Action
   protected selection: Selection | undefined
 
   protected abstract readonly targets: Targets<R>
+
+  /** Removes the object that the command line names. Returns the result to print, if there is one. */
+  protected abstract perform(): Promise<Term | undefined> | Promise<void>
 
   protected override get statics() {
     return this.ctor as typeof RemovalCommand
@@ -62,7 +67,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends Action
     return super.isExtension || this.selection !== undefined
   }
 
-  protected override get formatterName(): FormatterName {
+  override get formatterName(): FormatterName {
     return this.selection && !this.flags.formatter ? 'aligned' : super.formatterName
   }
 
@@ -93,7 +98,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends Action
   }
 
   protected override async work(): Promise<void> {
-    if (!this.selection) return super.work()
+    if (!this.selection) return this.printOutcome((await this.perform()) as Term | undefined)
     await (await this.selected(this.selection)).remove(this.selecting.yes)
   }
 }

@@ -4,7 +4,6 @@ import {type Exit, ToolError} from '../../lib/errors.js'
 import {Capture} from '../../output/capture.js'
 import type {CommandConfig} from '../parser/load.js'
 import {type CommandClass, createCommand} from '../parser/load.js'
-import {BrokerCommand} from './broker.js'
 import {CheckCommand} from './check.js'
 import {ListCommand} from './list.js'
 
@@ -18,8 +17,8 @@ const asking = ['authenticate_user', 'node_health_check', 'ping', 'plugins:is_en
 
 /** Whether a command only asks the broker, so that it can be repeated. */
 export function isQuestion(id: string, Class: CommandClass): boolean {
-  const {prototype, viaReason, verifyWith} = Class
-  if (viaReason !== undefined || verifyWith !== undefined || !(prototype instanceof BrokerCommand)) return false
+  const {prototype, effect} = Class
+  if (effect === 'write') return false
   return asking.includes(id) || prototype instanceof CheckCommand || prototype instanceof ListCommand
 }
 

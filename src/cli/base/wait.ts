@@ -4,7 +4,8 @@ import type {Command} from '@oclif/core/command'
 import {termMap} from '../../lib/erlang/term.js'
 import {TimedOut, ToolError} from '../../lib/errors.js'
 import type {Io} from '../../output/io.js'
-import {NodeCommand} from './node.js'
+import type {Effect} from '../parser/load.js'
+import {ApiCommand} from './api.js'
 
 const pollMs = 500
 
@@ -27,8 +28,9 @@ export async function waitFor(io: Io, findObstacle: () => Promise<string | undef
 const alone = 'Target node seems to be the only one in a single node cluster, the'
 
 /** A command that waits until a node reports something. */
-export abstract class WaitCommand<T extends typeof Command> extends NodeCommand<T> {
-  static override isReadOnly = true
+export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T> {
+  static override effect: Effect = 'read'
+  static override actsOnNode = true
 
   /** The sentence for when the time is over. */
   protected abstract readonly complaint: string

@@ -13,6 +13,9 @@ export interface Runnable {
   start(): Promise<void>
 }
 
+/** Whether a command may change a broker or the configuration file. */
+export type Effect = 'read' | 'write'
+
 export interface CommandClass {
   /** Set when the class is loaded. */
   id?: string
@@ -27,10 +30,7 @@ export interface CommandClass {
   columns?: object
   /** Why the management API cannot serve it, if it cannot. */
   viaReason?: string
-  /** The command that shows what this one has changed; missing if it changes nothing. */
-  verifyWith?: string
-  /** Whether it is known to change nothing. */
-  isReadOnly?: boolean
+  effect: Effect
   /** Why it works with one cluster at a time, as a clause; missing if several are possible. */
   singleClusterReason?: string | undefined
   /** Whether its first argument is a file that it writes. */
@@ -55,5 +55,5 @@ export async function loadCommand({registry}: Pick<Manifest, 'registry'>, id: st
   return Class
 }
 
-export const createCommand = (Class: CommandClass, config: CommandConfig): Runnable =>
+export const createCommand = <C extends CommandConfig>(Class: CommandClass, config: C): Runnable =>
   new Class([...config.invocation.args], config as unknown as Config)

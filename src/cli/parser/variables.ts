@@ -32,8 +32,10 @@ export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
  *
  * @throws ConfigError as `isDryRunSet` does
  */
-export const isDryRunByVariable = ({isReadOnly, verifyWith}: CommandClass, env: NodeJS.ProcessEnv): boolean =>
-  isDryRunSet(env) && !(isReadOnly && verifyWith === undefined)
+export const isDryRunByVariable = ({effect, writesFile = false}: CommandClass, env: NodeJS.ProcessEnv): boolean =>
+  isDryRunSet(env) && (effect === 'write' || writesFile)
+
+export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
 
 /** The variables that are set and look like those of options, but have no effect. */
 export const findIgnoredVariables = (env: NodeJS.ProcessEnv): string[] =>

@@ -1,10 +1,10 @@
-import {ConfigEdit} from '../../cli/base/config_edit.js'
+import {ConfigCommand} from '../../cli/base/config.js'
 import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
 import {type Changes, withProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {ToolError} from '../../lib/errors.js'
 
-export default class Add extends ConfigEdit<typeof Add> {
+export default class Add extends ConfigCommand<typeof Add> {
   static override summary = 'Add a profile to the configuration file'
   static override description = 'Add a profile to the configuration file. A new file is readable only by its owner'
   static override usage = 'add <profile> <key>=<value> [<key>=<value> ...] [--ask <key>]'
@@ -14,6 +14,7 @@ export default class Add extends ConfigEdit<typeof Add> {
   ]
   static override args = settingArgs
   static override flags = settingFlags
+  static override effect = 'write' as const
 
   private changes: Changes = new Map()
 
@@ -24,7 +25,7 @@ export default class Add extends ConfigEdit<typeof Add> {
 
   protected override async prepare() {
     const {ask, 'dry-run': isDryRun} = this.flags
-    await super.prepare()
+    await this.prepareEdit((profiles) => this.assertPossible(profiles))
     if (ask !== undefined && !isDryRun)
       this.changes = await addSecret(this.context, this.changes, ask, this.args.profile)
     const warnings = await checkSettings(this.context, this.changes, {}, this.args.profile, this.file)
@@ -35,7 +36,7 @@ export default class Add extends ConfigEdit<typeof Add> {
     return `Adding profile ${JSON.stringify(this.args.profile)} to ${this.file} ...`
   }
 
-  protected override expect({file, tables}: Profiles) {
+  private assertPossible({file, tables}: Profiles) {
     if (!tables.has(this.args.profile)) return
     throw new ToolError(
       `Profile ${JSON.stringify(this.args.profile)} already exists in ${file}: use config edit to change it.`,
@@ -43,7 +44,8 @@ export default class Add extends ConfigEdit<typeof Add> {
     )
   }
 
-  protected override edit(text: string) {
-    return withProfile(text, this.args.profile, this.changes, this.place)
+  protected override work() {
+    const {profile} = this.args
+    return this.saveEdit(profile, (text, location) => withProfile(text, profile, this.changes, location))
   }
 }

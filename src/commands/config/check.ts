@@ -8,9 +8,9 @@ export default class Check extends ConfigCommand<typeof Check> {
   static override description =
     'Check the keys, types, URLs, files and programs of all profiles or of one, and who can read and write the configuration file. Contacts no broker and runs no program'
   static override examples = ['<%= config.bin %> <%= command.id %>']
-  static override isReadOnly = true
   static override exits = {config: 'A setting cannot be used'}
   static override args = {profile: Args.string({description: 'Profile to check (default: all)'})}
+  static override effect = 'read' as const
 
   protected override banner() {
     return 'Checking the profiles ...'

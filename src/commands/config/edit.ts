@@ -1,12 +1,12 @@
 import * as Flags from '@oclif/core/flags'
-import {ConfigEdit} from '../../cli/base/config_edit.js'
+import {ConfigCommand} from '../../cli/base/config.js'
 import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
 import {type Changes, withProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
 import {NoProfile} from '../../lib/errors.js'
 
-export default class Edit extends ConfigEdit<typeof Edit> {
+export default class Edit extends ConfigCommand<typeof Edit> {
   static override summary = 'Change settings of a profile'
   static override description =
     'Change settings of a profile. Everything else in the configuration file stays as it is, including comments'
@@ -22,6 +22,7 @@ export default class Edit extends ConfigEdit<typeof Edit> {
       summary: 'Setting to remove; can be repeated',
     }),
   }
+  static override effect = 'write' as const
 
   private changes: Changes = new Map()
 
@@ -32,7 +33,7 @@ export default class Edit extends ConfigEdit<typeof Edit> {
 
   protected override async prepare() {
     const {ask, 'dry-run': isDryRun} = this.flags
-    await super.prepare()
+    await this.prepareEdit((profiles) => this.assertPossible(profiles))
     if (ask !== undefined && !isDryRun)
       this.changes = await addSecret(this.context, this.changes, ask, this.args.profile)
     const table = (await this.profiles()).tables.get(this.args.profile)
@@ -50,11 +51,12 @@ export default class Edit extends ConfigEdit<typeof Edit> {
     return `Changing profile ${JSON.stringify(this.args.profile)} in ${this.file} ...`
   }
 
-  protected override expect({file, tables}: Profiles) {
+  private assertPossible({file, tables}: Profiles) {
     if (!tables.has(this.args.profile)) throw new NoProfile(this.args.profile, file)
   }
 
-  protected override edit(text: string) {
-    return withProfile(text, this.args.profile, this.changes, this.place)
+  protected override work() {
+    const {profile} = this.args
+    return this.saveEdit(profile, (text, location) => withProfile(text, profile, this.changes, location))
   }
 }

@@ -3,12 +3,11 @@ import {isTable} from '../../config/toml.js'
 import {withoutUserinfo} from '../../lib/redact.js'
 
 export default class List extends ConfigCommand<typeof List> {
-  static override isReadOnly = true
-
   static override summary = 'List the profiles'
   static override description =
     'List the profiles with their URLs and users, and which one is in use. Includes the profiles of ~/.rabbitmqadmin.conf whose names are not taken'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
+  static override effect = 'read' as const
 
   protected override banner() {
     return 'Listing profiles ...'

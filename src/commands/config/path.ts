@@ -7,8 +7,8 @@ import type {FormatterName} from '../../output/formatters/index.js'
 export default class Path extends ConfigCommand<typeof Path> {
   static override summary = 'Print the path of the configuration file, whether it exists or not'
   static override examples = ['<%= config.bin %> <%= command.id %>']
-  static override isReadOnly = true
   static override defaultFormatter: FormatterName = 'string'
+  static override effect = 'read' as const
 
   protected override async work() {
     const path = locateConfig(findGivenConfig(this.flags, this.context.env), this.context.env)

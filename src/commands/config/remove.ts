@@ -1,19 +1,24 @@
 import * as Args from '@oclif/core/args'
-import {ConfigEdit} from '../../cli/base/config_edit.js'
+import {ConfigCommand} from '../../cli/base/config.js'
 import {withoutProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {NoProfile, ToolError} from '../../lib/errors.js'
 
-export default class Remove extends ConfigEdit<typeof Remove> {
+export default class Remove extends ConfigCommand<typeof Remove> {
   static override summary = 'Remove a profile from the configuration file'
   static override examples = ['<%= config.bin %> <%= command.id %> lab']
   static override args = {profile: Args.string({required: true, description: 'Name of the profile'})}
+  static override effect = 'write' as const
+
+  protected override prepare() {
+    return this.prepareEdit((profiles) => this.assertPossible(profiles))
+  }
 
   protected override banner() {
     return `Removing profile ${JSON.stringify(this.args.profile)} from ${this.file} ...`
   }
 
-  protected override expect({file, tables, current}: Profiles) {
+  private assertPossible({file, tables, current}: Profiles) {
     const {profile} = this.args
     if (!tables.has(profile)) throw new NoProfile(profile, file)
     if (profile === current)
@@ -23,7 +28,8 @@ export default class Remove extends ConfigEdit<typeof Remove> {
       )
   }
 
-  protected override edit(text: string) {
-    return withoutProfile(text, this.args.profile, this.place)
+  protected override work() {
+    const {profile} = this.args
+    return this.saveEdit(profile, (text, location) => withoutProfile(text, profile, location))
   }
 }

@@ -1,18 +1,19 @@
 import * as Args from '@oclif/core/args'
-import {ConfigEdit} from '../../cli/base/config_edit.js'
+import {ConfigCommand} from '../../cli/base/config.js'
 import {withTopKey} from '../../config/file/edits.js'
 import {currentKey, type Profiles} from '../../config/profiles.js'
 import {NoProfile} from '../../lib/errors.js'
 
-export default class Use extends ConfigEdit<typeof Use> {
+export default class Use extends ConfigCommand<typeof Use> {
   static override summary = 'Choose the profile for all commands that name none'
   static override description =
     'Choose the profile for all commands that name none. The configuration file keeps the choice. --profile and RMQCTL_PROFILE count more. Without a choice, it is the profile default'
   static override examples = ['<%= config.bin %> <%= command.id %> prod', '<%= config.bin %> <%= command.id %> default']
   static override args = {profile: Args.string({required: true, description: 'Name of the profile'})}
+  static override effect = 'write' as const
 
   protected override async prepare() {
-    await super.prepare()
+    await this.prepareEdit((profiles) => this.assertPossible(profiles))
     for (const name of ['RMQCTL_PROFILE', 'RMQCTL_URL'])
       if (this.context.env[name]) this.io.warn(`Warning: ${name} is set and counts more than this choice.`)
   }
@@ -22,14 +23,16 @@ export default class Use extends ConfigEdit<typeof Use> {
   }
 
   /** `default` need not exist: it stands for no choice. */
-  protected override async expect(profiles: Profiles) {
+  private async assertPossible(profiles: Profiles) {
     const {profile} = this.args
     if (profile === 'default' || profiles.tables.has(profile)) return
     if (!(await profiles.others())?.names.includes(profile)) throw new NoProfile(profile, profiles.file)
   }
 
-  protected override edit(text: string) {
+  protected override work() {
     const {profile} = this.args
-    return withTopKey(text, currentKey, profile === 'default' ? undefined : profile, this.file)
+    return this.saveEdit(profile, (text) =>
+      withTopKey(text, currentKey, profile === 'default' ? undefined : profile, this.file),
+    )
   }
 }

@@ -1,25 +1,28 @@
-import {ShowCommand} from '../../cli/base/show.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {alarmLines, alarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 
-export default class Alarms extends ShowCommand<typeof Alarms> {
+export default class Alarms extends ApiCommand<typeof Alarms> {
   static override summary = 'List the resource alarms in effect in the cluster'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag; the monitoring tag to see which node has an alarm'
   static override flags = timeout
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Asking node ${this.flags.node} to report any known resource alarms ...`
   }
 
-  protected override async answer() {
+  protected override async work() {
     const {node = ''} = this.flags
     const alarms = await health.listAlarms(this.client)
-    if (alarms.length > 0) return {message: alarmLines(alarms), object: {result: 'ok', ...alarmsObject(alarms, node)}}
+    if (alarms.length > 0) return printMessage(this, alarmLines(alarms), {result: 'ok', ...alarmsObject(alarms, node)})
     const message = `Node ${node} reported no alarms, local or clusterwide`
-    return {message, object: {result: 'ok', node, alarms: []}}
+    return printMessage(this, message, {result: 'ok', node, alarms: []})
   }
 }

@@ -1,6 +1,6 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 
-export default class Certificates extends UnsupportedCommand<typeof Certificates> {
+export default class Certificates extends ViaCommand<typeof Certificates> {
   static override summary = "Show the certificates of the node's TLS listeners"
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'

@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends UnsupportedCommand<
+export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends ViaCommand<
   typeof CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync
 > {
   static override summary = 'Fail if new replicas of quorum queues are still catching up'

@@ -1,10 +1,10 @@
 import * as Flags from '@oclif/core/flags'
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {runtime} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class CipherSuites extends UnsupportedCommand<typeof CipherSuites> {
+export default class CipherSuites extends ViaCommand<typeof CipherSuites> {
   static override summary = 'List the TLS cipher suites that the node supports'
   static override usage = 'cipher_suites [--format <openssl | erlang | map>] [--all]'
   static override examples = ['<%= config.bin %> <%= command.id %> --format openssl']

@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class CommandLineArguments extends UnsupportedCommand<typeof CommandLineArguments> {
+export default class CommandLineArguments extends ViaCommand<typeof CommandLineArguments> {
   static override summary = "Show the command-line arguments of the node's runtime"
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'

@@ -1,11 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
 
-export default class ConsistentHashExchangeRingState extends UnsupportedCommand<
-  typeof ConsistentHashExchangeRingState
-> {
+export default class ConsistentHashExchangeRingState extends ViaCommand<typeof ConsistentHashExchangeRingState> {
   static override summary = 'Show how a consistent hash exchange distributes messages to its queues'
   static override usage = 'consistent_hash_exchange_ring_state <exchange>'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders spread']

@@ -1,10 +1,10 @@
 import * as Flags from '@oclif/core/flags'
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {duration} from '../../cli/flags/node_options.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {follow} from '../../cli/via/reasons.js'
 
-export default class ConsumeEventStream extends UnsupportedCommand<typeof ConsumeEventStream> {
+export default class ConsumeEventStream extends ViaCommand<typeof ConsumeEventStream> {
   static override summary = "Follow the node's internal events, one JSON object per line"
   static override usage = 'consume_event_stream [--duration|-d <seconds>] [--pattern <pattern>]'
   static override examples = ["<%= config.bin %> <%= command.id %> --duration 60 --pattern 'queue.*'"]

@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class CoordinatorStatus extends UnsupportedCommand<typeof CoordinatorStatus> {
+export default class CoordinatorStatus extends ViaCommand<typeof CoordinatorStatus> {
   static override summary = 'Show the Raft state of the stream coordinator'
   static override aliases = ['streams:coordinator_status']
   static override examples = ['<%= config.bin %> <%= command.id %>']

@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {code} from '../../cli/via/reasons.js'
 
-export default class DiscoverPeers extends UnsupportedCommand<typeof DiscoverPeers> {
+export default class DiscoverPeers extends ViaCommand<typeof DiscoverPeers> {
   static override summary = 'Run the peer discovery of the node and list the nodes it finds'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'

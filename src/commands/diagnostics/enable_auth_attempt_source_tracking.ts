@@ -1,9 +1,7 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {setting} from '../../cli/via/reasons.js'
 
-export default class EnableAuthAttemptSourceTracking extends UnsupportedCommand<
-  typeof EnableAuthAttemptSourceTracking
-> {
+export default class EnableAuthAttemptSourceTracking extends ViaCommand<typeof EnableAuthAttemptSourceTracking> {
   static override summary = 'Count login attempts by client address'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'

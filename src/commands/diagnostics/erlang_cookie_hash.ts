@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 
-export default class ErlangCookieHash extends UnsupportedCommand<typeof ErlangCookieHash> {
+export default class ErlangCookieHash extends ViaCommand<typeof ErlangCookieHash> {
   static override summary = "Print the MD5 hash of the node's Erlang cookie"
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'

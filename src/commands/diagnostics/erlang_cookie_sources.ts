@@ -1,10 +1,10 @@
-import {LocalCommand} from '../../cli/base/local.js'
+import {BaseCommand} from '../../cli/base/base.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {cookieLines, cookieTerms, findCookieSources} from '../../cli/views/cookie_sources.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {bold} from '../../output/io.js'
 
-export default class ErlangCookieSources extends LocalCommand<typeof ErlangCookieSources> {
+export default class ErlangCookieSources extends BaseCommand<typeof ErlangCookieSources> {
   static override summary = "Show where RabbitMQ's own tools look for the Erlang cookie on this machine"
   static override description =
     "Show where RabbitMQ's own tools look for the Erlang cookie on this machine. This tool needs no cookie and contacts no broker"
@@ -12,6 +12,8 @@ export default class ErlangCookieSources extends LocalCommand<typeof ErlangCooki
   static override section = 'Configuration and Environment'
   static override guides = ['cli#erlang-cookie', 'clustering#erlang-cookie']
   static override flags = timeout
+  static override effect = 'read' as const
+  static override access = 'no broker'
 
   protected override banner() {
     return 'Listing Erlang cookie sources used by CLI tools...'

@@ -1,10 +1,11 @@
 import * as Flags from '@oclif/core/flags'
-import {ShowCommand} from '../../cli/base/show.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
 import {MissingFromApi} from '../../lib/errors.js'
 
-export default class ErlangVersion extends ShowCommand<typeof ErlangVersion> {
+export default class ErlangVersion extends ApiCommand<typeof ErlangVersion> {
   static override summary = 'Print the Erlang/OTP version of the node'
   static override usage = 'erlang_version'
   static override examples = ['<%= config.bin %> <%= command.id %> --details']
@@ -18,6 +19,8 @@ export default class ErlangVersion extends ShowCommand<typeof ErlangVersion> {
     }),
     ...timeout,
   }
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override async prepare() {
     if (!this.flags.offline) await super.prepare()
@@ -28,7 +31,7 @@ export default class ErlangVersion extends ShowCommand<typeof ErlangVersion> {
     return `Asking node ${this.flags.node} for its Erlang/OTP version...`
   }
 
-  protected override async answer() {
+  protected override async work() {
     if (this.flags.offline)
       throw new MissingFromApi(
         'this tool does not run on Erlang, so it has no Erlang version of its own',
@@ -36,6 +39,6 @@ export default class ErlangVersion extends ShowCommand<typeof ErlangVersion> {
       )
     await this.assertServingNode('the version of Erlang/OTP')
     const {erlang_version, erlang_full_version} = await overview.getRuntime(this.client)
-    return {message: this.flags.details ? erlang_full_version : `Erlang/OTP ${erlang_version}`}
+    return printMessage(this, this.flags.details ? erlang_full_version : `Erlang/OTP ${erlang_version}`)
   }
 }

@@ -1,9 +1,10 @@
-import {ShowCommand} from '../../cli/base/show.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
 
-export default class IsBooting extends ShowCommand<typeof IsBooting> {
+export default class IsBooting extends ApiCommand<typeof IsBooting> {
   static override summary = 'Show whether RabbitMQ is booting on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override section = 'Monitoring, observability and health checks'
@@ -12,6 +13,8 @@ export default class IsBooting extends ShowCommand<typeof IsBooting> {
     'a booting node is recognised only once it runs plugins, and a node that is down looks the same as one that was stopped'
   static override access = 'the monitoring tag'
   static override flags = timeout
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override assertNode(node: string) {
     return nodes.assertMember(this.client, node)
@@ -21,12 +24,12 @@ export default class IsBooting extends ShowCommand<typeof IsBooting> {
     return `Asking node ${this.flags.node} for its boot status ...`
   }
 
-  protected override async answer() {
+  protected override async work() {
     const {node = ''} = this.flags
     const result = (await cluster.getBootState(this.client, node)) === 'booting'
     const message = result
       ? `RabbitMQ on node ${node} is booting`
       : `RabbitMQ on node ${node} is fully booted (check with is_running), stopped or has not started booting yet`
-    return {message, object: {result, message}}
+    return printMessage(this, message, {result, message})
   }
 }

@@ -1,10 +1,11 @@
-import {ShowCommand} from '../../cli/base/show.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {runningText} from '../../cli/views/checks.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
 
-export default class IsRunning extends ShowCommand<typeof IsRunning> {
+export default class IsRunning extends ApiCommand<typeof IsRunning> {
   static override summary = 'Show whether RabbitMQ is fully booted on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter json']
   static override section = 'Monitoring, observability and health checks'
@@ -12,6 +13,8 @@ export default class IsRunning extends ShowCommand<typeof IsRunning> {
   static override limitation = 'a node that is down looks the same as a node on which only RabbitMQ was stopped'
   static override access = 'the monitoring tag'
   static override flags = timeout
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override assertNode(node: string) {
     return nodes.assertMember(this.client, node)
@@ -21,10 +24,10 @@ export default class IsRunning extends ShowCommand<typeof IsRunning> {
     return `Asking node ${this.flags.node} for its status ...`
   }
 
-  protected override async answer() {
+  protected override async work() {
     const {node = ''} = this.flags
     const result = (await cluster.getBootState(this.client, node)) === 'booted'
     const message = runningText(node, result)
-    return {message, object: {result, message}}
+    return printMessage(this, message, {result, message})
   }
 }

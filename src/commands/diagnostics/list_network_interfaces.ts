@@ -1,9 +1,9 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {offline} from '../../cli/flags/node_options.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class ListNetworkInterfaces extends UnsupportedCommand<typeof ListNetworkInterfaces> {
+export default class ListNetworkInterfaces extends ViaCommand<typeof ListNetworkInterfaces> {
   static override summary = "List the network interfaces of the node's machine"
   static override usage = 'list_network_interfaces'
   static override examples = ['<%= config.bin %> <%= command.id %>']

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../../cli/base/broker.js'
+import {ApiCommand} from '../../cli/base/api.js'
 import {mirrorColumns} from '../../cli/flags/policies.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {objectNotFoundError, QueueNotFound} from '../../client/api/broker_errors.js'
@@ -10,11 +10,10 @@ import {ToolError} from '../../lib/errors.js'
 import {toRow} from '../../output/columns.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
-export default class ListPoliciesThatMatch extends BrokerCommand<typeof ListPoliciesThatMatch> {
+export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPoliciesThatMatch> {
   static override summary = 'List the policies that match a queue or an exchange, starting with the one that applies'
   static override usage = 'list_policies_that_match [--object-type <type>] <name>'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders --object-type exchange invoices']
-  static override isReadOnly = true
   static override section = 'Policies'
   static override guides = ['parameters']
   static override limitation =
@@ -30,6 +29,7 @@ export default class ListPoliciesThatMatch extends BrokerCommand<typeof ListPoli
     }),
   }
   static override defaultFormatter: FormatterName = 'pretty_table'
+  static override effect = 'read' as const
 
   protected override banner() {
     return `Listing policies that match ${this.flags['object-type']} '${this.args.name}' in vhost '${this.flags.vhost}' ...`

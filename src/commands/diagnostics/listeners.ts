@@ -1,17 +1,18 @@
-import {NodeCommand} from '../../cli/base/node.js'
+import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {listenerLine, listenerMap, listenerRow, sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {termMap} from '../../lib/erlang/term.js'
 
-export default class Listeners extends NodeCommand<typeof Listeners> {
+export default class Listeners extends ApiCommand<typeof Listeners> {
   static override summary = 'List the interfaces, ports and protocols that the node listens on'
   static override examples = ['<%= config.bin %> <%= command.id %> --formatter csv']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['networking', 'monitoring']
   static override access = 'the monitoring tag'
   static override flags = timeout
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Asking node ${this.flags.node} to report its protocol listeners ...`

@@ -1,10 +1,11 @@
 import * as Flags from '@oclif/core/flags'
-import {ShowCommand} from '../../cli/base/show.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as nodes from '../../client/api/nodes.js'
 import {ToolError} from '../../lib/errors.js'
 
-export default class LogLocation extends ShowCommand<typeof LogLocation> {
+export default class LogLocation extends ApiCommand<typeof LogLocation> {
   static override summary = "Print the path of the node's log file"
   static override usage = 'log_location [--all|-a]'
   static override examples = ['<%= config.bin %> <%= command.id %> --all']
@@ -15,17 +16,19 @@ export default class LogLocation extends ShowCommand<typeof LogLocation> {
     all: Flags.boolean({char: 'a', summary: 'Print all log locations, one per line'}),
     ...timeout,
   }
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Log file location(s) on node ${this.flags.node} ...`
   }
 
-  protected override async answer() {
+  protected override async work() {
     const {node = '', all} = this.flags
     const logs = await nodes.listLogFiles(this.client, node)
     const main = logs.find((log) => !log.startsWith('<')) ?? logs[0]
     if (main === undefined) throw new ToolError('No log files configured on the node', 'unavailable', {layout: 'block'})
     const paths = all ? logs : [main]
-    return {message: paths.join('\n'), object: {result: 'ok', node_name: node, paths}}
+    return printMessage(this, paths.join('\n'), {result: 'ok', node_name: node, paths})
   }
 }

@@ -1,10 +1,9 @@
 import * as Flags from '@oclif/core/flags'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {disk} from '../../cli/via/reasons.js'
 
-export default class LogTail extends UnsupportedCommand<typeof LogTail> {
+export default class LogTail extends ViaCommand<typeof LogTail> {
   static override summary = "Print the last lines of the node's log"
   static override usage = 'log_tail [--number|-N <number>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --number 100']

@@ -1,9 +1,9 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {duration} from '../../cli/flags/node_options.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {follow} from '../../cli/via/reasons.js'
 
-export default class LogTailStream extends UnsupportedCommand<typeof LogTailStream> {
+export default class LogTailStream extends ViaCommand<typeof LogTailStream> {
   static override summary = "Follow the node's log"
   static override usage = 'log_tail_stream [--duration|-d <seconds>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --duration 60']

@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {code} from '../../cli/via/reasons.js'
 
-export default class MaybeStuck extends UnsupportedCommand<typeof MaybeStuck> {
+export default class MaybeStuck extends ViaCommand<typeof MaybeStuck> {
   static override summary = 'Find processes on the node that may be stuck'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'

@@ -1,15 +1,14 @@
 import * as Flags from '@oclif/core/flags'
-import {NodeCommand} from '../../cli/base/node.js'
+import {ApiCommand} from '../../cli/base/api.js'
 import {timeout, watching} from '../../cli/parser/flags.js'
 import {MemoryReport} from '../../cli/views/memory.js'
 import {isUnit} from '../../cli/views/units.js'
 import * as nodes from '../../client/api/nodes.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class MemoryBreakdown extends NodeCommand<typeof MemoryBreakdown> {
+export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> {
   static override summary = "Show what uses the node's memory"
   static override examples = ['<%= config.bin %> <%= command.id %> --unit mb']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['memory-use', 'monitoring']
   static override access = 'the monitoring tag'
@@ -22,6 +21,8 @@ export default class MemoryBreakdown extends NodeCommand<typeof MemoryBreakdown>
     ...timeout,
     ...watching,
   }
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override validate() {
     const {unit} = this.flags

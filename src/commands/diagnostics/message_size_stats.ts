@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class MessageSizeStats extends UnsupportedCommand<typeof MessageSizeStats> {
+export default class MessageSizeStats extends ViaCommand<typeof MessageSizeStats> {
   static override summary = 'Show how many messages there were of each size'
   static override usage = 'message_size_stats'
   static override examples = ['<%= config.bin %> <%= command.id %>']

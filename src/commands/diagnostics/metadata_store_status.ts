@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class MetadataStoreStatus extends UnsupportedCommand<typeof MetadataStoreStatus> {
+export default class MetadataStoreStatus extends ViaCommand<typeof MetadataStoreStatus> {
   static override summary = 'Show the Raft state of the metadata store'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'

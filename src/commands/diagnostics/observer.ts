@@ -1,9 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {code} from '../../cli/via/reasons.js'
 
-export default class Observer extends UnsupportedCommand<typeof Observer> {
+export default class Observer extends ViaCommand<typeof Observer> {
   static override summary = 'Monitor the node interactively in the terminal'
   static override examples = ['<%= config.bin %> <%= command.id %> --interval 10']
   static override section = 'Monitoring, observability and health checks'

@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class OsEnv extends UnsupportedCommand<typeof OsEnv> {
+export default class OsEnv extends ViaCommand<typeof OsEnv> {
   static override summary = 'Show the RabbitMQ environment variables of the node'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'

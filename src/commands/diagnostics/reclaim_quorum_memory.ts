@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {code} from '../../cli/via/reasons.js'
 
-export default class ReclaimQuorumMemory extends UnsupportedCommand<typeof ReclaimQuorumMemory> {
+export default class ReclaimQuorumMemory extends ViaCommand<typeof ReclaimQuorumMemory> {
   static override summary = 'Compact the log of a quorum queue'
   static override usage = 'reclaim_quorum_memory  [--vhost <vhost>] <quorum queue>'
   static override aliases = ['queues:reclaim_quorum_memory']

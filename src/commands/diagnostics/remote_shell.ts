@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {code} from '../../cli/via/reasons.js'
 
-export default class RemoteShell extends UnsupportedCommand<typeof RemoteShell> {
+export default class RemoteShell extends ViaCommand<typeof RemoteShell> {
   static override summary = 'Open an Erlang shell on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1']
   static override section = 'Monitoring, observability and health checks'

@@ -1,14 +1,16 @@
-import {NodeCommand} from '../../cli/base/node.js'
+import {ApiCommand} from '../../cli/base/api.js'
 import * as attempts from '../../client/api/auth_attempts.js'
 import {termMap} from '../../lib/erlang/term.js'
 
-export default class ResetNodeAuthAttemptMetrics extends NodeCommand<typeof ResetNodeAuthAttemptMetrics> {
+export default class ResetNodeAuthAttemptMetrics extends ApiCommand<typeof ResetNodeAuthAttemptMetrics> {
   static override summary = "Reset the node's counters of login attempts"
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['access-control', 'monitoring']
   static override access = 'the monitoring tag; from 4.2.7 and 4.3.1 on the administrator tag'
   static override verifyWith = 'list_node_auth_attempt_stats'
+  static override effect = 'write' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Reset auth attempt metrics on node ${this.flags.node} ...`

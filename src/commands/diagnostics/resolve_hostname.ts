@@ -11,7 +11,6 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
   static override summary = 'Resolve a host name to its addresses'
   static override usage = 'resolve_hostname <hostname> [--address-family <ipv4 | ipv6>]'
   static override examples = ['<%= config.bin %> <%= command.id %> mq1.example.com --offline']
-  static override isReadOnly = true
   static override section = 'Configuration and Environment'
   static override guides = ['networking']
   static override limitation = 'this machine resolves the name, not the node'
@@ -26,6 +25,7 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
     }),
     offline: Flags.boolean({summary: 'Resolve the name on this machine, even if --via is set'}),
   }
+  static override effect = 'read' as const
 
   protected override validate() {
     const family = this.flags['address-family']

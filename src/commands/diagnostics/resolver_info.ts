@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {offline} from '../../cli/flags/node_options.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class ResolverInfo extends UnsupportedCommand<typeof ResolverInfo> {
+export default class ResolverInfo extends ViaCommand<typeof ResolverInfo> {
   static override summary = "Show how the node's runtime resolves host names"
   static override usage = 'resolver_info'
   static override examples = ['<%= config.bin %> <%= command.id %>']

@@ -1,9 +1,8 @@
 import * as Flags from '@oclif/core/flags'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class RuntimeThreadStats extends UnsupportedCommand<typeof RuntimeThreadStats> {
+export default class RuntimeThreadStats extends ViaCommand<typeof RuntimeThreadStats> {
   static override summary = "Measure the activity of the node's runtime threads"
   static override usage = 'runtime_thread_stats [--sample-interval <interval>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --sample-interval 10']

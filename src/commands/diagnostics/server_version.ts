@@ -1,21 +1,24 @@
-import {ShowCommand} from '../../cli/base/show.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
 
-export default class ServerVersion extends ShowCommand<typeof ServerVersion> {
+export default class ServerVersion extends ApiCommand<typeof ServerVersion> {
   static override summary = 'Print the RabbitMQ version of the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override access = 'the management tag'
   static override flags = timeout
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return `Asking node ${this.flags.node} for its RabbitMQ version...`
   }
 
-  protected override async answer() {
+  protected override async work() {
     await this.assertServingNode('the version of RabbitMQ')
-    return {message: (await overview.get(this.client)).rabbitmq_version}
+    return printMessage(this, (await overview.get(this.client)).rabbitmq_version)
   }
 }

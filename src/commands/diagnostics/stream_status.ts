@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class StreamStatus extends UnsupportedCommand<typeof StreamStatus> {
+export default class StreamStatus extends ViaCommand<typeof StreamStatus> {
   static override summary = 'Show the replicas of a stream'
   static override usage = 'stream_status [--vhost <vhost>] [--tracking] <stream>'
   static override aliases = ['queues:stream_status', 'streams:stream_status']

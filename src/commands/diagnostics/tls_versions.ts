@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {runtime} from '../../cli/via/reasons.js'
 
-export default class TlsVersions extends UnsupportedCommand<typeof TlsVersions> {
+export default class TlsVersions extends ViaCommand<typeof TlsVersions> {
   static override summary = 'List the TLS versions that the node supports'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'

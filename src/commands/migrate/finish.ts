@@ -18,6 +18,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   }
   static override flags = clusters
   static override verifyWith = 'migrate status'
+  static override effect = 'write' as const
 
   protected override banner() {
     return 'Finishing the migration ...'
@@ -53,8 +54,8 @@ export default class Finish extends MigrationCommand<typeof Finish> {
         `somebody has published to '${late.name}' in vhost '${late.vhost}' on ${old.name} in the meantime: run migrate start, switch and finish once more.`,
         'partial',
       )
-    await this.makePlan()
-    if (this.comparison.plan.changes.length > 0) await this.printPlan()
+    const comparison = await this.planRunner.plan()
+    if (comparison.plan.changes.length > 0) await this.planRunner.print(comparison)
     const place = explicitVhost === undefined ? '' : ` in vhost '${explicitVhost}'`
     this.printEnd(
       `Nothing connects the clusters${place} any more. ${old.name} has no messages and no clients${place && ' there'}.`,

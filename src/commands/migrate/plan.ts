@@ -8,8 +8,8 @@ export default class Plan extends MigrationCommand<typeof Plan> {
   static override description =
     'Show what `migrate start` would create on the new cluster, what the new one refuses, and who uses which queue on the old one. Nothing is changed'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
-  static override isReadOnly = true
   static override flags = {...clusters, ...queueType}
+  static override effect = 'read' as const
 
   protected override banner() {
     return 'Comparing both clusters ...'

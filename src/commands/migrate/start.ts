@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {clusters, MigrationCommand, queueType} from '../../cli/base/migration.js'
-import {planFlags} from '../../cli/base/plan.js'
+import {planFlags} from '../../cli/base/plan_runner.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {ToolError} from '../../lib/errors.js'
@@ -33,8 +33,9 @@ export default class Start extends MigrationCommand<typeof Start> {
     'dry-run': planFlags['dry-run'],
   }
   static override verifyWith = 'migrate status'
+  static override effect = 'write' as const
 
-  protected override get allowed() {
+  protected override get planFlags() {
     return this.flags
   }
 
@@ -46,7 +47,7 @@ export default class Start extends MigrationCommand<typeof Start> {
   protected override async work() {
     await assertDistinctClusters(this.old, this.client)
     await assertMarkerMatches(this.old, this.client)
-    const failure: unknown = await super.work().then(
+    const failure: unknown = await this.planRunner.apply().then(
       () => undefined,
       (error) => error,
     )

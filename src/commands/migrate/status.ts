@@ -15,9 +15,9 @@ export default class Status extends MigrationCommand<typeof Status> {
   static override description =
     'Show where the consumers of each queue can be, its messages on both clusters, and which applications are still on the old one'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
-  static override isReadOnly = true
   static override flags = clusters
   static override defaultFormatter = 'table' as const
+  static override effect = 'read' as const
 
   protected override async work() {
     await assertMarkerMatches(this.old, this.client)

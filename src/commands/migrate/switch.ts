@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {clusters, MigrationCommand} from '../../cli/base/migration.js'
-import {planFlags} from '../../cli/base/plan.js'
+import {planFlags} from '../../cli/base/plan_runner.js'
 import {readMatch} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
@@ -37,6 +37,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     'allow-data-loss': planFlags['allow-data-loss'],
   }
   static override verifyWith = 'migrate status'
+  static override effect = 'write' as const
 
   private get names() {
     return (this.args.queue ?? []) as unknown as string[]

@@ -1,9 +1,9 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {expectOneMode, pluginModes} from '../../cli/flags/node_options.js'
 import {pluginsFile} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class Directories extends UnsupportedCommand<typeof Directories> {
+export default class Directories extends ViaCommand<typeof Directories> {
   static override summary = 'Show the plugin directories and the enabled plugins file'
   static override usage = 'directories [--offline] [--online]'
   static override examples = ['<%= config.bin %> <%= command.id %> --offline']

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {expectPlugins, pluginModes} from '../../cli/flags/node_options.js'
 import {pluginsFile} from '../../cli/via/reasons.js'
 
-export default class Enable extends UnsupportedCommand<typeof Enable> {
+export default class Enable extends ViaCommand<typeof Enable> {
   static override summary = 'Enable plugins'
   static override usage = 'enable <plugin1> [ <plugin2>] | --all [--offline] [--online]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_shovel rabbitmq_shovel_management']

@@ -1,16 +1,15 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {NodeCommand} from '../../cli/base/node.js'
+import {ApiCommand} from '../../cli/base/api.js'
 import {delay} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/plugins.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
 
-export default class IsEnabled extends NodeCommand<typeof IsEnabled> {
+export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   static override summary = 'Fail if any of the plugins is not enabled on a node'
   static override usage = 'is_enabled <plugin1> [ <plugin2>] [--offline] [--online]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_shovel rabbitmq_stream']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
   static override limitation = 'the API cannot read the enabled plugins file of a stopped node (--offline)'
@@ -20,6 +19,8 @@ export default class IsEnabled extends NodeCommand<typeof IsEnabled> {
     offline: Flags.boolean({summary: "Read the node's enabled plugins file; needs --via"}),
     online: Flags.boolean({allowNo: true, summary: 'Ask the running node (default)'}),
   }
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override validate() {
     const {online, offline} = this.flags

@@ -1,16 +1,15 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {NodeCommand} from '../../cli/base/node.js'
+import {ApiCommand} from '../../cli/base/api.js'
 import {delay, pluginLines, pluginTerm} from '../../cli/views/plugins.js'
 import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import * as plugins from '../../client/api/plugins.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class List extends NodeCommand<typeof List> {
+export default class List extends ApiCommand<typeof List> {
   static override summary = 'List the plugins that are enabled on a node'
   static override usage = 'list [pattern] [--verbose] [--minimal] [--enabled] [--implicitly-enabled]'
   static override examples = ["<%= config.bin %> <%= command.id %> --implicitly-enabled '^rabbitmq_shovel'"]
-  static override isReadOnly = true
   static override section = 'Plugin Management'
   static override guides = ['plugins']
   static override limitation = 'disabled plugins and the dependencies of plugins are not listed'
@@ -30,6 +29,8 @@ export default class List extends NodeCommand<typeof List> {
       summary: 'List only enabled plugins, including those that another plugin needs',
     }),
   }
+  static override effect = 'read' as const
+  static override actsOnNode = true
 
   protected override validate() {
     const {verbose, minimal} = this.flags

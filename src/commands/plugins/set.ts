@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {expectOneMode, pluginModes} from '../../cli/flags/node_options.js'
 import {pluginsFile} from '../../cli/via/reasons.js'
 
-export default class SetPlugins extends UnsupportedCommand<typeof SetPlugins> {
+export default class SetPlugins extends ViaCommand<typeof SetPlugins> {
   static override summary = 'Enable the given plugins and disable all others'
   static override usage = 'set <plugin1> [ <plugin2>] [--offline] [--online]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_management rabbitmq_stream']

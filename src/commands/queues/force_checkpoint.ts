@@ -1,8 +1,8 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {errorsOnly, patterns} from '../../cli/flags/replicas.js'
 import {code} from '../../cli/via/reasons.js'
 
-export default class ForceCheckpoint extends UnsupportedCommand<typeof ForceCheckpoint> {
+export default class ForceCheckpoint extends ViaCommand<typeof ForceCheckpoint> {
   static override summary = 'Write a checkpoint for every matching quorum queue'
   static override usage = 'force_checkpoint [--vhost-pattern <pattern>] [--queue-pattern <pattern>]'
   static override examples = ["<%= config.bin %> <%= command.id %> --queue-pattern '^orders'"]

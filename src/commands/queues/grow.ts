@@ -28,6 +28,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   static override columns = changeColumns
   static override defaultColumns = Object.keys(changeColumns)
   static override key = ['vhost', 'name']
+  static override effect = 'write' as const
 
   /** Up to 4.2 the original speaks of quorum queues only. */
   private isGeneral = true

@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {errorsOnly, expectMembership, membership, patterns} from '../../cli/flags/replicas.js'
 import {replicas} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class GrowToCount extends UnsupportedCommand<typeof GrowToCount> {
+export default class GrowToCount extends ViaCommand<typeof GrowToCount> {
   static override summary = 'Add replicas to every matching quorum queue until it has a given number'
   static override usage =
     'grow_to_count <node_count> <all | even> [--vhost-pattern <pattern>] [--queue-pattern <pattern>] [--membership <promotable|voter>]'

@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout, vhost} from '../../cli/parser/flags.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class Peek extends UnsupportedCommand<typeof Peek> {
+export default class Peek extends ViaCommand<typeof Peek> {
   static override summary = 'Show the message at a position in a quorum queue without removing it'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices 1']
   static override section = 'Monitoring, observability and health checks'

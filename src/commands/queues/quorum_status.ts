@@ -1,16 +1,17 @@
 import * as Args from '@oclif/core/args'
-import {SummaryCommand} from '../../cli/base/summary.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printSummary} from '../../cli/base/print.js'
 import {vhost} from '../../cli/parser/flags.js'
 import * as overview from '../../client/api/overview.js'
 import * as status from '../../client/api/quorum_status.js'
 import {supportsAllRaftTypes} from '../../client/api/replicas.js'
 import {atom, type Term} from '../../lib/erlang/term.js'
+import type {FormatterName} from '../../output/formatters/index.js'
 
-export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
+export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
   static override summary = 'Show the Raft state of the replicas of a quorum queue'
   static override aliases = ['diagnostics:quorum_status']
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
-  static override isReadOnly = true
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['quorum-queues']
   static override limitation =
@@ -18,6 +19,9 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
   static override access = 'the management tag and access to the virtual host'
   static override args = {queue: Args.string({required: true, description: 'Name of the quorum queue'})}
   static override flags = vhost
+  static override effect = 'read' as const
+  static override actsOnNode = true
+  static override defaultFormatter: FormatterName = 'pretty_table'
 
   /** Up to 4.2 the original speaks of quorum queues only. */
   private isGeneral = true
@@ -32,7 +36,7 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
     return `Status of ${what} ${this.args.queue} on node ${this.flags.node} ...`
   }
 
-  protected override async rows() {
+  protected override async work() {
     const {replicas, isPartial} = await status.get(this.client, this.flags.vhost, this.args.queue)
     if (isPartial) {
       const {rabbitmq_version: release} = await overview.get(this.client)
@@ -41,7 +45,10 @@ export default class QuorumStatus extends SummaryCommand<typeof QuorumStatus> {
         '; the other columns are empty',
       )
     }
-    return replicas.map((replica) => Object.entries(replica).map(([heading, value]) => [heading, term(value)] as const))
+    const rows = replicas.map((replica) =>
+      Object.entries(replica).map(([heading, value]) => [heading, term(value)] as const),
+    )
+    await printSummary(this, rows)
   }
 }
 

@@ -1,12 +1,14 @@
 import * as Args from '@oclif/core/args'
-import {SummaryCommand} from '../../cli/base/summary.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printSummary} from '../../cli/base/print.js'
 import {patterns} from '../../cli/flags/replicas.js'
 import {leaderRows, leaderTerms} from '../../cli/views/leaders.js'
 import * as leaders from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
 import {MissingFromApi, ToolError} from '../../lib/errors.js'
+import type {FormatterName} from '../../output/formatters/index.js'
 
-export default class Rebalance extends SummaryCommand<typeof Rebalance> {
+export default class Rebalance extends ApiCommand<typeof Rebalance> {
   static override summary = 'Distribute the leaders of replicated queues evenly across the nodes'
   static override usage = 'rebalance < all | quorum | stream > [--vhost-pattern <pattern>] [--queue-pattern <pattern>]'
   static override examples = ['<%= config.bin %> <%= command.id %> all']
@@ -25,6 +27,9 @@ export default class Rebalance extends SummaryCommand<typeof Rebalance> {
     }),
   }
   static override flags = patterns
+  static override effect = 'write' as const
+  static override actsOnNode = true
+  static override defaultFormatter: FormatterName = 'pretty_table'
 
   protected override validate() {
     const {'vhost-pattern': ofVhost, 'queue-pattern': ofQueue} = this.flags
@@ -45,13 +50,13 @@ export default class Rebalance extends SummaryCommand<typeof Rebalance> {
     return `Re-balancing leaders of ${this.args.type} queues...`
   }
 
-  protected override async rows() {
+  private async rebalance() {
     return leaderRows(await leaders.rebalance(this.client, this.args.type))
   }
 
   protected override async work() {
-    if (!this.isObjectFormat) return super.work()
+    if (!this.isObjectFormat) return printSummary(this, await this.rebalance())
     const {rabbitmq_version: release} = await overview.get(this.client)
-    await this.printValue(await this.withNode(leaderTerms(await this.rows(), release)))
+    await this.printValue(await this.withNode(leaderTerms(await this.rebalance(), release)))
   }
 }

@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout, vhost} from '../../cli/parser/flags.js'
 
-export default class TransferLeadership extends UnsupportedCommand<typeof TransferLeadership> {
+export default class TransferLeadership extends ViaCommand<typeof TransferLeadership> {
   static override summary = 'Move the leader of a quorum queue to a node'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices rabbit@mq2']
   static override section = 'Replication'

@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {timeout, vhost} from '../../cli/parser/flags.js'
 import {replicas} from '../../cli/via/reasons.js'
 
-export default class AddReplica extends UnsupportedCommand<typeof AddReplica> {
+export default class AddReplica extends ViaCommand<typeof AddReplica> {
   static override summary = 'Add a replica of a stream on a node'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events rabbit@mq3']
   static override section = 'Replication'

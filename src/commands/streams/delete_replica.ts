@@ -1,10 +1,9 @@
 import * as Args from '@oclif/core/args'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {replicas} from '../../cli/via/reasons.js'
 
-export default class DeleteReplica extends UnsupportedCommand<typeof DeleteReplica> {
+export default class DeleteReplica extends ViaCommand<typeof DeleteReplica> {
   static override summary = 'Remove the replica of a stream from a node'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events rabbit@mq3']
   static override section = 'Replication'

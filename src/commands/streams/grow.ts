@@ -1,10 +1,10 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {errorsOnly, patterns} from '../../cli/flags/replicas.js'
 import {replicas} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
-export default class Grow extends UnsupportedCommand<typeof Grow> {
+export default class Grow extends ViaCommand<typeof Grow> {
   static override summary = 'Add a replica on a node to every matching stream'
   static override usage =
     'grow <node> <all | even> [--vhost-pattern <pattern>] [--queue-pattern <pattern>] [--errors-only]'

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {BrokerCommand} from '../../cli/base/broker.js'
+import {ApiCommand} from '../../cli/base/api.js'
 import {vhost} from '../../cli/parser/flags.js'
 import * as streams from '../../client/api/streams.js'
 import {byBytes} from '../../lib/byte_order.js'
@@ -10,11 +10,10 @@ import type {FormatterName} from '../../output/formatters/index.js'
 
 const types = ['all', 'offset', 'writer'] as const
 
-export default class ListStreamTracking extends BrokerCommand<typeof ListStreamTracking> {
+export default class ListStreamTracking extends ApiCommand<typeof ListStreamTracking> {
   static override summary = 'List the consumer offsets and publishing ids that a stream tracks'
   static override usage = 'list_stream_tracking <stream> [--all | --offset | --writer] [--vhost <vhost>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices --offset']
-  static override isReadOnly = true
   static override section = 'Stream plugin'
   static override guides = ['streams']
   static override limitation = 'not available before 3.13'
@@ -27,6 +26,7 @@ export default class ListStreamTracking extends BrokerCommand<typeof ListStreamT
     writer: Flags.boolean({summary: 'List only publishing ids'}),
   }
   static override defaultFormatter: FormatterName = 'pretty_table'
+  static override effect = 'read' as const
 
   protected override validate() {
     if (types.filter((type) => this.flags[type]).length > 1)

@@ -1,9 +1,9 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {expectReference, streamReference} from '../../cli/flags/node_options.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {code} from '../../cli/via/reasons.js'
 
-export default class ResetOffset extends UnsupportedCommand<typeof ResetOffset> {
+export default class ResetOffset extends ViaCommand<typeof ResetOffset> {
   static override summary = 'Reset the stored offset of a stream consumer to zero'
   static override usage = 'reset_offset --stream <stream> --reference <reference> [--vhost <vhost>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --stream orders --reference billing']

@@ -1,11 +1,10 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {replicas} from '../../cli/via/reasons.js'
 
-export default class RestartStream extends UnsupportedCommand<typeof RestartStream> {
+export default class RestartStream extends ViaCommand<typeof RestartStream> {
   static override summary = 'Elect a new leader for a stream'
   static override usage = 'restart_stream [--vhost <vhost>] <stream> [--preferred-leader-node <node>]'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events']

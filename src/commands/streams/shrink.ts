@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {errorsOnly} from '../../cli/flags/replicas.js'
 import {replicas} from '../../cli/via/reasons.js'
 
-export default class Shrink extends UnsupportedCommand<typeof Shrink> {
+export default class Shrink extends ViaCommand<typeof Shrink> {
   static override summary = 'Remove the replicas of all streams from a node'
   static override usage = 'shrink <node> [--errors-only]'
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@mq3']

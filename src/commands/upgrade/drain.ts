@@ -1,7 +1,7 @@
-import {UnsupportedCommand} from '../../cli/base/unsupported.js'
+import {ViaCommand} from '../../cli/base/via.js'
 import {maintenance} from '../../cli/via/reasons.js'
 
-export default class Drain extends UnsupportedCommand<typeof Drain> {
+export default class Drain extends ViaCommand<typeof Drain> {
   static override summary = 'Put a node into maintenance mode: close its connections and move its leaders away'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Upgrade'

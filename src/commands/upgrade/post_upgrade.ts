@@ -1,10 +1,11 @@
-import {SummaryCommand} from '../../cli/base/summary.js'
+import {ApiCommand} from '../../cli/base/api.js'
+import {printSummary} from '../../cli/base/print.js'
 import {leaderRows, leaderTerms} from '../../cli/views/leaders.js'
 import * as leaders from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
-export default class PostUpgrade extends SummaryCommand<typeof PostUpgrade> {
+export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
   static override summary = 'Run the tasks that follow an upgrade: distribute queue leaders across the nodes'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Upgrade'
@@ -14,18 +15,20 @@ export default class PostUpgrade extends SummaryCommand<typeof PostUpgrade> {
   static override access = 'the administrator tag'
   static override verifyWith = 'list_queues name leader'
   static override defaultFormatter: FormatterName = 'string'
+  static override effect = 'write' as const
+  static override actsOnNode = true
 
   protected override banner() {
     return 'Executing post upgrade tasks...\nRebalancing queue masters...'
   }
 
-  protected override async rows() {
+  private async rebalance() {
     return leaderRows(await leaders.rebalance(this.client, 'all'))
   }
 
   protected override async work() {
-    if (!this.isObjectFormat) return super.work()
+    if (!this.isObjectFormat) return printSummary(this, await this.rebalance())
     const {rabbitmq_version: release} = await overview.get(this.client)
-    await this.printValue(await this.withNode(leaderTerms(await this.rows(), release)))
+    await this.printValue(await this.withNode(leaderTerms(await this.rebalance(), release)))
   }
 }

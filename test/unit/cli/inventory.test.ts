@@ -1,9 +1,9 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 
+import {Command} from '@oclif/core/command'
 import {describe, expect, it} from 'vitest'
-
-import {ActionCommand} from '../../../src/cli/base/action.js'
+import {ApiCommand} from '../../../src/cli/base/api.js'
 import {connection, general, meaningless, tableSwitches} from '../../../src/cli/parser/flags.js'
 import {root} from '../../helpers/built.js'
 import {blockNetwork} from '../../helpers/mocked.js'
@@ -73,11 +73,17 @@ describe('the catalogue of the six tools', () => {
 const classOf = async (id: string) =>
   (await import(new URL(`../../../src/commands/${id.replace(':', '/')}.ts`, import.meta.url).href)).default
 
-/** These commands only ask or wait, or nobody can see what they change. */
-const leaveNoTrace = ['authenticate_user', 'await_startup', 'reset_stats_db']
+/** The names of rmqctl's classes above a command, the nearest first. */
+function basesOf(Class: object): string[] {
+  const Base = Object.getPrototypeOf(Class)
+  return Base === Command ? [] : [Base.name, ...basesOf(Base)]
+}
 
-/** Commands that change something and are not of the class ActionCommand, since their output is another. */
-const otherChanges = ['delete_shovel', 'queues:grow', 'queues:shrink', 'restart_federation_link', 'restart_shovel']
+it('has ten base classes', async () => {
+  const classes = await Promise.all(Object.keys(commands).map(classOf))
+  const names = 'Action Api Base Check Config List Migration Removal Via Wait'.split(' ')
+  expect([...new Set(classes.flatMap(basesOf))].sort()).toEqual(names.map((name) => `${name}Command`))
+})
 
 describe.each(Object.values(commands))('$id', ({id, aliases, summary, description, usage, section, ...entry}) => {
   const name = nameOf(id)
@@ -89,11 +95,20 @@ describe.each(Object.values(commands))('$id', ({id, aliases, summary, descriptio
     expect(Class.name).toBe(name === 'set' ? 'SetPlugins' : words.join(''))
   })
 
+  it('has at most three base classes', async () => {
+    expect(basesOf(await classOf(id)).length).toBeLessThanOrEqual(3)
+  })
+
+  it('declares whether it reads or writes', async () => {
+    expect((await classOf(id)).effect).toBeOneOf(['read', 'write'])
+  })
+
   it('names the command that shows its changes', async () => {
     const Class = await classOf(id)
     const {verifyWith} = Class as {verifyWith?: string}
-    const isChange = Class.prototype instanceof ActionCommand || otherChanges.includes(id)
-    if (isChange && !leaveNoTrace.includes(id)) expect(verifyWith).toBeDefined()
+    // A batch has the changes of its lines.
+    const isChange = Class.prototype instanceof ApiCommand && Class.effect === 'write' && id !== 'batch'
+    expect(verifyWith !== undefined).toBe(isChange)
     if (verifyWith === undefined) return
     const [first = '', ...others] = verifyWith.split(' ')
     const isTopic = commands[first] === undefined

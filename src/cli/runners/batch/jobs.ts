@@ -1,11 +1,11 @@
-import type {HttpClient} from '../../../client/http/client.js'
-import type {Settings} from '../../../config/resolve.js'
 import {ToolError} from '../../../lib/errors.js'
 import {Capture} from '../../../output/capture.js'
 import type {Context} from '../../../output/context.js'
 import {ActionCommand} from '../../base/action.js'
-import {BaseCommand, type Recording} from '../../base/base.js'
-import {BrokerCommand} from '../../base/broker.js'
+import {ApiCommand} from '../../base/api.js'
+import type {Recording} from '../../base/base.js'
+import type {Connection} from '../../base/connection.js'
+import {RemovalCommand} from '../../base/removal.js'
 import {printHelp} from '../../help/index.js'
 import {findCommand} from '../../parser/find_command.js'
 import {connection, selectsObjects} from '../../parser/flags.js'
@@ -22,8 +22,7 @@ import type {Line} from './lines.js'
 export interface Batch {
   context: Context
   invocation: Invocation
-  settings: Settings
-  client: HttpClient
+  connection: Connection
   quiet: boolean
   silent: boolean
   /** Set under `explain` and `--print-curl`. */
@@ -80,24 +79,21 @@ export async function prepareJob({number, words}: Line, batch: Batch): Promise<J
   const invocation = withQuiet(await readOptions(found, Class, context.env), batch)
   if (invocation.options.has('to'))
     throw new ToolError('--to names another cluster, but all lines of a batch use the same one', 'usage')
-  const vhost = lastValue(invocation.options, 'vhost') ?? batch.settings.vhost
+  const vhost = lastValue(invocation.options, 'vhost') ?? batch.connection.settings.vhost
   // With --match or --where, nobody knows yet which objects it will change.
   const isNamed = !selectsObjects(Class, invocation.options)
   const claims = isNamed ? claimsOf(command.id, vhost, invocation.args) : claimsOfAll
   if (invocation.options.get('help') === true)
     return new Job(number, claims, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
-  if (Class.viaReason !== undefined || (batch.settings.isViaAlways && Class.prototype instanceof BrokerCommand))
+  if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && Class.prototype instanceof ApiCommand))
     throw new ToolError("a batch cannot run commands that need the node's own tool", 'usage')
-  const create = (config: CommandConfig) => {
-    const created = createCommand(Class, config)
-    if (created instanceof BrokerCommand) created.adopt(batch.settings, batch.client)
-    if (batch.recording && created instanceof BaseCommand) created.recording = {recorder: batch.recording.recorder}
-    return created
-  }
+  const recording = batch.recording && {recorder: batch.recording.recorder}
+  const create = (config: CommandConfig) => createCommand(Class, {...config, recording, parent: batch.connection})
   // The check sees the same kind of streams as the run.
   await create({invocation, context: new Capture(context).context}).checkCommandLine()
   // The command is created again when its turn comes: while thousands wait, their words take the least memory.
-  const isChange = Class.prototype instanceof ActionCommand && Class.verifyWith !== undefined
+  const isChange =
+    Class.effect === 'write' && [ActionCommand, RemovalCommand].some((Base) => Class.prototype instanceof Base)
   return new Job(number, claims, isChange, {invocation, context}, (config) => create(config).start())
 }
 

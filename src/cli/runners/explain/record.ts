@@ -1,7 +1,6 @@
-import type {Command} from '@oclif/core/command'
 import {Recorder} from '../../../client/http/recorder.js'
 import {Capture} from '../../../output/capture.js'
-import type {BaseCommand, Recording} from '../../base/base.js'
+import type {Recording} from '../../base/base.js'
 import type {CommandClass, CommandConfig} from '../../parser/load.js'
 import {createCommand} from '../../parser/load.js'
 
@@ -18,17 +17,14 @@ export async function recordCommand(
 ): Promise<RecordingResult> {
   // The output is discarded, but the command may read stdin.
   const capture = new Capture(context, {openStdin: () => context.io.root.stdin})
-  const command = createCommand(Class, {invocation, context: capture.context})
   const recorder = new Recorder()
-  const rehearsal: Recording = {recorder}
-  // Every command extends this class.
-  const rehearsed = command as BaseCommand<typeof Command>
-  rehearsed.recording = rehearsal
+  const recording: Recording = {recorder}
+  const command = createCommand(Class, {invocation, context: capture.context, recording})
   try {
     await Promise.race([command.start(), recorder.over])
-    return rehearsal
+    return recording
   } catch (error) {
-    return {...rehearsal, error}
+    return {...recording, error}
   } finally {
     await recorder.close()
   }

@@ -86,7 +86,7 @@ export async function runFleet(Class: CommandClass, {invocation, context}: Comma
   const profiles = await matchProfiles(asked, context, lastValue(options, 'config'))
   // With --match or --where, a command lists by itself what it would change.
   const isListed = options.get('dry-run') === true || selectsObjects(Class, options)
-  const isChange = Class.verifyWith !== undefined && !isListed
+  const isChange = Class.effect === 'write' && !isListed
   if (isChange && options.get('yes') !== true)
     throw new ToolError(`nothing was changed: this is for ${profiles.join(', ')}. Add --yes to do it.`, 'differs')
   // A variable must not send the login of one cluster to the others.

@@ -4,8 +4,7 @@ import {devNull} from 'node:os'
 import {Command} from '@oclif/core/command'
 import nock from 'nock'
 import {afterAll, afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
-import type {BaseCommand} from '../../../../src/cli/base/base.js'
-import {OclifCommand} from '../../../../src/cli/base/oclif.js'
+import {BaseCommand} from '../../../../src/cli/base/base.js'
 import {Recorder} from '../../../../src/client/http/recorder.js'
 import type ListVhosts from '../../../../src/commands/list_vhosts.js'
 import {root} from '../../../helpers/built.js'
@@ -43,8 +42,8 @@ describe("oclif's Command", () => {
   it('has a method of rmqctl for each one that needs a part of oclif that the build leaves out', () => {
     const leftOut = /\b(config_1|Errors|Parser|aggregate_flags_1|ids_1|util_\d|ux_1)\b/
     for (const [theirs, ours] of [
-      [Command.prototype, OclifCommand.prototype],
-      [Command, OclifCommand],
+      [Command.prototype, BaseCommand.prototype],
+      [Command, BaseCommand],
     ] as const) {
       const methods = Object.entries(Object.getOwnPropertyDescriptors(theirs))
       const lacking = methods.filter(([, {value}]) => typeof value === 'function' && leftOut.test(`${value}`))

@@ -2,24 +2,22 @@ import type {Command} from '@oclif/core/command'
 
 import {UsageError} from '../../lib/errors.js'
 import {chosenColumns} from '../../output/columns.js'
+import type {Effect} from '../parser/load.js'
 import {BaseCommand, type Route} from './base.js'
 
-/** The columns of a list that only the node's own tool can print. */
+/** The columns of a list that only the node's CLI tool can print. */
 export const columnNames = (...names: string[]): Record<string, true> =>
   Object.fromEntries(names.map((name) => [name, true as const]))
 
-/** A command that the management API cannot do. rmqctl checks the arguments, and the node's own tool does the rest (--via). */
-export abstract class UnsupportedCommand<T extends typeof Command> extends BaseCommand<T> {
-  /** Why the management API cannot do it, as a clause. */
+/** A command that the management API cannot serve. rmqctl checks the arguments, and the node's CLI tool runs it (--via). */
+export abstract class ViaCommand<T extends typeof Command> extends BaseCommand<T> {
+  /** It runs a program that the user has named, so rmqctl cannot promise that nothing changes. */
+  static override effect: Effect = 'write'
   static override viaReason: string
   static columns: Record<string, true> = {}
 
-  protected override get statics() {
-    return this.ctor as typeof UnsupportedCommand
-  }
-
   protected override validate(): void {
-    const {columns} = this.statics
+    const {columns} = this.ctor as typeof ViaCommand
     chosenColumns(columns, (this.args as {column?: string[]}).column ?? [])
   }
 
@@ -32,7 +30,7 @@ export abstract class UnsupportedCommand<T extends typeof Command> extends BaseC
     await super.runVia()
   }
 
-  /** Never called, since `route` sends every call to the node's own tool. */
+  /** Never called, since `route` always chooses --via. */
   protected override async work(): Promise<void> {
     throw new UsageError('only a node itself can do this.')
   }

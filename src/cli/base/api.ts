@@ -1,0 +1,282 @@
+import type {Command} from '@oclif/core/command'
+
+import * as nodes from '../../client/api/nodes.js'
+import * as overview from '../../client/api/overview.js'
+import type {HttpClient} from '../../client/http/client.js'
+import type {Limits} from '../../client/http/endpoint.js'
+import {resolveSettings, type Settings} from '../../config/resolve.js'
+import {type Term, termMap} from '../../lib/erlang/term.js'
+import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
+import {connection as connectionFlags} from '../parser/flags.js'
+import {BaseCommand, type CommandFlags, type NestedConfig, type Route} from './base.js'
+import {Connection} from './connection.js'
+import type {ErrorTexts} from './error_texts.js'
+import type {NodeFallback} from './node_fallback.js'
+
+/** A command that uses the management API. With --via, the node's CLI tool takes over where the API cannot serve it. */
+export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T> {
+  static override singleClusterReason: string | undefined = undefined
+  /** For a command that writes: the command that shows the change, with its columns if they matter. */
+  static verifyWith?: string
+  /** Whether its first argument is a file that it writes. RMQCTL_DRY_RUN then skips it, and several clusters cannot share it. */
+  static writesFile = false
+  /** Whether it acts on one node. `flags.node` then names it for the banner, also without -n. */
+  static actsOnNode = false
+  /** Whether it acts in all virtual hosts, so that --vhost would be misleading. */
+  static isForAllVhosts = false
+  /** In seconds, for commands that time out by default in rabbitmqctl. */
+  static defaultTimeout?: number
+  /** For commands that need longer than usual, or more sockets. */
+  static limits: Partial<Limits> = {}
+  static errorTexts: ErrorTexts = {}
+
+  /** After `prepare`, the virtual host, node and timeout are those of the settings. */
+  declare protected flags: CommandFlags<T> & {vhost: string}
+  /** Set by `route`. */
+  protected connection!: Connection
+  /** The value of --vhost, without the default of the settings. */
+  protected explicitVhost: string | undefined
+  /** Set while the node's CLI tool can take over. */
+  private fallback: NodeFallback | undefined
+
+  constructor(argv: string[], config: Command['config']) {
+    super(argv, config)
+    const {parent, invocation} = config as unknown as NestedConfig
+    const namesBroker = Object.keys(connectionFlags).some((name) => invocation.options.has(name))
+    if (parent && !namesBroker) this.connection = parent.share(invocation.options)
+  }
+
+  protected override get statics() {
+    return this.ctor as typeof ApiCommand
+  }
+
+  get client(): HttpClient {
+    return this.connection.client
+  }
+
+  protected get settings(): Settings {
+    return this.connection.settings
+  }
+
+  protected override get inheritance() {
+    return {...super.inheritance, parent: this.connection}
+  }
+
+  /** Whether none of RabbitMQ's CLI tools can run this command line. */
+  protected get isExtension(): boolean {
+    return this.statics.isExtension
+  }
+
+  /** Whether the node's CLI tool would do something else, such as read a file on its own machine. */
+  protected get avoidsVia(): boolean {
+    return false
+  }
+
+  override async init(): Promise<void> {
+    await super.init()
+    this.explicitVhost ??= this.flags.vhost
+    if (this.explicitVhost !== undefined && this.statics.isForAllVhosts)
+      throw new UsageError(`${this.invocation.name} acts in all virtual hosts: leave out --vhost.`)
+  }
+
+  /** Finds the cluster that the command acts on, and the credentials. */
+  protected resolveSettings(): Promise<Settings> {
+    return resolveSettings(this.flags, this.context)
+  }
+
+  protected override async route(): Promise<Route> {
+    this.connection ??= new Connection(await this.resolveSettings())
+    const {connection, recording} = this
+    if (recording) connection.settings = {...connection.settings, recorder: recording.recorder}
+    if (this.isExtension) return 'http'
+    if (this.settings.isViaAlways) return 'via'
+    if (this.settings.hasVia && !this.flags['print-curl'] && !connection.isShared && !this.avoidsVia) {
+      const {NodeFallback} = await import('./node_fallback.js')
+      this.fallback = new NodeFallback(this.io, (reason) => this.planVia(reason))
+    }
+    return 'http'
+  }
+
+  protected override async prepare(): Promise<void> {
+    const {vhost, node, timeout = this.statics.defaultTimeout} = this.settings
+    this.flags = {...this.flags, vhost, node: node?.name, timeout}
+    this.connection.open(this.io, timeout, this.statics.limits)
+    if (!this.connection.isShared) this.reportInterruption()
+    this.assertTimeLeft()
+    if (!this.isDryRun) await this.fallback?.expectAnswer(this.client)
+    // A node of another cluster is refused before anything is read or changed.
+    if (node && !node.isFound && !this.isDryRun) {
+      await this.assertNode(node.name)
+      this.connection.confirmNode(node.name, node.source)
+    }
+    if (this.statics.actsOnNode) await this.selectNode()
+  }
+
+  /** Makes an interrupted command report its changes. Commands that know more about them override it. */
+  protected reportInterruption(): void {
+    this.connection.reportChangesOnShutdown(this.context, this.statics.verifyWith)
+  }
+
+  /** With `--timeout 0` there is no time for any request. */
+  protected assertTimeLeft(): void {
+    if (this.flags.timeout === 0) throw this.timeoutError()
+  }
+
+  /** @throws NodeNotRunning */
+  protected assertNode(node: string): Promise<void> {
+    return nodes.assertRunning(this.client, node)
+  }
+
+  /**
+   * On a terminal, a command that writes names the broker: `Deleting vhost "orders" on prod (https://mq.example:15671) ...`.
+   * Other commands name only a chosen profile: `Listing vhosts on prod ...`. The banner is deferred while the node's CLI
+   * tool may take over, since that prints its own.
+   */
+  protected override printBanner(banner: string): void {
+    const profile = this.settings.profile === 'default' ? undefined : this.settings.profile
+    const name = this.statics.verifyWith === undefined ? profile : this.connection.name
+    const isNamed = name !== undefined && this.io.stdout.isInteractive
+    const text = isNamed ? `${banner.replace(/ ?\.\.\.$/, '')} on ${name} ...` : banner
+    if (this.fallback?.isAvailable) this.io.deferLine(text)
+    else super.printBanner(text)
+  }
+
+  override async run(): Promise<void> {
+    try {
+      await super.run()
+    } catch (error) {
+      const call = await this.fallback?.planAfter(error, this.client)
+      if (!call) throw error
+      await this.runVia(call)
+    } finally {
+      this.io.flushDeferredLine()
+    }
+  }
+
+  /** The commands of rabbitmqctl print only their banner. */
+  protected override async preview(): Promise<void> {
+    if (this.isExtension) this.io.warn('Nothing was done, because of --dry-run.')
+  }
+
+  protected override async workOrWatch(): Promise<void> {
+    const {watch: seconds} = this.flags as {watch?: number}
+    if (seconds === undefined || this.recording) return this.work()
+    const {connection, client, context} = this
+    if (connection.isShared) throw new UsageError('--watch has no end: leave it out here')
+    const {watch} = await import('../../output/screen/watch.js')
+    await watch(context, seconds, this.formatterName === 'json', (child) => {
+      this.context = child
+      connection.client = connection.withNewDeadline(child.io)
+      return this.work()
+    }).finally(() => {
+      this.context = context
+      connection.client = client
+    })
+  }
+
+  protected override progress(): string {
+    const {done, expected} = this.client.changes
+    return expected === undefined ? '' : `${done} of ${expected} changes done`
+  }
+
+  override async catch(error: Error): Promise<void> {
+    if (!this.connection?.isOpen) throw error
+    const {explainError} = await import('./explain_error.js')
+    throw await explainError(error, {
+      stderr: this.io.stderr,
+      texts: this.statics.errorTexts,
+      verifyWith: this.statics.verifyWith,
+      client: this.client,
+      nodeSource: this.settings.node?.source,
+      isObjectFormat: this.isObjectFormat,
+      findNode: () => this.node(),
+      timeoutError: () => this.timeoutError(),
+    })
+  }
+
+  override async finally(): Promise<void> {
+    await this.connection?.close()
+  }
+
+  protected timeoutError(): ToolError {
+    const {node, timeout} = this.flags
+    const target = node ? `node ${node}` : this.client.url
+    const message = `operation ${this.invocation.name} on ${target} timed out. Timeout value used: ${timeout}`
+    return new ToolError(message, 'temporary')
+  }
+
+  /**
+   * Hands the whole command to the node's CLI tool, if --via reaches it. Otherwise the command goes on.
+   *
+   * @param limitation what the management API lacks, such as `cannot force a deletion`
+   * @throws MissingFromApi, which `run` catches
+   */
+  protected async preferVia(limitation: string): Promise<void> {
+    const reason = `the management API ${limitation}`
+    if (await this.fallback?.plan(reason, this.client)) throw new MissingFromApi(reason)
+  }
+
+  /** Like `preferVia`, with a warning if the command goes on. @param outcome such as `; printed empty` */
+  protected async warnOfLimitation(limitation: string, outcome = ''): Promise<void> {
+    await this.preferVia(limitation)
+    this.warn(`the management API ${limitation}${outcome}.`)
+  }
+
+  /** The node of -n, or else the serving node. */
+  protected async node(): Promise<string> {
+    return this.flags.node ?? (await overview.get(this.client)).node
+  }
+
+  /** Sets `flags.node` for a banner that names the node. */
+  protected async selectNode(): Promise<void> {
+    this.flags.node = await this.node()
+  }
+
+  /** Requests the node for the result ahead of a change that may lock the caller out, such as a new password. */
+  protected async prefetchNode(): Promise<void> {
+    if (this.isObjectFormat) await this.node()
+  }
+
+  /** Whether the command acts on the node that serves its requests. */
+  protected async isServingNode(): Promise<boolean> {
+    const requested = this.settings.node?.name
+    return requested === undefined || requested === (await overview.get(this.client)).node
+  }
+
+  /**
+   * For what the API does, or reports, only for the serving node.
+   *
+   * @param subject a noun, such as `its log files`
+   * @throws MissingFromApi (69) if the command acts on another node
+   */
+  protected async assertServingNode(subject: string, verb = 'reports'): Promise<void> {
+    if (await this.isServingNode()) return
+    const {node: servingNode} = await overview.get(this.client)
+    throw new MissingFromApi(
+      `the management API ${verb} ${subject} only for the node that answers (${servingNode})`,
+      `use the URL of ${this.flags.node}`,
+    )
+  }
+
+  /** The node that a JSON or YAML result names. It is empty if the request fails, because the work has succeeded. */
+  protected async nodeForResult(): Promise<string> {
+    try {
+      return await this.node()
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      this.warn(`the command succeeded, but the name of the node is unknown: ${error.message}`)
+      return ''
+    }
+  }
+
+  /** A result as rabbitmqctl prints it: JSON and YAML have the node beside it. */
+  protected async withNode(value: Term): Promise<Term> {
+    return this.isObjectFormat ? termMap({node: await this.nodeForResult(), result: 'ok', value}) : value
+  }
+
+  /** Prints the result of a change. Without one, only JSON and YAML report the success. */
+  protected async printOutcome(result: Term | undefined): Promise<void> {
+    if (result !== undefined) await this.printValue(result)
+    else if (this.isObjectFormat) await this.printValue(termMap({node: await this.nodeForResult(), result: 'ok'}))
+  }
+}

@@ -1,0 +1,87 @@
+import type {HttpClient} from '../../client/http/client.js'
+import type {Limits} from '../../client/http/endpoint.js'
+import {connect, createHooks} from '../../config/connect.js'
+import {resolveNode, type Settings} from '../../config/resolve.js'
+import type {Context} from '../../output/context.js'
+import type {Io} from '../../output/io.js'
+import {lastValue} from '../parser/invocation.js'
+import type {Options} from '../parser/tokenize.js'
+
+/** The connection of one command to the management API: its settings, and its client once it is open. */
+export class Connection {
+  client!: HttpClient
+  #removeHook = () => {}
+
+  /** @param sharedClient that of the command which runs this one */
+  constructor(
+    public settings: Settings,
+    private readonly sharedClient?: HttpClient,
+  ) {}
+
+  /** A connection for a nested command, whose flags may name another virtual host, node or timeout. */
+  share(flags: Options): Connection {
+    const {node: inheritedNode, ...settings} = this.settings
+    const [vhost, nodeName, timeout] = ['vhost', 'node', 'timeout'].map((name) => lastValue(flags, name))
+    const node =
+      nodeName === undefined ? inheritedNode : resolveNode({value: nodeName, source: '--node'}, settings.hasUrl)
+    if (vhost !== undefined) settings.vhost = vhost
+    if (timeout !== undefined) settings.timeout = Number(timeout)
+    return new Connection({...settings, ...(node && {node})}, this.client)
+  }
+
+  get isOpen(): boolean {
+    return this.client !== undefined
+  }
+
+  get isShared(): boolean {
+    return this.sharedClient !== undefined
+  }
+
+  /** Such as `prod (https://mq.example:15671)`. */
+  get name(): string {
+    const {profile} = this.settings
+    return profile === undefined ? this.client.url : `${profile} (${this.client.url})`
+  }
+
+  /**
+   * Creates the client. No request is sent yet.
+   *
+   * @param timeout in seconds; 0 and `undefined` mean no deadline
+   * @param limits with any of these, the command needs sockets of its own
+   */
+  open(io: Io, timeout: number | undefined, limits: Partial<Limits>): void {
+    const {timeout: _, ...withoutTimeout} = this.settings
+    const settings = timeout ? {...withoutTimeout, timeout} : withoutTimeout
+    this.client =
+      this.sharedClient && Object.keys(limits).length === 0
+        ? this.sharedClient.share({...settings, hooks: createHooks(io, settings)})
+        : connect(io, settings, limits)
+  }
+
+  /** A client with the same sockets and the whole --timeout, for each refresh of a command that repeats its work. */
+  withNewDeadline(io: Io): HttpClient {
+    return this.client.share({...this.settings, hooks: createHooks(io, this.settings)})
+  }
+
+  /** Records that a node belongs to the cluster, so that nested commands need not check it again. */
+  confirmNode(name: string, source = '--node'): void {
+    this.settings = {...this.settings, node: {name, source, isFound: true}}
+  }
+
+  /** Makes an interrupted command report which changes it has made. @param verifyWith the command that shows them */
+  reportChangesOnShutdown({io, shutdown}: Context, verifyWith: string | undefined): void {
+    const {changes} = this.client
+    changes.onFirst = async () => {
+      const {retryAdvice, summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
+      this.#removeHook = shutdown.addHook(() => {
+        const advice = changes.underWay.size > 0 ? ` ${retryAdvice(verifyWith)}` : ''
+        io.error(summarizeChanges(changes) + advice)
+      })
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#removeHook()
+    await this.client?.close()
+  }
+}

@@ -1,0 +1,187 @@
+import {existsSync} from 'node:fs'
+import type {Command} from '@oclif/core/command'
+import * as Flags from '@oclif/core/flags'
+import * as session from '../../client/api/session.js'
+import {BrokerError, ToolError} from '../../lib/errors.js'
+import {parallel} from '../../lib/parallel.js'
+import {applyChanges} from '../../operations/definitions/apply/apply.js'
+import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
+import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
+import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
+import {describeItem} from '../../operations/definitions/load/naming.js'
+import {assertAccess} from '../../operations/definitions/plan/access.js'
+import type {Comparison} from '../../operations/definitions/plan/comparison.js'
+import type {Change, RequiredFlag} from '../../operations/definitions/plan/plan.js'
+import {renderPlan} from '../../operations/definitions/report/output.js'
+import {listRequiredFlags} from '../../operations/definitions/report/report.js'
+import {recoverInterruptedRuns} from '../../operations/recreate/index.js'
+import {listUnfinishedItems} from '../../operations/recreate/journal.js'
+import {IncompleteReplacementError} from '../../operations/recreate/rollback.js'
+import {writeText} from '../flags/definition_files.js'
+import type {ApiCommand} from './api.js'
+import type {Printer} from './print.js'
+
+/** The options of all commands that carry out a plan. */
+export const planFlags = {
+  'dry-run': Flags.boolean({summary: 'Print the plan and change nothing'}),
+  disconnect: Flags.boolean({
+    summary: 'Close the connections of clients that use a replaced queue, and keep them out until it is there',
+  }),
+  'allow-data-loss': Flags.boolean({summary: 'Allow changes that lose messages'}),
+  'undo-file': Flags.string({
+    helpValue: '<file>',
+    summary: 'Before the first change, write a file that restores the old state, but not the messages',
+  }),
+}
+
+/** The meanings of exit codes for the help of these commands. */
+export const planExits = {
+  differs: 'Nothing was changed, for example because a change needs an option of its own',
+  partial: 'Some changes were made and some were not',
+}
+
+/** The flags that allow destructive changes, and the file to save the old state to. */
+export type PlanFlags = Partial<Record<RequiredFlag, boolean>> & {'undo-file'?: string | undefined}
+
+interface PlanSteps {
+  /** Compares the desired state with the broker. */
+  compare(): Promise<Comparison>
+  getFlags(): PlanFlags
+  /** Checks a plan that the flags allow, before anything is changed. */
+  review?(comparison: Comparison): Promise<void>
+  /** Whether the command has to wait for an unfinished replacement in a virtual host. By default it has to. */
+  dependsOn?(vhost: string, comparison: Comparison | undefined): boolean
+}
+
+/**
+ * Plans changes, prints them, and applies them if the flags allow all of them: for `apply`, `convert_queues` and `migrate`.
+ * It finishes interrupted runs first, and reports an interruption itself.
+ */
+export class PlanRunner {
+  #comparison: Comparison | undefined
+
+  constructor(
+    private readonly command: Printer & Pick<ApiCommand<typeof Command>, 'id' | 'io' | 'client' | 'recording'>,
+    private readonly steps: PlanSteps,
+  ) {}
+
+  /** Such as `3 of 7 changes done, now queue "orders"`. */
+  get progress(): string {
+    const {changes = []} = this.#comparison?.plan ?? {}
+    if (changes.length === 0) return ''
+    const done = changes.filter(({result}) => result !== undefined).length
+    const [first, ...others] = changes.filter(({isInFlight}) => isInFlight)
+    const current =
+      first && (others.length < parallel ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`)
+    return `${done} of ${changes.length} changes done${current ? `, now ${current}` : ''}`
+  }
+
+  /** Prints the plan and changes nothing. */
+  async preview(): Promise<void> {
+    await this.print(await this.plan({isReadOnly: true}))
+  }
+
+  /** Computes the plan. Unless it is read-only or recorded, interrupted runs are finished first. */
+  async plan({isReadOnly = this.command.recording !== undefined} = {}): Promise<Comparison> {
+    this.#comparison = await this.steps.compare().catch(async (error) => {
+      // If the virtual host of that run has been deleted, its users are still blocked.
+      if (error instanceof BrokerError && !isReadOnly) await this.#recoverInterruptedRuns()
+      throw error
+    })
+    if (!isReadOnly && (await this.#recoverInterruptedRuns())) this.#comparison = await this.steps.compare()
+    for (const note of this.#comparison.notes) this.command.io.warn(`Note: ${note}.`)
+    return this.#comparison
+  }
+
+  /** @throws ToolError (2) if nothing was changed, (3) if only some changes were made */
+  async apply(): Promise<void> {
+    const {client, io, context, recording} = this.command
+    const comparison = await this.plan()
+    const {changes} = comparison.plan
+    if (changes.length === 0) return this.print(comparison)
+    await this.#assertAllowed(comparison)
+    await this.steps.review?.(comparison)
+    await assertAccess(client, changes)
+    if (!recording) await this.#writeUndoFile(changes)
+    const user = await session.whoami(client)
+    const stopDeferring = context.shutdown.defer(() =>
+      io.warn('Finishing the changes under way; interrupt again to end at once.'),
+    )
+    await applyChanges(client, changes, {
+      username: user.name,
+      isAdministrator: session.isAdministrator(user),
+      allowsLoss: this.steps.getFlags()['allow-data-loss'] === true,
+      signal: context.signal,
+      io,
+    })
+    if (!recording) await verifyChanges(client, comparison, user.name)
+    redactErrors(io.redactor, changes, comparison.secrets)
+    await this.print(comparison)
+    stopDeferring()
+    context.shutdown.reraise()
+    this.#assertDone(changes)
+  }
+
+  print(comparison: Comparison): Promise<void> {
+    const {io, isQuiet} = this.command
+    return this.command.printResultAs(renderPlan(io.stdout, comparison, this.#listMissingFlags(comparison), isQuiet))
+  }
+
+  #listMissingFlags({plan}: Comparison): RequiredFlag[] {
+    return listRequiredFlags(plan).filter((name) => !this.steps.getFlags()[name])
+  }
+
+  /** An earlier run must not block users with fewer permissions, nor work elsewhere while it waits for a node. */
+  async #recoverInterruptedRuns(): Promise<boolean> {
+    const {client, io} = this.command
+    const isNeeded = ({vhost}: {vhost: string}) => this.steps.dependsOn?.(vhost, this.#comparison) ?? true
+    try {
+      return await recoverInterruptedRuns(client, io)
+    } catch (error) {
+      if (error instanceof IncompleteReplacementError && !(await listUnfinishedItems(client)).some(isNeeded)) {
+        io.warn(`Warning: an earlier run in another virtual host is unfinished: ${error.message}`)
+        return false
+      }
+      if (!(error instanceof ToolError) || error.exit !== 'noPermission') throw error
+      io.warn(`Warning: this user cannot finish an earlier run, which an administrator has to do: ${error.message}`)
+      return false
+    }
+  }
+
+  /** An existing file is never replaced: it may be the only rollback for an earlier run. */
+  async #writeUndoFile(changes: readonly Change[]): Promise<void> {
+    const file = this.steps.getFlags()['undo-file']
+    if (file === undefined) return
+    if (existsSync(file))
+      throw new ToolError(
+        `${file} exists and may undo an earlier run: delete it or name another file. Nothing was changed.`,
+        'dataError',
+      )
+    const definitions = await buildUndoDefinitions(this.command.client, changes)
+    await writeText(this.command.context, file, await serializeDefinitions(definitions, /\.json$/i.test(file)))
+  }
+
+  /** @throws ToolError (2) before anything is changed */
+  async #assertAllowed(comparison: Comparison): Promise<void> {
+    const {changes, losses} = comparison.plan
+    const missingFlags = this.#listMissingFlags(comparison).map((name) => `--${name}`)
+    const objection = changes.find((change) => change.objection !== undefined)?.objection
+    if (objection === undefined && missingFlags.length === 0) return
+    await this.print(comparison)
+    const reason = missingFlags.length > 0 ? `it needs ${missingFlags.join(' and ')}` : objection
+    const outage = [...changes, ...losses].find((each) => each.outage)?.outage
+    const note = outage ? ` The ${outage}, so its message count is unknown: if you can, start the node first.` : ''
+    throw new ToolError(`nothing was changed: ${reason}.${note}`, 'differs')
+  }
+
+  #assertDone(changes: readonly Change[]): void {
+    const pending = changes.filter(({result}) => result !== 'done')
+    if (pending.length === 0) return
+    if (changes.every(({result, hasStarted}) => result !== 'done' && !hasStarted))
+      throw new ToolError('nothing was changed: the first changes failed, for the reasons above.', 'differs')
+    throw new ToolError(
+      `${pending.length} of ${changes.length} changes were not made. Look at the reasons above, then run ${this.command.id} again.`,
+      'partial',
+    )
+  }
+}
