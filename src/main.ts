@@ -1,13 +1,11 @@
 import {built} from './cli/parser/built.js'
 import {findCommand} from './cli/parser/find_command.js'
-import {globals} from './cli/parser/flags.js'
-import {type Invocation, lastValue} from './cli/parser/invocation.js'
+import {type Invocation, lastValue, parseCommandLine} from './cli/parser/invocation.js'
 import {createCommand, loadCommand} from './cli/parser/load.js'
 import {type Command, commandsOf, type Registry, readManifest} from './cli/parser/manifest.js'
 import {nameWithoutSecrets} from './cli/parser/masking.js'
 import {readOptions} from './cli/parser/read_options.js'
 import {reportError} from './cli/parser/report_error.js'
-import {scan} from './cli/parser/tokenize.js'
 import {toolNamed} from './cli/parser/tools.js'
 import {dryRunNote, findIgnoredVariables, isDryRunByVariable} from './cli/parser/variables.js'
 import {areSeveral, askedProfiles} from './cli/runners/fleet/requested_profiles.js'
@@ -51,7 +49,8 @@ export async function main(
     return answerShell(context, {tool, manifest: readManifest(registry, tool)}, argv.slice(1))
   }
   const typed = withCommandFirst(argv)
-  const {options} = await scan(typed, globals)
+  const commandLine = await parseCommandLine(typed)
+  const {options} = commandLine
   const tool = toolNamed(lastValue(options, 'script-name') ?? program)
   const isQuiet = options.get('quiet') === true || options.get('silent') === true
   const context = createContext({isCompatibilityMode: tool.isCompatibilityMode, isQuiet, shutdown})
@@ -61,7 +60,7 @@ export async function main(
     return (await import('./cli/rabbitmqadmin/index.js')).runRabbitmqadmin(context, argv)
   let invocation: Invocation | undefined
   try {
-    invocation = await findCommand(context, typed, {tool, manifest: readManifest(registry, tool)})
+    invocation = await findCommand(context, commandLine, {tool, manifest: readManifest(registry, tool)})
     // RabbitMQ's tools have no such command, but a link with their name can have its own script.
     if (!invocation.command && tool.isCompatibilityMode && typed[0] === 'completion' && typed.length === 2)
       return await main([...typed, '--for', tool.name], 'rmqctl', registry, shutdown)

@@ -3,13 +3,11 @@ import * as Args from '@oclif/core/args'
 import {BaseCommand} from '../cli/base/base.js'
 import {isQuestion, repeatUntilPassed} from '../cli/base/repeat.js'
 import {printHelp} from '../cli/help/index.js'
-import {findCommand} from '../cli/parser/find_command.js'
-import {globals} from '../cli/parser/flags.js'
+import {findWrappedCommand} from '../cli/parser/find_command.js'
 import {loadCommand} from '../cli/parser/load.js'
 import {nameWithoutSecrets} from '../cli/parser/masking.js'
 import {readOptions} from '../cli/parser/read_options.js'
 import {reportError} from '../cli/parser/report_error.js'
-import {indexOfArgument} from '../cli/parser/tokenize.js'
 import {readValues} from '../cli/parser/values.js'
 import {resolveSettings} from '../config/resolve.js'
 import {AlreadyReported, UsageError} from '../lib/errors.js'
@@ -43,12 +41,9 @@ export default class Await extends BaseCommand<typeof Await> {
 
   protected override async work() {
     const {context} = this
-    const {words} = this.invocation
-    // Options may stand before `await` itself.
-    const repeated = words.toSpliced(await indexOfArgument(words, 0, globals), 1)
-    const found = await findCommand(context, repeated, this.invocation)
+    const found = await findWrappedCommand(context, this.invocation)
     const {command, name} = found
-    if (!command) throw new UsageError(`there is no command '${nameWithoutSecrets(name, repeated)}'`)
+    if (!command) throw new UsageError(`there is no command '${nameWithoutSecrets(name, found.typed)}'`)
     const Class = await loadCommand(found.manifest, command.id)
     try {
       const invocation = await readOptions(found, Class, context.env)

@@ -1,13 +1,11 @@
 import * as Args from '@oclif/core/args'
 import {BaseCommand} from '../cli/base/base.js'
 import {printHelp} from '../cli/help/index.js'
-import {findCommand} from '../cli/parser/find_command.js'
-import {globals} from '../cli/parser/flags.js'
+import {findWrappedCommand} from '../cli/parser/find_command.js'
 import {loadCommand} from '../cli/parser/load.js'
 import {nameWithoutSecrets} from '../cli/parser/masking.js'
 import {readOptions} from '../cli/parser/read_options.js'
 import {reportError} from '../cli/parser/report_error.js'
-import {indexOfArgument} from '../cli/parser/tokenize.js'
 import {dryRunNote, isDryRunByVariable} from '../cli/parser/variables.js'
 import {explanation} from '../cli/runners/explain/explanation.js'
 import {recordCommand} from '../cli/runners/explain/record.js'
@@ -30,12 +28,9 @@ export default class Explain extends BaseCommand<typeof Explain> {
 
   protected override async work() {
     const {context} = this
-    const {words} = this.invocation
-    // Options may stand before `explain` itself.
-    const explained = words.toSpliced(await indexOfArgument(words, 0, globals), 1)
-    const found = await findCommand(context, explained, this.invocation)
+    const found = await findWrappedCommand(context, this.invocation)
     const {command, name} = found
-    if (!command) throw new ToolError(`there is no command '${nameWithoutSecrets(name, explained)}'.`, 'usage')
+    if (!command) throw new ToolError(`there is no command '${nameWithoutSecrets(name, found.typed)}'.`, 'usage')
     try {
       const Class = await loadCommand(found.manifest, command.id)
       const invocation = await readOptions(found, Class, context.env)

@@ -4,9 +4,10 @@ import {cellForTerminal} from '../../output/terminal.js'
 import {findCommand} from '../parser/find_command.js'
 import {argumentsOf, globals, optionsOf, originalOptionsOf} from '../parser/flags.js'
 import type {Invocation, Program} from '../parser/invocation.js'
+import {parseCommandLine} from '../parser/invocation.js'
 import {type CommandClass, loadCommand} from '../parser/load.js'
 import {commandsOf} from '../parser/manifest.js'
-import {indexOfArgument, optionTyped, type Switches, scan} from '../parser/tokenize.js'
+import {optionTyped, parseTokens, type Switches} from '../parser/tokenize.js'
 import {describeTopic} from '../parser/tools.js'
 import {readValues} from '../parser/values.js'
 import type {Offer} from './offer.js'
@@ -20,10 +21,11 @@ export async function findCandidates(context: Context, program: Program, words: 
   const {tool, manifest} = program
   const before = words.slice(0, -1)
   const start = words.at(-1) ?? ''
-  const found = await findCommand(context, before, program)
+  const commandLine = await parseCommandLine(before)
+  const found = await findCommand(context, commandLine, program)
   const Class = found.command && (await loadCommand(manifest, found.command.id))
   if (Class?.wrapsCommand || found.command?.id === 'help')
-    return findCandidates(context, program, await withoutCommand(words))
+    return findCandidates(context, program, words.toSpliced(commandLine.argIndexes[0] ?? 0, 1))
   const options = !Class ? globals : tool.isCompatibilityMode ? originalOptionsOf(Class) : optionsOf(Class)
   const offer = await offerAt({found, Class, options, before, start, context})
   const candidates = offer.candidates.filter(
@@ -31,9 +33,6 @@ export async function findCandidates(context: Context, program: Program, words: 
   )
   return {...offer, candidates}
 }
-
-/** The words of the command that another one takes, such as `explain`. */
-const withoutCommand = async (words: readonly string[]) => words.toSpliced(await indexOfArgument(words, 0, globals), 1)
 
 interface Cursor {
   found: Invocation
@@ -45,7 +44,7 @@ interface Cursor {
 }
 
 async function offerAt({found, Class, options, before, start, context}: Cursor): Promise<Offer> {
-  const given = await scan(found.words, options)
+  const given = await parseTokens(found.tokens, options)
   const {flags} = await readValues({args: [], options: given.options}, {args: {}, flags: options})
   const place = {id: found.command?.id ?? '', Class, flags, context}
   const hasEnded = before.includes('--')

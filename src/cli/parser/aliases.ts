@@ -2,10 +2,11 @@ import {ConfigError} from '../../lib/errors.js'
 import {expectTrusted} from '../../lib/file_owners.js'
 import {readTextFileSync} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
-import {globals, optionsOf} from './flags.js'
-import type {Invocation} from './invocation.js'
+import {optionsOf} from './flags.js'
+import type {CommandLine, Invocation} from './invocation.js'
+import {parseCommandLine} from './invocation.js'
 import {lookUp} from './manifest.js'
-import {indexOfArgument, type Switches, scan} from './tokenize.js'
+import {parseTokens, type Switches, tokenize} from './tokenize.js'
 
 /**
  * Puts the meaning of a user's alias in its place, as rabbitmqctl does: only where no command has the name, and not within
@@ -17,7 +18,12 @@ import {indexOfArgument, type Switches, scan} from './tokenize.js'
  * @throws ConfigError (78) if a quote is not closed, if the alias contains --yes or --allow-data-loss, or if it names a
  * program and others may write the file
  */
-export async function expandAlias(io: Io, invocation: Invocation, file: string): Promise<Invocation | undefined> {
+export async function expandAlias(
+  io: Io,
+  {argIndexes}: CommandLine,
+  invocation: Invocation,
+  file: string,
+): Promise<Invocation | undefined> {
   const {manifest, tool, typed, name, nameLength} = invocation
   const text = readAliases(io, file)[name]
   if (text === undefined) return undefined
@@ -32,17 +38,18 @@ export async function expandAlias(io: Io, invocation: Invocation, file: string):
   const {rest: _, ...named} = lookUp(manifest, tool, [...topic, ...meaning.slice(0, 1)])
   if (!named.command) return undefined
 
-  const at = await indexOfArgument(typed, topic.length, globals)
+  const at = argIndexes[topic.length] ?? typed.length
   const before = typed.slice(0, at).filter((word, index) => word !== topic[0] || typed.indexOf(word) !== index)
   const after = [...meaning, ...typed.slice(at + 1)]
   const end = after.includes('--') ? after.indexOf('--') : after.length
   const words = [...topic, ...after.slice(0, end), ...before, ...after.slice(end)]
-  const {args, options} = await scan(words, globals)
-  const inAlias = await scan(meaning, optionsOf({flags: named.command.entry.flags as Switches}))
+  const {tokens, args, options} = await parseCommandLine(words)
+  const inAlias = await parseTokens(tokenize(meaning), optionsOf({flags: named.command.entry.flags as Switches}))
   return {
     ...invocation,
     ...named,
     words,
+    tokens,
     aliasArguments: inAlias.args.length - 1,
     args: args.slice(nameLength),
     options,

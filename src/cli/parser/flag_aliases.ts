@@ -1,5 +1,6 @@
 import {UsageError} from '../../lib/errors.js'
-import {type Options, optionTyped, type Switches} from './tokenize.js'
+import type {Token} from './tokenize.js'
+import {type Options, optionTyped, type Switches, tokenize} from './tokenize.js'
 
 /** Options of other tools that people try, and what rmqctl calls them. The original tools refuse them. */
 const habits = new Map([
@@ -10,24 +11,24 @@ const habits = new Map([
 ])
 
 /**
- * Replaces such options, except for those that the command itself has. Words behind `--` stay.
- * @returns the same list if there are none
+ * Replaces such flags, except for those that the command itself has.
+ * @returns the same array if there are none
  */
-export function withOwnOptions(words: readonly string[], definitions: Switches): readonly string[] {
-  const end = words.includes('--') ? words.indexOf('--') : words.length
-  const replaced = words.map((word, at) => {
-    const [typed = ''] = word.split('=', 1)
-    const own = at < end && optionTyped(typed, definitions) === undefined ? habits.get(typed) : undefined
-    // An error names the option as it was typed.
-    const isKnown = own !== undefined && optionTyped(own.replace(/=.*/, ''), definitions) !== undefined
-    return isKnown ? own + word.slice(typed.length) : word
+export function withOwnOptions(tokens: readonly Token[], definitions: Switches): readonly Token[] {
+  const isDefined = (flag: string) => optionTyped(flag.replace(/=.*/, ''), definitions) !== undefined
+  const replaced = tokens.flatMap((token) => {
+    if (token.type === 'value' || token.isInGroup || isDefined(token.name)) return [token]
+    const flag = habits.get(token.name)
+    // An error names the flag as it was typed.
+    if (flag === undefined || !isDefined(flag)) return [token]
+    return tokenize([token.inlineValue === undefined ? flag : `${flag}=${token.inlineValue}`])
   })
-  return replaced.every((word, at) => word === words[at]) ? words : replaced
+  return replaced.every((token, index) => token === tokens[index]) ? tokens : replaced
 }
 
 /** @throws UsageError for a second --match, which seems to narrow the first one as --where does, and would replace it */
-export function expectOneMatch(words: readonly string[], options: Options): void {
-  if (options.has('match') && words.filter((word) => /^--match(=|$)/.test(word)).length > 1)
+export function expectOneMatch(tokens: readonly Token[], options: Options): void {
+  if (options.has('match') && tokens.filter((token) => token.type === 'flag' && token.name === '--match').length > 1)
     throw new UsageError("--match can be given once: for another pattern, add --where 'name~PATTERN'")
 }
 

@@ -1,6 +1,19 @@
+import {globals} from './flags.js'
 import type {Command, Manifest} from './manifest.js'
-import type {Options} from './tokenize.js'
+import {type Options, parseTokens, type Token, tokenize, type Words} from './tokenize.js'
 import type {Tool} from './tools.js'
+
+/** A command line, parsed as far as the global flags allow. */
+export interface CommandLine extends Words {
+  words: readonly string[]
+  tokens: readonly Token[]
+}
+
+/** Tokenizes argv. All later steps use these tokens. */
+export async function parseCommandLine(words: readonly string[]): Promise<CommandLine> {
+  const tokens = tokenize(words)
+  return {words, tokens, ...(await parseTokens(tokens, globals))}
+}
 
 /** One call of the program: which tool it is, which command was named, and its arguments and options. It never changes. */
 export interface Invocation {
@@ -10,6 +23,8 @@ export interface Invocation {
   readonly typed: readonly string[]
   /** The same words, but with its meaning in the place of an alias. */
   readonly words: readonly string[]
+  /** The tokens of `words`. */
+  readonly tokens: readonly Token[]
   /** The topic of the command, such as `diagnostics`. */
   readonly topic: string
   /** The name of the command within its topic; empty if the words ended before it. */

@@ -2,6 +2,7 @@ import {ToolError, UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import {findCommand} from './find_command.js'
 import type {Invocation} from './invocation.js'
+import {parseCommandLine} from './invocation.js'
 import {type CommandClass, loadCommand} from './load.js'
 import {type Registry, readManifest} from './manifest.js'
 import {readOptions} from './read_options.js'
@@ -22,7 +23,8 @@ export async function parseNested(
   {id, argv, Class: Replacement}: NestedCommand,
 ): Promise<{Class: CommandClass; invocation: Invocation}> {
   const tool = toolNamed('rmqctl')
-  const found = await findCommand(context, [...id.split(':'), ...argv], {tool, manifest: readManifest(registry, tool)})
+  const commandLine = await parseCommandLine([...id.split(':'), ...argv])
+  const found = await findCommand(context, commandLine, {tool, manifest: readManifest(registry, tool)})
   if (!found.command) throw new ToolError(`there is no command '${id}'`, 'usage')
   const Class = Replacement ?? (await loadCommand(found.manifest, found.command.id))
   const invocation = await readOptions(found, Class, context.env)

@@ -6,11 +6,11 @@ import {argumentsOf, globals, optionsOf, originalOptionsOf} from './flags.js'
 import {type Invocation, lastValue} from './invocation.js'
 import type {CommandClass} from './load.js'
 import {isShown, mask} from './masking.js'
-import {type Options, optionTyped, type Switches, scan, type Words} from './tokenize.js'
+import {type Options, optionTyped, parseTokens, type Switches, type Words} from './tokenize.js'
 import {isDryRunByVariable} from './variables.js'
 
 /**
- * Reads the words again with the command's own options, and counts its arguments. Where `--help` is among the options,
+ * Parses the tokens with the command's own options, and counts its arguments. Where `--help` is among the options,
  * nothing else is checked. Every command line passes through here, nested ones too, so RMQCTL_DRY_RUN is applied here.
  *
  * @throws UsageError; ConfigError (78) for an invalid RMQCTL_DRY_RUN
@@ -21,16 +21,16 @@ export async function readOptions(
   env: NodeJS.ProcessEnv,
 ): Promise<Invocation> {
   if (Class.wrapsCommand && invocation.args.length > 0) return {...invocation, options: new Map()}
-  const words = invocation.tool.isCompatibilityMode
-    ? invocation.words
-    : withOwnOptions(invocation.words, optionsOf(Class))
-  const {options: general} = words === invocation.words ? invocation : await scan(words, globals)
+  const tokens = invocation.tool.isCompatibilityMode
+    ? invocation.tokens
+    : withOwnOptions(invocation.tokens, optionsOf(Class))
+  const {options: general} = tokens === invocation.tokens ? invocation : await parseTokens(tokens, globals)
   const formatter = lastValue(general, 'formatter')?.toLowerCase()
   const isTable = (formatter ?? Class.defaultFormatter) === 'table'
   const definitions = invocation.tool.isCompatibilityMode
     ? originalOptionsOf(Class, isTable)
     : optionsOf(Class, isTable)
-  const {args, options: all, invalid} = await scan(words, definitions)
+  const {args, options: all, invalid} = await parseTokens(tokens, definitions)
   if (!invocation.tool.isCompatibilityMode) expectValue(invalid, definitions)
   if (invalid.length > 0) throw invalidOptions(invocation, invalid)
   // `--no-quiet` means the same as no `--quiet`.
@@ -40,7 +40,7 @@ export async function readOptions(
     if (formatter !== undefined && !formatterNames.includes(formatter as FormatterName))
       throw new UsageError(`unknown formatter '${formatter}', use one of ${formatterNames.join(', ')}`)
     if (!invocation.tool.isCompatibilityMode) expectNode(options, definitions)
-    expectOneMatch(words, options)
+    expectOneMatch(tokens, options)
     checkCount(Class, given, options)
     if (isDryRunByVariable(Class, env)) options.set('dry-run', true)
   }

@@ -9,7 +9,7 @@ import {RemovalCommand} from '../../base/removal.js'
 import {printHelp} from '../../help/index.js'
 import {findCommand} from '../../parser/find_command.js'
 import {connection, selectsObjects} from '../../parser/flags.js'
-import {type Invocation, lastValue} from '../../parser/invocation.js'
+import {type Invocation, lastValue, parseCommandLine} from '../../parser/invocation.js'
 import type {CommandConfig} from '../../parser/load.js'
 import {createCommand, loadCommand} from '../../parser/load.js'
 import {mask, nameWithoutSecrets} from '../../parser/masking.js'
@@ -68,7 +68,7 @@ const ofProgram = [...Object.keys(connection), 'script-name', 'aliases-file']
  */
 export async function prepareJob({number, words}: Line, batch: Batch): Promise<Job> {
   const {context} = batch
-  const found = await findCommand(context, words, batch.invocation)
+  const found = await findCommand(context, await parseCommandLine(words), batch.invocation)
   const {command, name, options} = found
   if (!command) throw new ToolError(`there is no command '${nameWithoutSecrets(name, words)}'`, 'usage')
   if (command.id === batch.invocation.name) throw new ToolError('a batch cannot contain another batch', 'usage')

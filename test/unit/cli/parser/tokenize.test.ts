@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {describe, expect, it} from 'vitest'
-
-import {scan} from '../../../../src/cli/parser/tokenize.js'
+import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
 import {readValues} from '../../../../src/cli/parser/values.js'
 import {management, notFound, vhostCreator} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
@@ -125,11 +124,12 @@ const table: Array<[typed: string[], options: Options, args?: string[], invalid?
   [['--url', 'a', '--url=b'], {url: ['a', 'b']}],
 ]
 
-describe('scan', () => {
+describe('parseTokens', () => {
   for (const [typed, options, args = [], invalid = []] of table) {
     it(`reads ${JSON.stringify(typed)}`, async () => {
-      const scanned = await scan(typed, switches)
+      const {argIndexes, ...scanned} = await parseTokens(tokenize(typed), switches)
       expect({...scanned, options: Object.fromEntries(scanned.options)}).toEqual({options, args, invalid})
+      expect(argIndexes.map((index) => typed[index])).toEqual(args)
     })
   }
 })
@@ -145,7 +145,7 @@ describe('the values of a command line', () => {
   ] as const) {
     it(`are read from ${JSON.stringify(typed)}`, async () => {
       const Class = {args: {word: Args.string({multiple: true})}, flags: switches}
-      const values = await readValues(await scan(typed, switches), Class)
+      const values = await readValues(await parseTokens(tokenize(typed), switches), Class)
       const absent = {quiet: false, silent: false, help: false, headers: true}
       expect(values).toMatchObject({flags: {...absent, ...flags}, args: words.length > 0 ? {word: words} : {}})
     })

@@ -8,7 +8,7 @@ import fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
 import {globals, tableSwitches} from '../../../../src/cli/parser/flags.js'
-import {scan} from '../../../../src/cli/parser/tokenize.js'
+import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
 import {readValues} from '../../../../src/cli/parser/values.js'
 
 const folder = fileURLToPath(new URL('../../../../src/commands', import.meta.url))
@@ -71,7 +71,7 @@ describe('the values of options and arguments', () => {
     await fc.assert(
       fc.asyncProperty(line, async ([parts, words]) => {
         const options = parts.flat()
-        const scanned = await scan([...options.flatMap(({typed}) => typed), ...words], flags)
+        const scanned = await parseTokens(tokenize([...options.flatMap(({typed}) => typed), ...words]), flags)
         const plain = [...options.flatMap((part) => part.plain), '--', ...words]
         const parsed = await Parser.parse(plain, {args, flags})
         expect(scanned.invalid).toEqual([])
