@@ -2,7 +2,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {timeout} from '../cli/parser/flags.js'
 import {NodeNotRunning} from '../client/api/broker_errors.js'
 import * as nodes from '../client/api/nodes.js'
-import {ToolError} from '../lib/errors.js'
+import {isTransient, ToolError} from '../lib/errors.js'
 
 export default class Ping extends ApiCommand<typeof Ping> {
   static override summary = 'Check that a node answers and accepts the credentials'
@@ -37,7 +37,7 @@ export default class Ping extends ApiCommand<typeof Ping> {
   }
 
   override async catch(error: Error) {
-    if (!(error instanceof ToolError) || !['unavailable', 'temporary'].includes(error.exit)) throw error
+    if (!isTransient(error)) throw error
     const why = error instanceof NodeNotRunning ? '' : `\n${error.message}`
     const target = this.flags.node ?? this.client.url
     const text = `Failed to connect and authenticate to ${target} in ${this.timeoutMs} ms${why}`

@@ -54,6 +54,23 @@ export class ToolError extends Error {
   }
 }
 
+const isOfKind = (error: unknown, ...kinds: Exit[]): boolean => error instanceof ToolError && kinds.includes(error.exit)
+
+/** Whether the broker is unavailable or has timed out, so that the same request may succeed later. */
+export const isTransient = (error: unknown): boolean => isOfKind(error, 'unavailable', 'temporary')
+
+/** Whether a timeout or a rate limit has occurred. */
+export const isTimeoutOrRateLimit = (error: unknown): boolean => isOfKind(error, 'temporary')
+
+/** Whether the broker has refused the credentials, or the user lacks a permission. */
+export const isAccessDenied = (error: unknown): boolean => isOfKind(error, 'noPermission')
+
+/** Whether a value was invalid, or an object is missing. */
+export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataError')
+
+/** Whether some changes were made before the error. */
+export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'partial')
+
 /** A wrong command line. It is printed with the arguments and the usage line. */
 export class UsageError extends ToolError {
   override name = 'UsageError'
@@ -70,6 +87,24 @@ export class UsageError extends ToolError {
     readonly heading = 'Error (argument validation)',
   ) {
     super(message, exit)
+  }
+}
+
+/** Names of columns that a list does not have (64). */
+export class UnknownColumns extends UsageError {
+  constructor(readonly names: readonly string[]) {
+    super(`Info key(s) ${names.join(',')} are not supported`)
+  }
+}
+
+/** The first connection to a broker, without a proxy, was refused (69). The URL may be wrong. */
+export class ConnectionRefused extends ToolError {
+  constructor(
+    readonly url: string,
+    advice: string,
+    options: ErrorOptions,
+  ) {
+    super(`${url} refused the connection: ${advice}`, 'unavailable', options)
   }
 }
 

@@ -1,6 +1,6 @@
 import {byBytes} from '../lib/byte_order.js'
 import {atom, atoms, type Row, type Term, TermMap} from '../lib/erlang/term.js'
-import {UsageError} from '../lib/errors.js'
+import {UnknownColumns} from '../lib/errors.js'
 
 /** A column of a list: the members of the API's answer that it needs, and how to turn them into a term. */
 export interface Column<R> {
@@ -73,7 +73,7 @@ export const shownAs = <K extends string, R>(look: Look, columns: Record<K, Colu
 export function chosenColumns(columns: Readonly<Record<string, unknown>>, words: readonly string[]): string[] {
   const names = [...new Set(words.flatMap((word) => word.split(',')).map((name) => name.trim()))].filter(Boolean)
   const unknown = names.filter((name) => !Object.hasOwn(columns, name)).sort(byBytes)
-  if (unknown.length > 0) throw new UsageError(`Info key(s) ${unknown.join(',')} are not supported`)
+  if (unknown.length > 0) throw new UnknownColumns(unknown)
   return names
 }
 

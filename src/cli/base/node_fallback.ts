@@ -1,6 +1,6 @@
 import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {HttpError, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
+import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
 import type {Io} from '../../output/io.js'
 import type {NodeCall} from '../via/call.js'
 
@@ -56,7 +56,7 @@ export class NodeFallback {
 
 /** Why the management API does not answer at all, as a clause. Nothing for any other error. */
 function describeOutage(error: unknown): string | undefined {
-  if (!(error instanceof ToolError) || (error.exit !== 'unavailable' && error.exit !== 'temporary')) return undefined
+  if (!(error instanceof ToolError) || !isTransient(error)) return undefined
   if (HttpError.is(error, 429) || (error instanceof TimedOut && error.limit === 'deadline')) return undefined
   return error.message.replace(/(: .*|\.)$/s, '')
 }

@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import * as session from '../../client/api/session.js'
-import {BrokerError, ToolError} from '../../lib/errors.js'
+import {BrokerError, isAccessDenied, ToolError} from '../../lib/errors.js'
 import {parallel} from '../../lib/parallel.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
@@ -142,7 +142,7 @@ export class PlanRunner {
         io.warn(`Warning: an earlier run in another virtual host is unfinished: ${error.message}`)
         return false
       }
-      if (!(error instanceof ToolError) || error.exit !== 'noPermission') throw error
+      if (!(error instanceof ToolError) || !isAccessDenied(error)) throw error
       io.warn(`Warning: this user cannot finish an earlier run, which an administrator has to do: ${error.message}`)
       return false
     }

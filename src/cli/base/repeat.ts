@@ -1,6 +1,6 @@
 import {setTimeout} from 'node:timers/promises'
 import {now} from '../../client/http/deadline.js'
-import {type Exit, ToolError} from '../../lib/errors.js'
+import {isDataError, isTransient, ToolError} from '../../lib/errors.js'
 import {Capture} from '../../output/capture.js'
 import type {CommandConfig} from '../parser/load.js'
 import {type CommandClass, createCommand} from '../parser/load.js'
@@ -8,9 +8,6 @@ import {CheckCommand} from './check.js'
 import {ListCommand} from './list.js'
 
 const pauseMs = 500
-
-/** After these, the same command may pass later. */
-const mayPass: ReadonlySet<Exit> = new Set<Exit>(['dataError', 'unavailable', 'temporary'])
 
 /** Commands that only ask, beside checks and lists. */
 const asking = ['authenticate_user', 'node_health_check', 'ping', 'plugins:is_enabled']
@@ -54,7 +51,7 @@ export async function repeatUntilPassed(
       waitMs = Math.min(pauseMs, passedAt + lasting * 1000 - now())
       say(`it passes now, and must still pass after ${lasting} seconds`)
     } else {
-      if (!(error instanceof ToolError) || !mayPass.has(error.exit)) throw error
+      if (!(error instanceof ToolError) || !(isTransient(error) || isDataError(error))) throw error
       passedAt = undefined
       reason = error.message.replace(/^Error: /, '')
       say(reason)

@@ -1,4 +1,4 @@
-import type {ToolError, UsageError} from '../../lib/errors.js'
+import {ConnectionRefused, type ToolError, UnknownColumns, type UsageError} from '../../lib/errors.js'
 import {withoutSecrets} from '../../lib/redact.js'
 import {shellWords} from '../../lib/shell_quote.js'
 import {paragraph, widthOf} from '../../output/entries.js'
@@ -70,7 +70,7 @@ function inOneLine(message: string): string {
 
 /** What to do about a wrong argument, if that can be guessed. */
 async function adviceFor(error: UsageError, {command, args}: Invocation): Promise<string | undefined> {
-  const [, unknown] = /^Info key\(s\) (\S+) are not supported$/.exec(error.message) ?? []
+  const unknown = error instanceof UnknownColumns ? error.names.join(',') : undefined
   if (!command || unknown === undefined) return undefined
   const {suggestion} = await import('../../lib/suggestion.js')
   const near = suggestion(unknown, command.entry.columns ?? [])
@@ -81,13 +81,13 @@ async function adviceFor(error: UsageError, {command, args}: Invocation): Promis
 
 /** For a broker that accepts no connections. On the first call ever, nothing says where it is. */
 export function connectionAdvice(
-  {message}: ToolError,
+  error: ToolError,
   env: NodeJS.ProcessEnv,
   options: Options = new Map(),
 ): string | undefined {
-  if (!/^\S+ refused the connection: is the broker running/.test(message)) return undefined
+  if (!(error instanceof ConnectionRefused)) return undefined
   const doctor = `'rmqctl ${shellWords([...connectionWords(options), 'doctor'])}' checks a connection step by step.`
-  const isUnset = message.startsWith('http://localhost:15672 ') && !env.RMQCTL_URL
+  const isUnset = error.url === 'http://localhost:15672' && !env.RMQCTL_URL
   return isUnset
     ? `Is the broker elsewhere? Name it with --url, or for all commands:
   export RMQCTL_URL=https://mq.example:15671 RMQCTL_USERNAME=alice RMQCTL_PASSWORD_FILE=~/.mq-password

@@ -1,4 +1,4 @@
-import {HttpError, TimedOut, ToolError} from '../../lib/errors.js'
+import {HttpError, isTransient, TimedOut, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {NodeNotRunning} from './broker_errors.js'
 import * as health from './health.js'
@@ -59,5 +59,5 @@ async function isReady(client: HttpClient, {node, listeners}: Overview): Promise
 function isTemporary(error: ToolError): boolean {
   if (error instanceof NodeNotRunning) return false
   if (error instanceof TimedOut) return error.limit !== 'deadline'
-  return error.exit === 'unavailable' || error.exit === 'temporary'
+  return isTransient(error)
 }

@@ -1,4 +1,4 @@
-import {ConfigError, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
+import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
 import type {HttpProxy} from './options.js'
 
 /** A request whose connection has failed. */
@@ -82,8 +82,9 @@ function explainProxy(cause: Error, code: string, proxy: HttpProxy, {url, limits
 
 const hasStopped = 'it answered before, so the broker or its plugin rabbitmq_management may have stopped: see its log.'
 
-const refused: Explain = ({url, name, isKnown}, error) => {
+const refused: Explain = ({url, name, isKnown, proxy}, error) => {
   const question = `is the broker running, is its plugin rabbitmq_management enabled, and is this the management port (usually ${usualPort(url)})?`
+  if (!isKnown && !proxy) return new ConnectionRefused(name, question, {cause: error})
   return unavailable(`${name} refused the connection: ${isKnown ? hasStopped : question}`, error)
 }
 

@@ -1,5 +1,5 @@
 import {setTimeout} from 'node:timers/promises'
-import {ConfigError, TimedOut, ToolError} from '../../lib/errors.js'
+import {ConfigError, isTimeoutOrRateLimit, TimedOut, ToolError} from '../../lib/errors.js'
 import {Changes} from './changes.js'
 import {now, type Time} from './deadline.js'
 import {type Attempt, Endpoint, type Limits, type Request, usualLimits} from './endpoint.js'
@@ -217,7 +217,7 @@ function allFailedError(request: Request, failures: ReadonlyMap<Endpoint, Attemp
     ({answer, error}) => (answer ? toError(request, answer) : error) as ToolError,
   )
   const what = errors.map(({message}) => message.replace(/(: .*|\.)$/, ''))
-  const exit = errors.some((error) => error.exit === 'temporary') ? 'temporary' : 'unavailable'
+  const exit = errors.some(isTimeoutOrRateLimit) ? 'temporary' : 'unavailable'
   return new ToolError(`None of the endpoints answered the request: ${what.join('; ')}.`, exit, {
     cause: errors.at(-1),
   })

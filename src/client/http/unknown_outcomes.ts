@@ -1,4 +1,4 @@
-import {ConfigError, HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
+import {ConfigError, HttpError, isTimeoutOrRateLimit, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import type {Changes} from './changes.js'
 import type {RequestLine} from './response.js'
 
@@ -62,7 +62,7 @@ export async function finishChange(error: UnknownOutcome, {method, ifLost, again
 function isTemporary(error: unknown): boolean {
   if (error instanceof UnknownOutcome) return error.isOver
   if (error instanceof HttpError) return [429, 502, 503].includes(error.status)
-  return error instanceof ToolError && error.exit === 'unavailable'
+  return isTransient(error) && !isTimeoutOrRateLimit(error)
 }
 
 const describeUnanswered = ({method, path}: RequestLine) =>

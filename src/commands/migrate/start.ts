@@ -3,7 +3,7 @@ import {clusters, MigrationCommand, queueType} from '../../cli/base/migration.js
 import {planFlags} from '../../cli/base/plan_runner.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
-import {ToolError} from '../../lib/errors.js'
+import {isPartialFailure, ToolError} from '../../lib/errors.js'
 import {assertDistinctClusters, assertMarkerMatches, writeMigrationMarker} from '../../operations/migrate/clusters.js'
 import {createLinks, listLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
@@ -51,7 +51,7 @@ export default class Start extends MigrationCommand<typeof Start> {
       () => undefined,
       (error) => error,
     )
-    if (failure && !(failure instanceof ToolError && failure.exit === 'partial')) throw failure
+    if (failure && !isPartialFailure(failure)) throw failure
     await this.connectQueues()
     if (failure) throw failure
   }

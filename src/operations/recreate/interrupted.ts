@@ -6,7 +6,7 @@ import * as queues from '../../client/api/queues.js'
 import * as session from '../../client/api/session.js'
 import {keyOf, listIfVisible, type Snapshot} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
+import {isAccessDenied} from '../../lib/errors.js'
 import {listed} from '../../lib/text.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
 import {isRmqctlObject, isTemporary} from '../messages/move/temporary.js'
@@ -106,6 +106,6 @@ async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promi
 /** The user may lack access to the lease of a run. */
 const mayBeActive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
   queues.exists(client, vhost, name).catch((error) => {
-    if (error instanceof ToolError && error.exit === 'noPermission') return true
+    if (isAccessDenied(error)) return true
     throw error
   })

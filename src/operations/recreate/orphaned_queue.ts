@@ -66,11 +66,12 @@ async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'work
       return 'works'
     } catch (error) {
       if (error instanceof TimedOut || error instanceof QueueUnavailable) return 'silent'
-      if (/noproc/.test(String(error))) return 'dead'
+      const response = [error, (error as Error).cause].find((each) => each instanceof HttpError)
+      if (response?.reason.includes('noproc')) return 'dead'
       // The broker returns internal errors while the queue process is terminating.
-      if (HttpError.is(error, 500) || /: 541 /.test(String(error))) continue
+      if (response?.status === 500 || /(^|: )541 /.test(response?.reason ?? '')) continue
       // For example, a queue with single active consumer rejects the get.
-      if (error instanceof ToolError && HttpError.is(error.cause, 400)) return 'works'
+      if (response?.status === 400) return 'works'
       if (await queues.exists(client, queue.vhost, queue.name)) throw error
       return 'dead'
     }

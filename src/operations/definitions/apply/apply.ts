@@ -3,7 +3,7 @@ import pRetry from 'p-retry'
 import {isNotFound} from '../../../client/api/broker_errors.js'
 import * as bulk from '../../../client/api/bulk.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
+import {isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {inParallel} from '../../../lib/parallel.js'
 import type {Io} from '../../../output/io.js'
@@ -224,8 +224,7 @@ async function importChanges(client: HttpClient, changes: readonly Change[]): Pr
     for (const change of changes) change.result = 'done'
   } catch (error) {
     const vhosts = [...new Set(changes.map(({item}) => String(item.vhost)))]
-    const isRejected = error instanceof ToolError && error.exit === 'dataError'
-    const liveItems = isRejected ? await kind.list(client, vhosts).catch(() => undefined) : undefined
+    const liveItems = isDataError(error) ? await kind.list(client, vhosts).catch(() => undefined) : undefined
     if (!liveItems) for (const change of changes) recordFailure(change, error)
     const keys = new Set(liveItems?.map((item) => keyOf(kind, item)))
     for (const change of changes)
@@ -245,7 +244,7 @@ async function tryChange(change: Change, operation: () => Promise<unknown>, comp
   } catch (error) {
     if (change.action === 'delete' && isNotFound(error)) change.result = 'done'
     else recordFailure(change, error)
-    return error instanceof ToolError && error.exit !== 'unavailable' && error.exit !== 'temporary'
+    return error instanceof ToolError && !isTransient(error)
   } finally {
     change.isInFlight = false
   }

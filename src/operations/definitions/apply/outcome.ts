@@ -1,4 +1,4 @@
-import {HttpError, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import {HttpError, isPartialFailure, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import type {Change} from '../plan/plan.js'
 
 /**
@@ -9,5 +9,5 @@ export function recordFailure(change: Change, error: unknown): void {
   change.result = 'failed'
   // The broker's reason is more specific than the request, which may have included other objects.
   change.error = error instanceof HttpError && error.reason !== '' ? error.reason : error.message
-  change.hasStarted ||= error.exit === 'partial' || UnknownOutcome.findBehind(error) !== undefined
+  change.hasStarted ||= isPartialFailure(error) || UnknownOutcome.findBehind(error) !== undefined
 }

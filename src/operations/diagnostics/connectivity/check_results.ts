@@ -1,4 +1,4 @@
-import {ToolError} from '../../../lib/errors.js'
+import {isAccessDenied, ToolError} from '../../../lib/errors.js'
 
 /** The result of one connectivity check. All fields except `isAccessDenied` appear in the output of `doctor`. */
 export interface ConnectivityCheckResult {
@@ -66,6 +66,6 @@ export function errorToResult(check: CheckName, error: unknown): ConnectivityChe
   if (!(error instanceof ToolError)) throw error
   return {
     ...messageToResult(check, error.message, failedResult),
-    ...(error.exit === 'noPermission' && {isAccessDenied: true}),
+    ...(isAccessDenied(error) && {isAccessDenied: true}),
   }
 }

@@ -3,7 +3,7 @@ import {setTimeout} from 'node:timers/promises'
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import * as shovels from '../../../client/api/shovels.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {HttpError, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {shellWord} from '../../../lib/shell_quote.js'
 import {fetchDepth, isSameDepth, type QueueDepth, type ResourceRef} from './counts.js'
 import {MoveInProgressError, type TemporaryRoute} from './route.js'
@@ -186,7 +186,7 @@ const moveInProgressError = (cause: ToolError, {vhost, name}: ResourceRef) =>
 
 /** Returns whether an error indicates an outage that the broker may recover from. */
 const isBrokerOutage = (error: ToolError): boolean =>
-  (error.exit === 'unavailable' || error.exit === 'temporary') && (!(error instanceof HttpError) || error.status >= 500)
+  isTransient(error) && (!(error instanceof HttpError) || error.status >= 500)
 
 /** Deletes a dynamic shovel. Does nothing if it does not exist. */
 export async function removeShovel(client: HttpClient, {vhost, name}: ResourceRef): Promise<void> {
