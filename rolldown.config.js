@@ -33,6 +33,7 @@ export default defineConfig({
     // V8 reads ASCII faster.
     charset: 'ascii',
     comments: false,
-    minify: {mangle: false, compress: false},
+    // Functions and classes keep their names for --print-stacktrace.
+    minify: {mangle: {toplevel: false, keepNames: true}, compress: false},
   },
 })
