@@ -6,6 +6,7 @@ import {look, secondsBetween} from '../cli/top/monitor.js'
 import {deliverRate, publishRate} from '../cli/top/queues.js'
 import {type Choice, firstChoice, type Snapshot} from '../cli/top/state.js'
 import {draw, rowsBeside} from '../cli/top/view.js'
+import {clock} from '../lib/clock.js'
 import {sizeOf} from '../output/screen/frame.js'
 import {lineText} from '../output/screen/lines.js'
 
@@ -55,7 +56,7 @@ export default class Top extends ApiCommand<typeof Top> {
       const snapshot = await this.look(choice, paperQueues)
       await this.printFrame(snapshot, choice)
       if (printed === count) return
-      await new Promise((resolve) => setTimeout(resolve, secondsBetween(snapshot, choice) * 1000))
+      await clock.sleep(secondsBetween(snapshot, choice) * 1000)
     }
   }
 

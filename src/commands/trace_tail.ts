@@ -1,8 +1,8 @@
-import {setTimeout} from 'node:timers/promises'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {connect} from '../config/connect.js'
+import {clock} from '../lib/clock.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {stringify} from '../lib/json.js'
 import {
@@ -83,8 +83,10 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const client = connect(this.io, endless)
     const prefix = exchange === undefined ? await ensureTracing(client, vhost, enable) : tapPrefix
     const tap = new TapQueue(client, vhost, prefix)
+    const controller = new AbortController()
     let closing: Promise<void> | undefined
     const close = () => {
+      controller.abort()
       closing ??= tap
         .close()
         .then(() => (prefix === autoDisableTapPrefix ? disableTracingIfUnused(client, vhost) : undefined))
@@ -93,7 +95,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const stopWatching = this.context.shutdown.addHook(close)
     try {
       await tap.open(source.exchange, source.keys)
-      await this.follow(tap, () => closing !== undefined, timeout)
+      await this.follow(tap, controller.signal, timeout)
     } catch (error) {
       // The queue is gone because the command was interrupted.
       if (!closing) throw error
@@ -106,22 +108,22 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     }
   }
 
-  private async follow(tap: TapQueue, isOver: () => boolean, timeout = Number.POSITIVE_INFINITY) {
+  private async follow(tap: TapQueue, signal: AbortSignal, timeout = Number.POSITIVE_INFINITY) {
     const {count = Number.POSITIVE_INFINITY, exchange, formatter = 'string'} = this.flags
     const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
-    const deadline = Date.now() + timeout * 1000
-    for (let left = count; left > 0 && !isOver(); ) {
+    const deadline = clock.now() + timeout * 1000
+    for (let left = count; left > 0 && !signal.aborted; ) {
       const found = await tap.fetchMessages(Math.min(left, 100))
       if (this.recording) return
       const passing = found.map(read).filter(isForeign)
       for (const message of passing)
         this.io.log(formatter.toLowerCase() === 'string' ? formatTraceEvent(message) : `${await stringify(message)}`)
       left -= passing.length
-      if (found.length === 0 && Date.now() > deadline) {
+      if (found.length === 0 && clock.now() > deadline) {
         if (left === Number.POSITIVE_INFINITY) return
         throw new ToolError(`only ${count - left} of ${count} messages passed in ${timeout} seconds.`, 'temporary')
       }
-      if (found.length === 0) await setTimeout(pollMs)
+      if (found.length === 0) await clock.sleep(pollMs)
     }
   }
 }

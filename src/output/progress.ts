@@ -1,3 +1,4 @@
+import {clock} from '../lib/clock.js'
 import {isStdoutPiped, terminationSignals} from './signals.js'
 import {cellForTerminal} from './terminal.js'
 
@@ -28,7 +29,7 @@ export class ProgressLine {
   constructor(private readonly stream: {readonly columns?: number | undefined; write(text: string): unknown}) {}
 
   async track<T>(activity: Activity, work: () => Promise<T>): Promise<T> {
-    this.#activities.set(activity, Date.now())
+    this.#activities.set(activity, clock.now())
     this.#timer ??= setInterval(() => this.#draw(), refreshMs).unref()
     try {
       return await work()
@@ -76,7 +77,7 @@ export class ProgressLine {
   /** Only the oldest is shown, because the commands of a batch are activities too. */
   #describeOldest(wanted: Activity['kind']): string | undefined {
     for (const [{kind, describe}, startedAt] of this.#activities) {
-      const elapsedMs = Date.now() - startedAt
+      const elapsedMs = clock.now() - startedAt
       const text = kind === wanted && elapsedMs >= delayMs[kind] ? describe().replace(/\.$/, '') : ''
       if (text !== '') return `${text.replaceAll('\n', ' ')} (${Math.floor(elapsedMs / 1000)} s)`
     }

@@ -57,9 +57,9 @@ describe('sync_queue', () => {
 
   for (const state of ['running', 'syncing']) {
     it(`fails if the synchronisation stops for a queue that was ${state}`, async () => {
-      vi.useFakeTimers({toFake: ['Date']})
+      vi.useFakeTimers({toFake: ['hrtime']})
       const later = (state: string) => () => {
-        vi.setSystemTime(Date.now() + 9_000)
+        vi.advanceTimersByTime(9_000)
         return queue(state, [])
       }
       get().reply(200, queue('running', []))

@@ -1,10 +1,8 @@
 import {subscribe, unsubscribe} from 'node:diagnostics_channel'
-import {syncBuiltinESMExports} from 'node:module'
 import timers from 'node:timers/promises'
 
 import {onTestFinished, vi} from 'vitest'
-
-import {deadlineTimer} from '../../src/client/http/deadline.js'
+import {clock} from '../../src/lib/clock.js'
 
 /**
  * Stops the clock until the test ends, so that no timeout depends on the load of the machine. Time passes only when the
@@ -17,14 +15,14 @@ import {deadlineTimer} from '../../src/client/http/deadline.js'
 export function fakeClock(): number[] {
   const sleeps: number[] = []
   vi.useFakeTimers({toFake: ['Date', 'hrtime', 'setInterval', 'clearInterval']})
-  const sleep = vi.spyOn(timers, 'setTimeout').mockImplementation(async (ms = 0) => {
+  const sleep = vi.spyOn(clock, 'sleep').mockImplementation(async (ms) => {
     sleeps.push(ms)
     const end = Date.now() + ms
     // Sleeps that start together overlap.
     await timers.setImmediate()
     if (vi.isFakeTimers()) vi.advanceTimersByTime(Math.max(0, end - Date.now()))
   })
-  const deadline = vi.spyOn(deadlineTimer, 'start').mockImplementation((onEnd, ms) => {
+  const deadline = vi.spyOn(clock, 'setTimer').mockImplementation((onEnd, ms) => {
     const cancel = () => clearInterval(timer)
     const timer = setInterval(
       () => {
@@ -35,12 +33,10 @@ export function fakeClock(): number[] {
     )
     return cancel
   })
-  syncBuiltinESMExports()
   onTestFinished(() => {
     deadline.mockRestore()
     sleep.mockRestore()
     vi.useRealTimers()
-    syncBuiltinESMExports()
   })
   return sleeps
 }

@@ -1,4 +1,5 @@
 import {isNotFound} from '../../client/api/broker_errors.js'
+import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {inParallel} from '../../lib/parallel.js'
 
@@ -46,17 +47,17 @@ export async function removeInRounds<R>(first: Look<R>, steps: Steps<R>): Promis
   let now = first
   let tookMs = 0
   while (left.length > 0) {
-    const end = Date.now() + Math.max(freshMs, tookMs)
+    const end = clock.now() + Math.max(freshMs, tookMs)
     const decideOn = async (name: string) => fates.push({name, ...(await decide(name, now, steps))})
-    await inParallel(left, decideOn, () => Date.now() < end)
+    await inParallel(left, decideOn, () => clock.now() < end)
     if (left.length === 0) break
-    const began = Date.now()
+    const began = clock.now()
     try {
       now = await steps.look()
     } catch (error) {
       for (const name of left.splice(0)) fates.push({name, ...failure(error)})
     }
-    tookMs = Date.now() - began
+    tookMs = clock.now() - began
   }
   return fates.sort((one, other) => (one.name < other.name ? -1 : 1))
 }

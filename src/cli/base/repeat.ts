@@ -1,5 +1,4 @@
-import {setTimeout} from 'node:timers/promises'
-import {now} from '../../client/http/deadline.js'
+import {clock} from '../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../lib/errors.js'
 import {Capture} from '../../output/capture.js'
 import type {CommandConfig} from '../parser/load.js'
@@ -33,22 +32,22 @@ export async function repeatUntilPassed(
   seconds: number,
   say: (reason: string) => void,
 ): Promise<Capture> {
-  const end = now() + seconds * 1000
+  const end = clock.now() + seconds * 1000
   let reason = ''
   let passedAt: number | undefined
   for (;;) {
     let waitMs = pauseMs
-    const left = Math.max(1, Math.ceil((end - now()) / 1000))
+    const left = Math.max(1, Math.ceil((end - clock.now()) / 1000))
     const options = new Map([...invocation.options, ['timeout', [`${left}`]]])
     const capture = new Capture(context)
     const command = createCommand(Class, {invocation: {...invocation, options}, context: capture.context})
-    const start = now()
+    const start = clock.now()
     const error = await command.start().catch((thrown: unknown) => thrown)
     if (error === undefined) {
       passedAt ??= start
       const lasting = command instanceof CheckCommand ? command.secondsToLast : 0
       if (start - passedAt >= lasting * 1000) return capture
-      waitMs = Math.min(pauseMs, passedAt + lasting * 1000 - now())
+      waitMs = Math.min(pauseMs, passedAt + lasting * 1000 - clock.now())
       say(`it passes now, and must still pass after ${lasting} seconds`)
     } else {
       if (!(error instanceof ToolError) || !(isTransient(error) || isDataError(error))) throw error
@@ -56,8 +55,8 @@ export async function repeatUntilPassed(
       reason = error.message.replace(/^Error: /, '')
       say(reason)
     }
-    if (now() + waitMs >= end) throw tooLate(invocation.name, seconds, passedAt === undefined ? reason : '')
-    await setTimeout(waitMs)
+    if (clock.now() + waitMs >= end) throw tooLate(invocation.name, seconds, passedAt === undefined ? reason : '')
+    await clock.sleep(waitMs)
   }
 }
 

@@ -1,8 +1,7 @@
-import {setTimeout} from 'node:timers/promises'
-
 import type {Command} from '@oclif/core/command'
 import {termMap} from '../../lib/erlang/term.js'
 import {TimedOut, ToolError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
 import type {Effect} from '../parser/load.js'
 import {ApiCommand} from './api.js'
@@ -17,12 +16,12 @@ const pollMs = 500
 export async function waitFor(io: Io, findObstacle: () => Promise<string | undefined>): Promise<void> {
   let latest = ''
   const describe = () => latest && `Waiting: ${latest}`
-  await io.withProgress({kind: 'work', describe}, async () => {
-    for (let reason = await findObstacle(); reason !== undefined; reason = await findObstacle()) {
-      latest = reason
-      await setTimeout(pollMs)
-    }
-  })
+  const check = async () => {
+    const reason = await findObstacle()
+    latest = reason ?? latest
+    return reason === undefined
+  }
+  await io.withProgress({kind: 'work', describe}, () => poll(check, {until: Boolean, intervalMs: pollMs}))
 }
 
 const alone = 'Target node seems to be the only one in a single node cluster, the'

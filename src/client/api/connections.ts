@@ -1,4 +1,4 @@
-import {setTimeout} from 'node:timers/promises'
+import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
@@ -180,7 +180,7 @@ export async function closeAll(
   client.changes.expected = names.length
   const failures: ToolError[] = []
   for (const [i, name] of names.entries()) {
-    if (i > 0 && delayMs > 0) await setTimeout(delayMs)
+    if (i > 0 && delayMs > 0) await clock.sleep(delayMs)
     try {
       await close(client, name, closeReason)
     } catch (error) {

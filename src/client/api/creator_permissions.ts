@@ -1,6 +1,5 @@
-import {setTimeout} from 'node:timers/promises'
-
 import {HttpError, ToolError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {Outcome} from '../http/unknown_outcomes.js'
 import {type DefaultPermissions, getDefaultPermissions} from './default_users.js'
@@ -91,15 +90,16 @@ const grantTimeoutMs = 5000
  * after the reset.
  */
 async function waitForCreatorPermissions(client: HttpClient, vhosts: readonly string[], caller: string): Promise<void> {
-  for (const deadline = Date.now() + grantTimeoutMs; Date.now() < deadline; await setTimeout(100)) {
+  const hasAllGrants = async () => {
     const existing = await client.list<{name: string}>('/vhosts', {columns: 'name', ...noStatistics})
     const created = existing.filter(({name}) => vhosts.includes(name))
     const grants = await client.list<UserPermissions>('/permissions')
     const grantedVhosts = new Set(
       grants.filter((grant) => grant.user === caller && isFullAccess(grant)).map(({vhost}) => vhost),
     )
-    if (created.every(({name}) => grantedVhosts.has(name))) return
+    return created.every(({name}) => grantedVhosts.has(name))
   }
+  await poll(hasAllGrants, {until: Boolean, intervalMs: 100, timeoutMs: grantTimeoutMs})
 }
 
 const isFullAccess = ({configure, write, read}: UserPermissions) =>

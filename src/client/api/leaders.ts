@@ -1,6 +1,6 @@
-import {setTimeout} from 'node:timers/promises'
 import {byBytes} from '../../lib/byte_order.js'
 import {MissingFromApi} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import * as overview from './overview.js'
@@ -44,16 +44,17 @@ export async function rebalance(client: HttpClient, type: string): Promise<Leade
   }
   await client.post('/rebalance/queues', {})
   const runningNodeCount = (await nodes.list(client, ['name', 'running'])).filter((node) => node.running).length
-  for (
-    let lastMoveTime = Date.now();
-    !isBalanced(queues, runningNodeCount) && Date.now() - lastMoveTime < settleTimeMs;
-  ) {
-    await setTimeout(pollIntervalMs)
+  const refresh = async (resetTimeout: () => void) => {
     const latest = await listReplicated(client, types)
-    if (latest.map(getLeader).join() !== queues.map(getLeader).join()) lastMoveTime = Date.now()
+    if (latest.map(getLeader).join() !== queues.map(getLeader).join()) resetTimeout()
     queues = latest
+    return latest
   }
-  return countLeaders(queues, types)
+  const until = () => isBalanced(queues, runningNodeCount)
+  return countLeaders(
+    await poll(refresh, {initial: queues, until, intervalMs: pollIntervalMs, timeoutMs: settleTimeMs}),
+    types,
+  )
 }
 
 /** Lists the queue types that the broker can rebalance, based on its version: `GET /api/overview`. */

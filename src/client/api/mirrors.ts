@@ -1,6 +1,5 @@
-import {setTimeout} from 'node:timers/promises'
-
 import {HttpError, ToolError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
@@ -71,20 +70,16 @@ const startAction = (client: HttpClient, vhost: string, name: string, action: 's
 
 /** Polls until all mirrors are synchronised. A state other than `syncing` may be stale. */
 async function waitUntilSynchronised(client: HttpClient, vhost: string, name: string): Promise<void> {
-  for (let lastSyncingTime = Date.now(); ; await setTimeout(pollIntervalMs)) {
-    const {
-      state,
-      slave_nodes = [],
-      synchronised_slave_nodes: synchronised = [],
-    } = await getClassicQueue(client, vhost, name)
-    if (slave_nodes.every((node) => synchronised.includes(node))) return
-    if (state === 'syncing') lastSyncingTime = Date.now()
-    else if (Date.now() - lastSyncingTime > idleTimeoutMs)
-      throw new ToolError(
-        `the broker stopped before the mirrors of queue '${name}' were synchronised: try again.`,
-        'unavailable',
-      )
+  const isSynchronised = async (resetTimeout: () => void) => {
+    const {state, slave_nodes = [], synchronised_slave_nodes = []} = await getClassicQueue(client, vhost, name)
+    if (state === 'syncing') resetTimeout()
+    return slave_nodes.every((node) => synchronised_slave_nodes.includes(node))
   }
+  if (await poll(isSynchronised, {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: idleTimeoutMs})) return
+  throw new ToolError(
+    `the broker stopped before the mirrors of queue '${name}' were synchronised: try again.`,
+    'unavailable',
+  )
 }
 
 async function getClassicQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {

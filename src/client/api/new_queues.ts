@@ -1,8 +1,6 @@
-import {setTimeout} from 'node:timers/promises'
-
 import {TimedOut} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
-import {now} from '../http/deadline.js'
 import type {Queue} from './queue.js'
 
 /** Statistics are collected every 5 seconds, and quorum queues report at the same interval. */
@@ -51,17 +49,18 @@ export async function fillMissingFields(
   const isPending = (queue: Queue) => !isComplete(queue) && isLongLived(queue)
   let result = fill(indexByName(listings.counted))
   if (!result.some(isPending) || !(await hasStatistics(client))) return result
-  const deadline = now() + statisticsTimeoutMs
-  try {
-    while (result.some(isPending) && now() < deadline) {
-      await setTimeout(pollIntervalMs)
-      result = fill(indexByName(await fetchStatistics()))
-    }
-  } catch (error) {
-    // When --timeout expires, an incomplete list is better than none.
-    if (!(error instanceof TimedOut)) throw error
+  const refill = async () => {
+    result = fill(indexByName(await fetchStatistics()))
+    return result
   }
-  return result
+  const until = (queues: Queue[]) => !queues.some(isPending)
+  return poll(refill, {initial: result, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs}).catch(
+    (error) => {
+      // When --timeout expires, an incomplete list is better than none.
+      if (error instanceof TimedOut) return result
+      throw error
+    },
+  )
 }
 
 const getKey = ({vhost, name}: Queue) => JSON.stringify([vhost, name])

@@ -1,5 +1,4 @@
-import {setTimeout} from 'node:timers/promises'
-
+import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 
@@ -34,13 +33,8 @@ export async function list(client: HttpClient): Promise<NodeVersion[]> {
  * reported its version. After that, the version remains `undefined`.
  */
 export async function listWhenReported(client: HttpClient): Promise<NodeVersion[]> {
-  const deadline = Date.now() + statisticsTimeoutMs
-  let members = await list(client)
-  while (isAwaitingStatistics(members) && Date.now() < deadline) {
-    await setTimeout(pollIntervalMs)
-    members = await list(client)
-  }
-  return members
+  const until = (members: NodeVersion[]) => !isAwaitingStatistics(members)
+  return poll(() => list(client), {until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs})
 }
 
 const isAwaitingStatistics = (members: readonly NodeVersion[]) =>

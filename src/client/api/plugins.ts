@@ -1,6 +1,6 @@
-import {setTimeout} from 'node:timers/promises'
 import {byBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
 import {isCoreApplication} from './erlang_applications.js'
 import * as overview from './overview.js'
@@ -63,16 +63,14 @@ const nodeShape = {enabled_plugins: 'list?', applications: 'list?'} as const
 
 async function getStatistics(client: HttpClient, node: string): Promise<Required<NodeResponse>> {
   const columns = 'running,enabled_plugins,applications'
-  for (const deadline = Date.now() + statisticsTimeoutMs; ; await setTimeout(pollIntervalMs)) {
-    const {running, enabled_plugins, applications} = await client.get<NodeResponse>(
-      path`/nodes/${node}`,
-      {columns},
-      nodeShape,
-    )
-    if (enabled_plugins && applications) return {running, enabled_plugins, applications}
-    if (!running || Date.now() > deadline)
-      throw new ToolError(`node ${node} does not report its plugins: check that it is running.`, 'unavailable')
-  }
+  const fetchNode = () => client.get<NodeResponse>(path`/nodes/${node}`, {columns}, nodeShape)
+  const {running, enabled_plugins, applications} = await poll(fetchNode, {
+    until: (response) => !response.running || Boolean(response.enabled_plugins && response.applications),
+    intervalMs: pollIntervalMs,
+    timeoutMs: statisticsTimeoutMs,
+  })
+  if (enabled_plugins && applications) return {running, enabled_plugins, applications}
+  throw new ToolError(`node ${node} does not report its plugins: check that it is running.`, 'unavailable')
 }
 
 /** Whether an application is a plugin rather than a library that a plugin depends on. */

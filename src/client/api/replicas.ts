@@ -1,4 +1,4 @@
-import {setTimeout} from 'node:timers/promises'
+import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UsageError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
@@ -191,7 +191,7 @@ async function retryAfterElection(change: () => Promise<void>): Promise<void> {
     await change()
   } catch (error) {
     if (!(error instanceof ReplicaChangeError && error.reason === 'cluster_change_not_permitted')) throw error
-    await setTimeout(electionDelayMs)
+    await clock.sleep(electionDelayMs)
     await change()
   }
 }

@@ -1,5 +1,4 @@
-import {setTimeout} from 'node:timers/promises'
-
+import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as federation from './federation.js'
 import * as shovels from './shovels.js'
@@ -37,10 +36,6 @@ export async function addLinks(client: HttpClient, snapshot: Snapshot, vhost?: s
  * repeatedly, and on 3.10.8 such a shovel never reports another state.
  */
 async function pollWhileStarting<T>(list: () => Promise<T[]>, stateOf: (item: T) => string): Promise<T[]> {
-  const deadline = Date.now() + 5000
-  for (;;) {
-    const items = await list()
-    if (!items.some((item) => stateOf(item) === 'starting') || Date.now() > deadline) return items
-    await setTimeout(500)
-  }
+  const until = (items: T[]) => !items.some((item) => stateOf(item) === 'starting')
+  return poll(list, {until, intervalMs: 500, timeoutMs: 5000})
 }

@@ -1,3 +1,5 @@
+import {clock} from '../../lib/clock.js'
+
 /** The time for one request, in milliseconds. */
 export interface Time {
   /** For this endpoint. */
@@ -8,26 +10,13 @@ export interface Time {
   total: number
 }
 
-/** Milliseconds on a monotonic clock. Node.js would have to load `performance` first. */
-export const now = (): number => Number(process.hrtime.bigint()) / 1e6
-
-/** The timer of --timeout. Tests replace it, since they cannot fake `setTimeout` while undici uses real sockets. */
-export const deadlineTimer = {
-  /** @returns a function that cancels the timer */
-  start(onEnd: () => void, ms: number): () => void {
-    // setTimeout takes at most 2^31 - 1 ms.
-    const timer = setTimeout(onEnd, Math.min(ms, 2 ** 31 - 1))
-    return () => clearTimeout(timer)
-  },
-}
-
 export function subtractElapsed(start: number, time: Time | undefined): Time | undefined {
-  const passed = now() - start
+  const passed = clock.now() - start
   return time && {...time, share: time.share - passed, left: time.left - passed}
 }
 
 /** Ends one request when its time is over. Without a time, the request may take forever. */
-export class Clock {
+export class Deadline {
   isOver = false
   /** In milliseconds, for messages. */
   limit: number
@@ -38,7 +27,7 @@ export class Clock {
 
   constructor(time: Time | undefined) {
     this.#time = time
-    this.#start = time ? now() : 0
+    this.#start = time ? clock.now() : 0
     this.limit = time && time.share < time.left ? time.share : (time?.total ?? 0)
     if (time) this.#run(time.share)
   }
@@ -61,6 +50,6 @@ export class Clock {
       this.isOver = true
       this.onEnd()
     }
-    this.#cancel = deadlineTimer.start(end, ms - (now() - this.#start))
+    this.#cancel = clock.setTimer(end, ms - (clock.now() - this.#start))
   }
 }

@@ -1,10 +1,11 @@
 import {hostname} from 'node:os'
 
 import type {Dispatcher} from 'undici'
+import {clock} from '../../lib/clock.js'
 import {TimedOut} from '../../lib/errors.js'
 import {authorizationHeader, describeLogin} from './auth.js'
 import {explainConnectionError, findErrorCode, proxyLoginError, tooLargeCodes} from './connection_errors.js'
-import {Clock, now, subtractElapsed, type Time} from './deadline.js'
+import {Deadline, subtractElapsed, type Time} from './deadline.js'
 import type {ClientHooks, Login, Target} from './options.js'
 import {isLoopback} from './options.js'
 import {type Answer, isFromStoppingNode, toError} from './response.js'
@@ -111,7 +112,7 @@ export class Endpoint {
   async send(request: Request, time: Time | undefined, login: Login): Promise<Attempt> {
     // Gateways alter only encoded slashes and percent signs.
     if (!/%2(F|52F)/.test(request.path)) return this.#sendOnce(request, time, login)
-    const start = now()
+    const start = clock.now()
     if (request.method !== 'GET') {
       return (
         (await this.findAlteredPath(request, time, login)) ??
@@ -131,7 +132,7 @@ export class Endpoint {
     const {alteredPathError, blockedPathError, explainStrangeAnswer, findProbes, judgeProbe} = await import(
       './encoded_slashes.js'
     )
-    const start = now()
+    const start = clock.now()
     const ask = (probe: Request) => this.#sendOnce(probe, subtractElapsed(start, time), login)
     for (const probe of findProbes(request)) {
       if (this.#unalteredPaths.has(probe.path)) continue
@@ -161,22 +162,22 @@ export class Endpoint {
   }
 
   async #try(request: Request, time: Time | undefined, login: Login): Promise<Attempt> {
-    const start = now()
-    const clock = new Clock(time)
+    const start = clock.now()
+    const deadline = new Deadline(time)
     const progress = {sent: false, answered: false}
     const isKnown = this.hasAnswered
     let outcome: string | number = 'failed'
     try {
-      const answer = await this.#exchange(request, login, clock, {
+      const answer = await this.#exchange(request, login, deadline, {
         sent: () => {
           progress.sent = true
           // No other endpoint will get this change, so this one may use all the time.
-          if (request.method !== 'GET') clock.extend()
+          if (request.method !== 'GET') deadline.extend()
         },
         answered: () => {
           progress.answered = true
           this.hasAnswered = true
-          clock.extend()
+          deadline.extend()
         },
       })
       outcome = answer.status
@@ -184,17 +185,17 @@ export class Endpoint {
       if (answer.status === 407 && proxy) return {error: proxyLoginError(proxy), isTooLarge: false, sent: false}
       return {answer}
     } catch (thrown) {
-      const isLate = clock.isOver
+      const isLate = deadline.isOver
       const code = isLate ? undefined : findErrorCode(thrown)
       outcome = isLate ? 'timeout' : (code ?? outcome)
       const error = isLate
-        ? new TimedOut('deadline', `${this.#name} did not answer within ${seconds(clock.limit)}.`)
+        ? new TimedOut('deadline', `${this.#name} did not answer within ${seconds(deadline.limit)}.`)
         : explainConnectionError(thrown, {...this.target, name: this.#name, limits: this.#limits, isKnown, ...progress})
       return {error, isTooLarge: code !== undefined && tooLargeCodes.test(code), sent: progress.sent}
     } finally {
-      clock.stop()
+      deadline.stop()
       this.#hooks.onResponse?.(
-        `${request.method} ${this.url}${request.path} ${outcome} ${Math.round(now() - start)} ms`,
+        `${request.method} ${this.url}${request.path} ${outcome} ${Math.round(clock.now() - start)} ms`,
       )
     }
   }
@@ -209,7 +210,7 @@ export class Endpoint {
   async #exchange(
     {method, path, headers, body}: Request,
     login: Login,
-    clock: Clock,
+    deadline: Deadline,
     progress: Progress,
   ): Promise<Answer> {
     this.#server ??= this.#connect()
@@ -227,9 +228,9 @@ export class Endpoint {
       },
       body: body ?? null,
       // The time of the request is its only limit, if it has one.
-      ...(clock.limit > 0 && {headersTimeout: 0, bodyTimeout: 0}),
+      ...(deadline.limit > 0 && {headersTimeout: 0, bodyTimeout: 0}),
     }
-    const {status, header, bytes, isDirect} = await roundTrip(await this.#server, request, progress, clock)
+    const {status, header, bytes, isDirect} = await roundTrip(await this.#server, request, progress, deadline)
     const contentType = header('content-type')
     const whole = await this.#decompress(bytes, header('content-encoding'))
     // RabbitMQ prints Erlang terms in Latin-1, without naming the character set.

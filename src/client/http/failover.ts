@@ -1,7 +1,7 @@
-import {setTimeout} from 'node:timers/promises'
+import {clock} from '../../lib/clock.js'
 import {ConfigError, isTimeoutOrRateLimit, TimedOut, ToolError} from '../../lib/errors.js'
 import {Changes} from './changes.js'
-import {now, type Time} from './deadline.js'
+import type {Time} from './deadline.js'
 import {type Attempt, Endpoint, type Limits, type Request, usualLimits} from './endpoint.js'
 import type {ClientHooks, Login, Target} from './options.js'
 import type {Recorder} from './recorder.js'
@@ -101,7 +101,7 @@ export class Endpoints {
       attempt = await repeatRequest(attempt, round, {
         retries: this.retries,
         mayRepeat: (latest) => mayRepeat(request, latest, failures),
-        patienceMs: () => (this.#deadline === undefined ? this.#patienceMs : this.#deadline - now()),
+        patienceMs: () => (this.#deadline === undefined ? this.#patienceMs : this.#deadline - clock.now()),
       })
     }
     // If every endpoint answers 404, the object is probably missing.
@@ -121,7 +121,7 @@ export class Endpoints {
 
   /** Waits, at most until the deadline, and makes the next endpoint the current one. */
   async moveOn(ms: number): Promise<void> {
-    await setTimeout(Math.min(ms, this.expectTime()))
+    await clock.sleep(Math.min(ms, this.expectTime()))
     this.#cluster.current = this.#order()[1] ?? this.current
   }
 
@@ -178,14 +178,14 @@ export class Endpoints {
   #time(endpoint: Endpoint, remaining: number): Time | undefined {
     if (this.#timeout === undefined) return undefined
     const total = this.#timeout * 1000
-    this.#deadline ??= now() + total
+    this.#deadline ??= clock.now() + total
     const left = this.expectTime()
     return {share: endpoint.hasAnswered ? left : left / remaining, left, total}
   }
 
   /** Returns the milliseconds until the deadline. @throws TimedOut when there are none */
   expectTime(): number {
-    const left = this.#deadline === undefined ? Number.POSITIVE_INFINITY : this.#deadline - now()
+    const left = this.#deadline === undefined ? Number.POSITIVE_INFINITY : this.#deadline - clock.now()
     if (left > 0) return left
     throw new TimedOut('deadline', `${this.current.url} did not answer within ${this.#timeout} seconds.`)
   }

@@ -1,7 +1,5 @@
-import {setTimeout} from 'node:timers/promises'
-
 import pRetry from 'p-retry'
-
+import {clock} from '../../lib/clock.js'
 import type {Attempt} from './endpoint.js'
 
 interface Patience {
@@ -35,7 +33,7 @@ export async function repeatRequest(
       shouldRetry: async ({error}) => {
         const waitMs = retryAfterMs(latest.answer?.header('retry-after') ?? '')
         if (error !== failed || waitMs >= patience.patienceMs()) return false
-        await setTimeout(waitMs)
+        await clock.sleep(waitMs)
         return true
       },
     },

@@ -1,6 +1,5 @@
 import type {Dispatcher} from 'undici'
-
-import type {Clock} from './deadline.js'
+import type {Deadline} from './deadline.js'
 
 /** An answer as it was received. */
 export interface Received {
@@ -26,18 +25,18 @@ export async function roundTrip(
   server: Dispatcher,
   request: Dispatcher.DispatchOptions,
   {sent, answered}: Progress,
-  clock: Clock,
+  deadline: Deadline,
 ): Promise<Received> {
   const received = await new Promise<Received>((resolve, reject) => {
     const parts: Buffer[] = []
     let answer = {} as Omit<Received, 'bytes'>
     const late = new Error('The time of the request is over.')
     // Without a connection there is nothing to abort yet.
-    clock.onEnd = () => reject(late)
+    deadline.onEnd = () => reject(late)
     server.dispatch(request, {
       onRequestStart: (controller) => {
-        if (clock.isOver) return controller.abort(late)
-        clock.onEnd = () => controller.abort(late)
+        if (deadline.isOver) return controller.abort(late)
+        deadline.onEnd = () => controller.abort(late)
         sent()
       },
       onResponseStart: (controller, status, headers) => {

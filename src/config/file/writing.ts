@@ -3,9 +3,9 @@ import {rmSync} from 'node:fs'
 import {lstat, mkdir, open, readdir, readlink, realpath, rename, rm, rmdir, stat} from 'node:fs/promises'
 import {hostname} from 'node:os'
 import {dirname, join, resolve} from 'node:path'
-import {setTimeout} from 'node:timers/promises'
 import {ConfigError, ToolError} from '../../lib/errors.js'
 import {expectTrusted} from '../../lib/file_owners.js'
+import {poll} from '../../lib/poll.js'
 import {readTextFile} from '../../output/input.js'
 import type {Shutdown} from '../../output/signals.js'
 
@@ -37,8 +37,8 @@ export async function rewrite(
   const lock = `${target}.lock`
   try {
     await mkdir(dirname(target), {recursive: true, mode: 0o700})
-    for (const end = Date.now() + patienceMs; !(await replace(shutdown, target, lock, edit)); await pause()) {
-      if (Date.now() < end) continue
+    const options = {until: Boolean, intervalMs: () => 10 + Math.random() * 40, timeoutMs: patienceMs}
+    if (!(await poll(() => replace(shutdown, target, lock, edit), options))) {
       throw new ToolError(`Another rmqctl is changing the file. If that is not so, remove ${lock}.`, 'temporary')
     }
     await sync(dirname(target))
@@ -48,8 +48,6 @@ export async function rewrite(
     throw new ConfigError(`The file ${file} cannot be written (${code}).`)
   }
 }
-
-const pause = () => setTimeout(10 + Math.random() * 40)
 
 /** The target of a symbolic link, which need not exist. */
 async function followLinks(file: string): Promise<string> {

@@ -1,5 +1,4 @@
 import {createHash} from 'node:crypto'
-import {setTimeout} from 'node:timers/promises'
 import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as bulk from '../../client/api/bulk.js'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
@@ -10,6 +9,7 @@ import {keyOf} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {canonical, isObject, type JsonObject} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
+import {poll} from '../../lib/poll.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {removeShovel} from '../messages/move/shovel.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
@@ -174,14 +174,14 @@ export async function waitForLinks(
   client: HttpClient,
   links: readonly MigrationLink[],
 ): Promise<{link: MigrationLink; reason: string}[]> {
-  for (const deadline = Date.now() + startTimeoutMs; ; await setTimeout(500)) {
+  const listFailures = async () => {
     const findStatus = await fetchShovelStatuses(client)
-    const failures = links.flatMap((link) => {
+    return links.flatMap((link) => {
       const {state = 'not started', reason = ''} = findStatus(link) ?? {}
       return ['running', 'blocked', 'flow'].includes(state) ? [] : [{link, reason: reason || state}]
     })
-    if (failures.length === 0 || Date.now() > deadline) return failures
   }
+  return poll(listFailures, {until: ({length}) => length === 0, intervalMs: 500, timeoutMs: startTimeoutMs})
 }
 
 const startTimeoutMs = 10_000

@@ -1,4 +1,3 @@
-import {setTimeout} from 'node:timers/promises'
 import {type ClientApplication, groupByApplication, listConnections} from '../../client/api/clients.js'
 import * as consumers from '../../client/api/consumers.js'
 import type {Queue} from '../../client/api/queue.js'
@@ -6,6 +5,7 @@ import {type Count, countOf} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
 import {groupsOf} from '../../lib/text.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import type {MigrationLink} from './links.js'
@@ -92,6 +92,6 @@ export async function findNonEmptyQueue(client: HttpClient, vhost?: string): Pro
     )
     const nonEmpty = candidates.find((queue) => countOf(queue) !== 0)
     if (nonEmpty || isLastAttempt || !candidates.some(queues.hasStaleCounts)) return nonEmpty
-    await setTimeout(maxCountAgeMs)
+    await clock.sleep(maxCountAgeMs)
   }
 }

@@ -1,4 +1,3 @@
-import {setTimeout} from 'node:timers/promises'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
 import {countOf, describeMessages} from '../../client/api/queue_counts.js'
@@ -6,6 +5,7 @@ import * as queues from '../../client/api/queues.js'
 import * as session from '../../client/api/session.js'
 import {keyOf, listIfVisible, type Snapshot} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
 import {isAccessDenied} from '../../lib/errors.js'
 import {listed} from '../../lib/text.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
@@ -99,7 +99,7 @@ async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promi
     .filter((mark) => (vhost ?? mark.vhost) === mark.vhost && !isRmqctlObject(mark.name))
     .map(keyOf)
   if (initialKeys.length === 0) return []
-  await setTimeout(1000)
+  await clock.sleep(1000)
   return (await deletionMarks.list(client)).filter((mark) => initialKeys.includes(keyOf(mark)))
 }
 

@@ -1,9 +1,8 @@
-import {setTimeout} from 'node:timers/promises'
-
 import * as parameters from '../../client/api/parameters.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {byBytes} from '../../lib/byte_order.js'
+import {clock} from '../../lib/clock.js'
 import {HttpError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
 import type {Io} from '../../output/io.js'
@@ -74,7 +73,7 @@ export class ReplacementRun {
     const run = new ReplacementRun(client, name, await acquireLease(client, journal.vhost, name), journal)
     if (await run.#isOnlyRun()) return run
     await run.execute(async () => {})
-    await setTimeout(1000 * Math.random())
+    await clock.sleep(1000 * Math.random())
     return ReplacementRun.start(client, io, journal, recover)
   }
 

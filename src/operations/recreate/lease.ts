@@ -1,9 +1,9 @@
 import {randomInt} from 'node:crypto'
-import {setTimeout} from 'node:timers/promises'
 
 import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
+import {poll} from '../../lib/poll.js'
 import type {Io} from '../../output/io.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {LeaseLostError} from './rollback.js'
@@ -104,12 +104,14 @@ export class Lease {
  * @throws ToolError (75) if it is still held after 1.5 times the lease TTL
  */
 export async function waitForLeaseRelease(client: HttpClient, io: Io, {vhost, name}: ResourceRef): Promise<void> {
-  const deadline = Date.now() + 1.5 * leaseTtlMs
-  await io.withProgress({kind: 'work', describe: () => 'Waiting for another rmqctl that replaces queues'}, async () => {
-    while (await queues.exists(client, vhost, name)) {
-      if (Date.now() > deadline)
-        throw new ToolError('another rmqctl is replacing queues or exchanges: wait until it has finished.', 'temporary')
-      await setTimeout(500)
-    }
-  })
+  const describe = () => 'Waiting for another rmqctl that replaces queues'
+  const isHeld = await io.withProgress({kind: 'work', describe}, () =>
+    poll(() => queues.exists(client, vhost, name), {
+      until: (exists) => !exists,
+      intervalMs: 500,
+      timeoutMs: 1.5 * leaseTtlMs,
+    }),
+  )
+  if (isHeld)
+    throw new ToolError('another rmqctl is replacing queues or exchanges: wait until it has finished.', 'temporary')
 }

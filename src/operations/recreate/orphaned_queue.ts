@@ -1,4 +1,3 @@
-import {setTimeout} from 'node:timers/promises'
 import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as messages from '../../client/api/messages.js'
 import {hasStatistics} from '../../client/api/new_queues.js'
@@ -7,6 +6,7 @@ import * as queues from '../../client/api/queues.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, TimedOut, ToolError} from '../../lib/errors.js'
+import {isDefined, poll} from '../../lib/poll.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import type {PendingRequest} from './item.js'
 
@@ -60,7 +60,8 @@ async function assertMembersRunning(
 
 /** Tries to get a message from a queue. If there is one, that counts as a delivery of it. */
 async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'works' | 'dead' | 'silent'> {
-  for (const probeClient = client.within(probeTimeout); ; await setTimeout(500))
+  const probeClient = client.within(probeTimeout)
+  const probe = async () => {
     try {
       await messages.get(probeClient, queue, {count: 1, ackMode: 'keep', truncate: 1})
       return 'works'
@@ -69,10 +70,12 @@ async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'work
       const response = [error, (error as Error).cause].find((each) => each instanceof HttpError)
       if (response?.reason.includes('noproc')) return 'dead'
       // The broker returns internal errors while the queue process is terminating.
-      if (response?.status === 500 || /(^|: )541 /.test(response?.reason ?? '')) continue
+      if (response?.status === 500 || /(^|: )541 /.test(response?.reason ?? '')) return undefined
       // For example, a queue with single active consumer rejects the get.
       if (response?.status === 400) return 'works'
       if (await queues.exists(client, queue.vhost, queue.name)) throw error
       return 'dead'
     }
+  }
+  return (await poll(probe, {until: isDefined, intervalMs: 500})) ?? 'silent'
 }

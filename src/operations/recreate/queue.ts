@@ -1,4 +1,3 @@
-import {setTimeout} from 'node:timers/promises'
 import * as bindings from '../../client/api/bindings.js'
 import {AmqpError, ignoreNotFound, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as consumers from '../../client/api/consumers.js'
@@ -9,8 +8,10 @@ import {isAvailable, isElecting} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import {assertAvailable} from '../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
 import {canonical} from '../../lib/json.js'
+import {poll} from '../../lib/poll.js'
 import {shellWord} from '../../lib/shell_quote.js'
 import {emptyVolume, fetchQueueLimits, findDropReason, type QueueLimits} from '../messages/move/capacity.js'
 import {fetchDepth, fetchFreshDepth, fetchMessageBytes, type ResourceRef} from '../messages/move/counts.js'
@@ -118,13 +119,14 @@ async function drainAndDelete(replacement: QueueReplacement, queue: Queue): Prom
   const route = await TemporaryRoute.toQueue(client, item, tempQueue, `${tempQueue.name}-out`)
   await withRouteCleanup(route, async () => {
     await moveMessages(replacement, queue, route)
-    for (let deadline = Date.now() + drainTimeoutMs; ; await setTimeout(250)) {
+    const tryToDelete = async (resetTimeout: () => void) => {
       // Bindings may have been added in the meantime.
       await moveBindings(client, {...item, kind: 'queue'}, tempQueue.name)
-      if (await moveMessages(replacement, queue, route)) deadline = Date.now() + drainTimeoutMs
-      if (await deleteIfUnused(replacement, queue.type)) return
-      if (Date.now() > deadline) throw await createInUseError(client, item)
+      if (await moveMessages(replacement, queue, route)) resetTimeout()
+      return deleteIfUnused(replacement, queue.type)
     }
+    const isDeleted = await poll(tryToDelete, {until: Boolean, intervalMs: 250, timeoutMs: drainTimeoutMs})
+    if (!isDeleted) throw await createInUseError(client, item)
   })
 }
 
@@ -267,7 +269,7 @@ async function createQueue(
   await saveJournal()
   await queues.declare(client, item.vhost, name, declaration)
   delete item.pending
-  await Promise.all([saveJournal(), setTimeout(newQueueDelayMs)])
+  await Promise.all([saveJournal(), clock.sleep(newQueueDelayMs)])
 }
 
 /** Cleans up after an interrupted request. Must run before any message is moved. */

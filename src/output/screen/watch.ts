@@ -1,5 +1,4 @@
-import {setTimeout} from 'node:timers/promises'
-
+import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
 import {Capture} from '../capture.js'
 import type {Context} from '../context.js'
@@ -37,7 +36,7 @@ export async function watch(
     // In JSON, a line feed is never within a text.
     else io.print(isJson ? `${capture.stdout.replaceAll('\n', '')}\n` : capture.stdout)
     if (isFirst && capture.stderr !== '') io.stderr.write(capture.stderr)
-    await setTimeout(seconds * 1000)
+    await clock.sleep(seconds * 1000)
   }
 }
 

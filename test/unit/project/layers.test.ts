@@ -101,6 +101,10 @@ describe('src', () => {
     expect(findSources(/\bprocess\.(?!hrtime)|\bconsole\./).filter((file) => file.startsWith('client/'))).toEqual([])
   })
 
+  it('sleeps only through lib/clock.ts', () => {
+    expect(findSources(/node:timers/)).toEqual(['lib/clock.ts'])
+  })
+
   it('has no variable at module level', () => {
     expect(findSources(/^(export )?(let|var) /m)).toEqual([])
   })

@@ -3,6 +3,7 @@ import pRetry from 'p-retry'
 import {isNotFound} from '../../../client/api/broker_errors.js'
 import * as bulk from '../../../client/api/bulk.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {inParallel} from '../../../lib/parallel.js'
@@ -184,11 +185,11 @@ async function applyStage(
   const importableChanges = changes.filter((change) => change.result === undefined && isImportable(change))
   let importSize = initialImportSize
   while (importableChanges.length > 0 && !signal.aborted) {
-    const startedAt = Date.now()
+    const startedAt = clock.now()
     await importChanges(client, importableChanges.splice(0, importSize))
     importSize = Math.min(
       maxImportSize,
-      Math.ceil((importSize * targetImportDurationMs) / Math.max(1, Date.now() - startedAt)),
+      Math.ceil((importSize * targetImportDurationMs) / Math.max(1, clock.now() - startedAt)),
     )
   }
   const replacements = changes.filter((change) => change.result === undefined && isReplaced(change))

@@ -1,7 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {deadlineTimer} from '../../../client/http/deadline.js'
 import {connect} from '../../../config/connect.js'
 import type {Settings} from '../../../config/resolve.js'
+import {clock} from '../../../lib/clock.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 
@@ -27,7 +27,7 @@ export async function withCancellation<T>(
 ): Promise<T> {
   const client = connect(io, settings)
   const controller = new AbortController()
-  const cancelTimer = timeout ? deadlineTimer.start(() => controller.abort(), timeout * 1000) : undefined
+  const cancelTimer = timeout ? clock.setTimer(() => controller.abort(), timeout * 1000) : undefined
   const stopDeferring = shutdown.defer(() =>
     io.warn('Waiting for the messages that are on their way. Interrupt again to leave them to the broker.'),
   )

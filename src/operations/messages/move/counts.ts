@@ -1,8 +1,9 @@
-import {setTimeout} from 'node:timers/promises'
 import type {Queue} from '../../../client/api/queue.js'
 import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
+import {poll} from '../../../lib/poll.js'
 
 /** Identifies a queue, an exchange or a shovel. */
 export interface ResourceRef {
@@ -57,15 +58,8 @@ export async function fetchFreshDepth(
 ): Promise<QueueDepth> {
   const initial = await fetchDepth(client, queueRef)
   if (initial.type !== 'quorum') return initial
-  let latest = initial
-  for (
-    const deadline = Date.now() + quorumRefreshMs;
-    Date.now() < deadline && !isSufficient(latest) && isSameDepth(initial, latest);
-  ) {
-    await setTimeout(250)
-    latest = await fetchDepth(client, queueRef)
-  }
-  return latest
+  const until = (depth: QueueDepth) => isSufficient(depth) || !isSameDepth(initial, depth)
+  return poll(() => fetchDepth(client, queueRef), {initial, until, intervalMs: 250, timeoutMs: quorumRefreshMs})
 }
 
 /** How long new messages take to appear in the `message_bytes` statistic. */
@@ -76,7 +70,7 @@ const byteStatsDelayMs = 10_500
  * include all of them. Returns `'unknown'` for a stream, which does not report it.
  */
 export async function fetchMessageBytes(client: HttpClient, {vhost, name}: ResourceRef): Promise<Count> {
-  await setTimeout(byteStatsDelayMs)
+  await clock.sleep(byteStatsDelayMs)
   return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
 }
 

@@ -1,4 +1,3 @@
-import {setTimeout} from 'node:timers/promises'
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import {countOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
@@ -6,6 +5,7 @@ import * as releases from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll} from '../../../lib/parallel.js'
+import {isDefined, poll} from '../../../lib/poll.js'
 import type {ResourceRef} from './counts.js'
 import type {DeadLetterOrigins} from './origins.js'
 import {TemporaryRoute} from './route.js'
@@ -118,14 +118,14 @@ export class RequeueTopology {
    * @returns `undefined` if the counts do not reach the total in time, as when the broker collects no statistics
    */
   async fetchCounts(total: number): Promise<Map<string, number> | undefined> {
-    for (const deadline = Date.now() + statsTimeoutMs; Date.now() < deadline; await setTimeout(250)) {
+    const fetchIfComplete = async () => {
       const stats = await queues.list(this.client, this.source.vhost, ['name', 'messages', 'message_stats'])
       // These are lower bounds, and are exact once they add up to the total.
       const receivedCounts = new Map(stats.map((queue) => [queue.name, minReceivedCount(queue)]))
       const counts = [...this.#counters].map(([name, counter]) => [name, receivedCounts.get(counter) ?? 0] as const)
-      if (counts.reduce((sum, [, count]) => sum + count, 0) >= total) return new Map(counts)
+      return counts.reduce((sum, [, count]) => sum + count, 0) >= total ? new Map(counts) : undefined
     }
-    return undefined
+    return poll(fetchIfComplete, {until: isDefined, intervalMs: 250, timeoutMs: statsTimeoutMs})
   }
 
   async close(): Promise<void> {

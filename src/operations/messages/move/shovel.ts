@@ -1,9 +1,9 @@
-import {setTimeout} from 'node:timers/promises'
-
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import * as shovels from '../../../client/api/shovels.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {clock} from '../../../lib/clock.js'
 import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import {isDefined, poll} from '../../../lib/poll.js'
 import {shellWord} from '../../../lib/shell_quote.js'
 import {fetchDepth, isSameDepth, type QueueDepth, type ResourceRef} from './counts.js'
 import {MoveInProgressError, type TemporaryRoute} from './route.js'
@@ -88,31 +88,31 @@ export async function waitForShovel(
   const {source, initialDepth} = chunk
   const outcome = {isStarved: false, wasDisrupted: false}
   let lastDepth = initialDepth
-  let changedAt = Date.now()
-  let countedAt = Date.now()
+  let changedAt = clock.now()
+  let countedAt = clock.now()
   let downSince: number | undefined
-  for (let pollCount = 0; ; pollCount++) {
+  const check = async (): Promise<ShovelOutcome | undefined> => {
     const isBrokerDown = downSince !== undefined
-    const isCountDue = isBrokerDown || Date.now() - countedAt > countIntervalMs
+    const isCountDue = isBrokerDown || clock.now() - countedAt > countIntervalMs
     const pollResult = await pollShovel(client, source, shovel, {
       isBrokerDown,
       ...(!isCountDue && {cachedDepth: lastDepth}),
     })
     if (pollResult === undefined) return outcome
-    if (isCountDue) countedAt = Date.now()
+    if (isCountDue) countedAt = clock.now()
     if (pollResult instanceof ToolError) {
       outcome.wasDisrupted = true
-      downSince ??= Date.now()
-      if (chunk.signal?.aborted || Date.now() - downSince > outageTimeoutMs)
+      downSince ??= clock.now()
+      if (chunk.signal?.aborted || clock.now() - downSince > outageTimeoutMs)
         throw moveInProgressError(pollResult, shovel)
     } else {
-      if (downSince !== undefined || !isSameDepth(pollResult, lastDepth)) changedAt = Date.now()
+      if (downSince !== undefined || !isSameDepth(pollResult, lastDepth)) changedAt = clock.now()
       downSince = undefined
       lastDepth = pollResult
       chunk.onProgress(pollResult.messages_ready)
       // Messages that were unacknowledged before the shovel started belong to other consumers.
       const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
-      const unchangedMs = Date.now() - changedAt
+      const unchangedMs = clock.now() - changedAt
       if (isIdle && unchangedMs > idleTimeoutMs(pollResult)) {
         await removeIdleShovel(client, source, shovel, pollResult)
         return {...outcome, isStarved: true}
@@ -122,8 +122,9 @@ export async function waitForShovel(
         return {...outcome, wasDisrupted: true}
       }
     }
-    await setTimeout(pollDelayMs(pollCount))
+    return undefined
   }
+  return (await poll(check, {until: isDefined, intervalMs: pollDelayMs})) as ShovelOutcome
 }
 
 const toShovelDefinition = ({source, route, size, initialDepth}: ChunkOptions): shovels.ShovelDefinition => ({

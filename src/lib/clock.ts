@@ -1,0 +1,21 @@
+import {setTimeout as sleep} from 'node:timers/promises'
+
+export interface Clock {
+  /** Monotonic milliseconds. They may stand still while the machine is suspended: use `Date.now` where that matters. */
+  now(): number
+  sleep(ms: number): Promise<void>
+  /** @returns a function that cancels the timer */
+  setTimer(onEnd: () => void, ms: number): () => void
+}
+
+/** All waiting goes through this object. Tests replace its methods, since undici needs the real `setTimeout`. */
+export const clock: Clock = {
+  // `performance.now` would have to be loaded first.
+  now: () => Number(process.hrtime.bigint()) / 1e6,
+  sleep: (ms) => sleep(ms),
+  setTimer(onEnd, ms) {
+    // setTimeout takes at most 2^31 - 1 ms.
+    const timer = setTimeout(onEnd, Math.min(ms, 2 ** 31 - 1))
+    return () => clearTimeout(timer)
+  },
+}
