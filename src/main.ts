@@ -100,8 +100,8 @@ async function printUsage(context: Context, invocation: Invocation): Promise<num
   }
   const pages = await (await import('./cli/help/index.js')).pagesOf(tool)
   if (name !== '') {
-    const {suggestion} = await import('./lib/suggestion.js')
-    const near = suggestion(name, commandsOf(manifest, topic).keys())
+    const {findClosestMatch} = await import('./lib/suggestion.js')
+    const near = findClosestMatch(name, commandsOf(manifest, topic).keys())
     if (near) io.error(`\nCommand '${shown}' not found. \nDid you mean '${near}'? \n`)
     else io.error(`\nCommand '${shown}' not found. \n`, await pages.start(context, invocation))
     return exitCodes.usage

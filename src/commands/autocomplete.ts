@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {BaseCommand} from '../cli/base/base.js'
 import {globals, timeout} from '../cli/parser/flags.js'
 import {commandsOf} from '../cli/parser/manifest.js'
-import {byBytes} from '../lib/byte_order.js'
+import {compareBytes} from '../lib/byte_order.js'
 import {UsageError} from '../lib/errors.js'
 import {machineReadable} from '../output/formatters/index.js'
 
@@ -35,7 +35,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
     const words = this.args.prefix as unknown as string[]
     const [first = '', second] = words
     const isTopic = topic === tool.topic && tool.subtopics.includes(first) && second !== undefined
-    if (words.length > (isTopic ? 2 : 1)) throw UsageError.tooMany()
+    if (words.length > (isTopic ? 2 : 1)) throw UsageError.tooManyArguments()
     return isTopic ? {topic: first, prefix: second} : {topic, prefix: first}
   }
 
@@ -51,7 +51,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
       prefix === '' || prefix.startsWith('-')
         ? Object.keys(globals).map((name) => `--${name}`)
         : [...commands, ...(topic === tool.topic ? tool.subtopics : [])]
-    const found = names.filter((name) => name.startsWith(prefix)).sort(byBytes)
+    const found = names.filter((name) => name.startsWith(prefix)).sort(compareBytes)
     await this.printNames(commands.includes(prefix) ? [] : found)
   }
 

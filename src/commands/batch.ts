@@ -32,7 +32,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
     'keep-going': Flags.boolean({summary: 'Continue after a command has failed'}),
   }
 
-  static override limits = {sockets: 100}
+  static override limits = {maxSockets: 100}
   static override effect = 'write' as const
 
   private jobs: Job[] = []

@@ -1,7 +1,7 @@
 import {CheckCommand} from '../cli/base/check.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as features from '../client/api/features.js'
-import {byBytes} from '../lib/byte_order.js'
+import {compareBytes} from '../lib/byte_order.js'
 import {atoms} from '../lib/erlang/term.js'
 
 export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
@@ -22,7 +22,7 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
   protected override async probe() {
     const used = await features.listDeprecated(this.client, 'used')
     if (used.length === 0) return {passed: true, message: 'Cluster reported no deprecated features in use'}
-    const names = used.map(({name}) => name).sort(byBytes)
+    const names = used.map(({name}) => name).sort(compareBytes)
     const message = 'Cluster reported deprecated features in use'
     const object = {result: 'error', deprecated_features: atoms(names), message}
     return {passed: false, message: names.join('\n'), object}

@@ -5,7 +5,7 @@ import {connectionWords} from '../cli/parser/connection_args.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as overview from '../client/api/overview.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {listed} from '../lib/text.js'
+import {formatList} from '../lib/text.js'
 import {readSnapshot} from '../operations/definitions/load/snapshot.js'
 import {ClusterView} from '../operations/diagnostics/cluster.js'
 import {type Finding, prependCommandFlags} from '../operations/diagnostics/finding.js'
@@ -66,7 +66,7 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   protected override validate() {
     const {release} = this.args
     if (release !== undefined && !isKnownVersion(release))
-      throw new UsageError(`rmqctl does not know RabbitMQ ${release}, but ${listed(knownSeries)}.`)
+      throw new UsageError(`rmqctl does not know RabbitMQ ${release}, but ${formatList(knownSeries)}.`)
   }
 
   /** A file needs no broker. */
@@ -133,7 +133,7 @@ async function readFile(context: Context, file: string): Promise<PreUpgradeState
 function headingOf(cluster: string, {from, to, path}: UpgradeContext): string {
   const between = path?.slice(0, -1) ?? []
   const way = path?.length === 0 ? from : `${from} → ${to}`
-  return [cluster, `RabbitMQ ${way}`, ...(between.length > 0 ? [`by way of ${listed(between)}`] : [])].join(' · ')
+  return [cluster, `RabbitMQ ${way}`, ...(between.length > 0 ? [`by way of ${formatList(between)}`] : [])].join(' · ')
 }
 
 function endOf({path}: UpgradeContext, findings: readonly Finding[]): string {

@@ -11,7 +11,7 @@ import {
 import {printLocalResult} from '../cli/base/print.js'
 import type {Method} from '../cli/flags/ciphers.js'
 import {getEncryptedPart} from '../cli/flags/ciphers.js'
-import {parseValue} from '../lib/erlang/parse.js'
+import {parseLiteralTerm} from '../lib/erlang/parse.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
 export default class Decode extends BaseCommand<typeof Decode> {
@@ -46,4 +46,4 @@ export default class Decode extends BaseCommand<typeof Decode> {
 }
 
 const convert = async (value: string, passphrase: string, method: Method) =>
-  decryptTerm(getEncryptedPart(parseValue(value)), passphrase, method)
+  decryptTerm(getEncryptedPart(parseLiteralTerm(value)), passphrase, method)

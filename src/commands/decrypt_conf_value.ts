@@ -11,7 +11,7 @@ import {
 import {printLocalResult} from '../cli/base/print.js'
 import type {Method} from '../cli/flags/ciphers.js'
 import {getEncryptedPart} from '../cli/flags/ciphers.js'
-import {parseValue} from '../lib/erlang/parse.js'
+import {parseLiteralTerm} from '../lib/erlang/parse.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
 const prefix = 'encrypted:'
@@ -49,6 +49,6 @@ export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValu
 }
 
 async function convert(value: string, passphrase: string, method: Method) {
-  const text = value.startsWith(prefix) ? value : getEncryptedPart(parseValue(value))
+  const text = value.startsWith(prefix) ? value : getEncryptedPart(parseLiteralTerm(value))
   return decryptTerm(text.startsWith(prefix) ? text.slice(prefix.length) : text, passphrase, method)
 }

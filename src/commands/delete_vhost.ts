@@ -4,7 +4,7 @@ import {vhostColumns} from '../cli/views/vhosts.js'
 import {countOf, sumOf} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
 import * as vhosts from '../client/api/vhosts.js'
-import {count} from '../lib/numbers.js'
+import {formatCount} from '../lib/numbers.js'
 
 export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhosts.Vhost> {
   static override summary = 'Delete a virtual host and everything in it'
@@ -26,8 +26,8 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
       const names = new Set(items.map(({name}) => name))
       const lost = (await queues.listAll(this.client)).filter(({vhost}) => names.has(vhost))
       const total = sumOf(lost.map((queue) => countOf(queue)))
-      const messages = total === 'unknown' ? 'an unknown number of' : count(total)
-      return lost.length > 0 ? `Queues in them: ${count(lost.length)}, with ${messages} messages.` : undefined
+      const messages = total === 'unknown' ? 'an unknown number of' : formatCount(total)
+      return lost.length > 0 ? `Queues in them: ${formatCount(lost.length)}, with ${messages} messages.` : undefined
     },
     remove: ({name}: vhosts.Vhost) => vhosts.remove(this.client, name),
   }

@@ -53,7 +53,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
 
   protected override validate() {
     const {from} = this.flags
-    if (from === undefined && this.files.length === 0) throw UsageError.notEnough()
+    if (from === undefined && this.files.length === 0) throw UsageError.notEnoughArguments()
     if (from !== undefined && this.files.length > 0) throw new UsageError('give either files or --from')
   }
 

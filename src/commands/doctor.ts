@@ -3,7 +3,7 @@ import {ConfigCommand} from '../cli/base/config.js'
 import {connectionWords} from '../cli/parser/connection_args.js'
 import {hasInaccessibleVhosts, takeSnapshot} from '../client/api/snapshot.js'
 import {addLinks} from '../client/api/snapshot_links.js'
-import {checkFile} from '../config/check.js'
+import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {ToolError} from '../lib/errors.js'
@@ -85,7 +85,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
   }
 
   private async examineAll(settings: Settings): Promise<Check[]> {
-    const ofFile = await checkFile(await this.profiles({mayBeMissing: true}))
+    const ofFile = await checkFilePermissions(await this.profiles({mayBeMissing: true}))
     const checks: Check[] = ofFile.map(({message}) => ({endpoint: '', ...messageToResult('config', message)}))
     for (const target of settings.targets) {
       const verdicts = await checkEndpoint(this.io, target, settings)

@@ -1,6 +1,6 @@
 import {ApiCommand} from '../cli/base/api.js'
 import * as environment from '../client/api/environment.js'
-import {parseTerm, withText} from '../lib/erlang/parse.js'
+import {charlistsToBinaries, parseTerm} from '../lib/erlang/parse.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
 export default class Environment extends ApiCommand<typeof Environment> {
@@ -22,6 +22,6 @@ export default class Environment extends ApiCommand<typeof Environment> {
   protected override async work() {
     await this.assertServingNode('the application environment')
     const term = parseTerm(await environment.getText(this.client))
-    await this.printValue(this.isObjectFormat ? withText(term) : term)
+    await this.printValue(this.isObjectFormat ? charlistsToBinaries(term) : term)
   }
 }

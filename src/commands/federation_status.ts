@@ -4,7 +4,7 @@ import {vhost} from '../cli/parser/flags.js'
 import {linkEntry, linkRows, permissionNote} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
 import * as session from '../client/api/session.js'
-import {byBytes} from '../lib/byte_order.js'
+import {compareBytes} from '../lib/byte_order.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
 export default class FederationStatus extends ApiCommand<typeof FederationStatus> {
@@ -40,7 +40,7 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
     const {explicitVhost} = this
     const links = all
       .filter(({node, vhost}) => node === this.flags.node && (explicitVhost === undefined || vhost === explicitVhost))
-      .sort((a, b) => byBytes(getSortKey(a), getSortKey(b)))
+      .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) this.io.warn(permissionNote(user.name, 'links'))
     await this.printRows(linkRows(links.map(linkEntry), this.formatterName))

@@ -5,7 +5,7 @@ import {pagesOf, printHelp} from '../cli/help/index.js'
 import {commandsOf, lookUp} from '../cli/parser/manifest.js'
 import {describeUnknown} from '../cli/parser/usage_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {suggestion} from '../lib/suggestion.js'
+import {findClosestMatch} from '../lib/suggestion.js'
 
 export default class Help extends BaseCommand<typeof Help> {
   static override summary = 'Show help for a command or for the whole tool'
@@ -30,7 +30,7 @@ export default class Help extends BaseCommand<typeof Help> {
   }
 
   protected override validate() {
-    if (this.wanted.rest.length > 0) throw UsageError.tooMany()
+    if (this.wanted.rest.length > 0) throw UsageError.tooManyArguments()
   }
 
   protected override async work() {
@@ -48,7 +48,7 @@ export default class Help extends BaseCommand<typeof Help> {
       throw new ToolError(await describeUnknown({manifest, tool, topic, args: [], typed: []}, name, name), 'usage', {
         layout: 'bare',
       })
-    const near = suggestion(name, commandsOf(manifest, topic).keys())
+    const near = findClosestMatch(name, commandsOf(manifest, topic).keys())
     throw new ToolError(`\nCommand '${name}' not found.${near ? ` \nDid you mean '${near}'? \n` : ''}`, 'usage', {
       layout: 'block',
     })

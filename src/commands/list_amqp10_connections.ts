@@ -2,7 +2,7 @@ import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
 import {protocolColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
-import {byNumbers} from '../lib/byte_order.js'
+import {toNaturalSortKey} from '../lib/byte_order.js'
 import {type Columns, fields, fromAtoms, unavailable} from '../output/columns.js'
 
 type Connection = connections.Connection
@@ -54,6 +54,6 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
   }
 
   protected override sortKey({name}: Connection) {
-    return byNumbers(name)
+    return toNaturalSortKey(name)
   }
 }

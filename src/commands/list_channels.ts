@@ -2,7 +2,7 @@ import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {toWord} from '../cli/views/connection_names.js'
 import * as channels from '../client/api/channels.js'
 import {withClientNames} from '../client/api/connections.js'
-import {byNumbers} from '../lib/byte_order.js'
+import {toNaturalSortKey} from '../lib/byte_order.js'
 import {
   type Columns,
   column,
@@ -59,6 +59,6 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
   }
 
   protected override sortKey({name}: Channel) {
-    return byNumbers(name)
+    return toNaturalSortKey(name)
   }
 }

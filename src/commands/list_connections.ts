@@ -2,7 +2,7 @@ import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
 import {amqpColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
-import {byNumbers} from '../lib/byte_order.js'
+import {toNaturalSortKey} from '../lib/byte_order.js'
 
 type Connection = connections.Connection
 
@@ -33,6 +33,6 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   }
 
   protected override sortKey({name}: Connection) {
-    return byNumbers(name)
+    return toNaturalSortKey(name)
   }
 }

@@ -3,7 +3,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {consumerColumns} from '../cli/views/consumers.js'
 import {withClientNames} from '../client/api/connections.js'
 import * as consumers from '../client/api/consumers.js'
-import {type Row, rowTerm} from '../lib/erlang/term.js'
+import {type Row, rowToTerm} from '../lib/erlang/term.js'
 
 type Consumer = consumers.Consumer
 
@@ -52,7 +52,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   /** The original streams one list of consumers per queue, which is visible with the erlang and string formatters. */
   override async printRows(rows: Iterable<Row>) {
     const all = [...rows]
-    const terms = [...this.byQueue.values()].map((group) => group.map(rowTerm))
+    const terms = [...this.byQueue.values()].map((group) => group.map(rowToTerm))
     if (this.formatterName === 'erlang') await this.printValue(terms)
     else if (this.formatterName === 'string') for (const term of terms) await this.printValue(term)
     else await super.printRows(all)

@@ -2,7 +2,7 @@ import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
 import {mqttColumns, nativeMqtt} from '../cli/views/mqtt.js'
 import * as connections from '../client/api/connections.js'
-import {byNumbers} from '../lib/byte_order.js'
+import {toNaturalSortKey} from '../lib/byte_order.js'
 
 type Connection = connections.Connection
 
@@ -45,6 +45,6 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   }
 
   protected override sortKey({name}: Connection) {
-    return byNumbers(name)
+    return toNaturalSortKey(name)
   }
 }

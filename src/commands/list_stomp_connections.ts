@@ -2,8 +2,8 @@ import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
 import {missingColumns, protocolColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
-import {byNumbers} from '../lib/byte_order.js'
-import {fromAddress} from '../lib/erlang/address.js'
+import {toNaturalSortKey} from '../lib/byte_order.js'
+import {toAddressTerm} from '../lib/erlang/address.js'
 import {type Columns, column, fields, unavailable} from '../output/columns.js'
 
 type Connection = connections.Connection
@@ -34,7 +34,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
     ...fields<Connection>()('channels'),
     version: column<Connection>(['protocol'], ({protocol}) => protocol?.split(' ').at(-1) ?? null),
     auth_login: column<Connection>(['user'], ({user}) => user),
-    peer_addr: column<Connection>(['peer_host'], ({peer_host: host}) => fromAddress(host)),
+    peer_addr: column<Connection>(['peer_host'], ({peer_host: host}) => toAddressTerm(host)),
     ...unavailable({session_id: 'conn_name', channel: 'conn_name', auth_mechanism: 'auth_login'}),
     ...missingColumns('implicit_connect'),
   } satisfies Columns<Connection>
@@ -53,6 +53,6 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   }
 
   protected override sortKey({name}: Connection) {
-    return byNumbers(name)
+    return toNaturalSortKey(name)
   }
 }

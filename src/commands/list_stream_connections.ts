@@ -4,7 +4,7 @@ import {connectionColumns} from '../cli/views/connections.js'
 import type {Connection} from '../client/api/connections.js'
 import * as streams from '../client/api/streams.js'
 import {isBrokerAtLeast} from '../client/api/versions.js'
-import {byNumbers} from '../lib/byte_order.js'
+import {toNaturalSortKey} from '../lib/byte_order.js'
 import {type Columns, column, fields, shownAs} from '../output/columns.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
@@ -61,6 +61,6 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   }
 
   protected override sortKey({name}: Item) {
-    return byNumbers(name)
+    return toNaturalSortKey(name)
   }
 }

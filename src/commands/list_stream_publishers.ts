@@ -3,7 +3,7 @@ import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin
 import {vhost} from '../cli/parser/flags.js'
 import {streamColumns, termsByConnection} from '../cli/views/streams.js'
 import * as streams from '../client/api/streams.js'
-import {byNumbers} from '../lib/byte_order.js'
+import {toNaturalSortKey} from '../lib/byte_order.js'
 import type {Row} from '../lib/erlang/term.js'
 import {type Columns, column, fields} from '../output/columns.js'
 import type {FormatterName} from '../output/formatters/index.js'
@@ -53,7 +53,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   }
 
   protected override sortKey(item: Publisher) {
-    return byNumbers(super.sortKey(item))
+    return toNaturalSortKey(super.sortKey(item))
   }
 
   protected override async printItems(items: readonly Publisher[], rowOf: (item: Publisher) => Row) {

@@ -6,7 +6,7 @@ import {messagesFrom} from '../cli/flags/published_messages.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as messages from '../client/api/messages.js'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {counted} from '../lib/text.js'
+import {pluralize} from '../lib/text.js'
 import {MessageRestorer} from '../operations/messages/backup/restore.js'
 
 export default class PublishMessage extends ActionCommand<typeof PublishMessage> {
@@ -60,7 +60,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   protected override validate() {
     const {args, flags} = this
     const sources = [args.payload, flags.file, flags.from].filter((source) => source !== undefined)
-    if (sources.length === 0) throw UsageError.notEnough()
+    if (sources.length === 0) throw UsageError.notEnoughArguments()
     if (sources.length > 1) throw new UsageError('give one of <payload>, --file and --from')
     if (flags.from !== undefined && flags['each-line'])
       throw new UsageError('--from has a message on each line already')
@@ -74,7 +74,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
 
   /** Such as `12 messages were published, up to line 24`. */
   private get done(): string {
-    const were = `${counted(this.published, 'message')} ${this.published === 1 ? 'was' : 'were'} published`
+    const were = `${pluralize(this.published, 'message')} ${this.published === 1 ? 'was' : 'were'} published`
     return this.line === undefined ? were : `${were}, up to line ${this.line}`
   }
 
@@ -85,7 +85,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     const {vhost} = this.flags
     const restoration = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
     const release = this.context.shutdown.addHook(() => {
-      const doubt = this.client.changes.underWay.size > 0 ? ' The next one may have been published too.' : ''
+      const doubt = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
       this.io.error(`Interrupted: ${this.done}.${doubt}`)
       return restoration.close()
     })

@@ -17,7 +17,7 @@ export default class RenameClusterNode extends ViaCommand<typeof RenameClusterNo
   protected override validate() {
     super.validate()
     const names = this.args.node
-    if (names.length < 2) throw UsageError.notEnough()
+    if (names.length < 2) throw UsageError.notEnoughArguments()
     if (names.length % 2 === 1)
       throw new UsageError('Bad argument: Argument list should contain even number of nodes', 'dataError', 'Error')
   }

@@ -2,7 +2,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {findAvailable, type Part, partsOfNode, partsOfVhost, without} from '../cli/base/report_parts.js'
 import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
-import {byBytes} from '../lib/byte_order.js'
+import {compareBytes} from '../lib/byte_order.js'
 import {MissingFromApi, ToolError, UsageError} from '../lib/errors.js'
 
 export default class Report extends ApiCommand<typeof Report> {
@@ -34,7 +34,7 @@ export default class Report extends ApiCommand<typeof Report> {
     // The parts need not look for the node again.
     const {node} = this.flags
     if (node) this.connection.confirmNode(node)
-    const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(byBytes)
+    const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(compareBytes)
     const {manifest} = this.invocation
     const ofNode = findAvailable(this.io, partsOfNode(release), manifest)
     const ofVhost = findAvailable(this.io, partsOfVhost(release), manifest)

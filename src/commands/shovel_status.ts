@@ -4,7 +4,7 @@ import {linkRows, permissionNote, shovelEntry} from '../cli/views/links.js'
 import * as overview from '../client/api/overview.js'
 import * as session from '../client/api/session.js'
 import * as shovels from '../client/api/shovels.js'
-import {byBytes} from '../lib/byte_order.js'
+import {compareBytes} from '../lib/byte_order.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
 export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
@@ -34,7 +34,7 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
     const {explicitVhost} = this
     const links = own
       .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
-      .sort((a, b) => byBytes(getSortKey(a), getSortKey(b)))
+      .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     await this.printRows(linkRows(links.map(shovelEntry), this.formatterName))
   }
 

@@ -27,7 +27,7 @@ export default class Top extends ApiCommand<typeof Top> {
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override access = 'the management tag; the monitoring tag to see the nodes'
-  static override limits = {sockets: 8}
+  static override limits = {maxSockets: 8}
   static override flags = {
     ...vhost,
     count: Flags.integer({min: 1, helpValue: '<number>', summary: 'Print this many times, and end'}),

@@ -33,7 +33,7 @@ export default class UpdateVhostMetadata extends ActionCommand<typeof UpdateVhos
   protected override validate() {
     const {description, tags, 'default-queue-type': type, 'protected-from-deletion': isProtected} = this.flags
     const given = [description, tags, type, isProtected]
-    if (given.every((each) => each === undefined)) throw UsageError.notEnough()
+    if (given.every((each) => each === undefined)) throw UsageError.notEnoughArguments()
     expectQueueType(type)
   }
 

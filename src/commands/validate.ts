@@ -1,7 +1,7 @@
 import {BaseCommand} from '../cli/base/base.js'
 import {files, overrideFlag} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
-import {counted} from '../lib/text.js'
+import {pluralize} from '../lib/text.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
 import {describeMissingDependencies} from '../operations/definitions/plan/dependencies.js'
 
@@ -29,6 +29,6 @@ export default class Validate extends BaseCommand<typeof Validate> {
     })
     const {present, absent, notes} = wanted
     for (const each of [...notes, ...(await describeMissingDependencies(wanted))]) this.io.warn(`Note: ${each}.`)
-    await this.printValue(`The files are valid: ${counted(present.size + absent.size, 'object')}.`)
+    await this.printValue(`The files are valid: ${pluralize(present.size + absent.size, 'object')}.`)
   }
 }

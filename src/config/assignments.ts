@@ -1,63 +1,66 @@
 import {resolve} from 'node:path'
 import {ToolError, UsageError} from '../lib/errors.js'
-import {suggestion} from '../lib/suggestion.js'
-import type {Changes, Value} from './file/edits.js'
-import {files, flagLayer, fromWords, isKey, type Key, keys} from './layers.js'
-import type {ConnectionOptions} from './options.js'
+import {findClosestMatch} from '../lib/suggestion.js'
+import type {ProfileChanges, ProfileValue} from './file/edits.js'
+import {createFlagLayer, isSettingKey, parseSettingArgs, pathKeys, type SettingKey, settingKeys} from './layers.js'
+import type {ConnectionFlags} from './options.js'
 
 /**
- * Reads the settings for a profile from a command line.
+ * Parses the changes to a profile from a command line.
  *
- * @param words such as `username=alice`. A repeated key makes a list.
- * @param flags such as `--username alice`
- * @param unset keys to remove
- * @throws UsageError for a word that is not a setting, and for a setting that is given twice
+ * @param args assignments such as `username=alice`. A repeated key forms a list.
+ * @param flags connection flags such as `--username alice`
+ * @param unsetKeys the keys to remove
+ * @throws UsageError (64) if an argument is not a valid assignment, or a setting is specified twice
  */
-export function readAssignments(
-  words: readonly string[],
-  flags: ConnectionOptions,
-  unset: readonly string[] = [],
-): Changes {
-  const texts = new Map<Key, string[]>()
-  for (const word of words) {
-    const [, key = '', text = ''] = /^([^=]*)=(.*)$/s.exec(word) ?? []
-    if (/^https?:/.test(word)) throw new UsageError(`write url=${word}`)
-    if (!word.includes('=')) throw new UsageError('write each setting as key=value, or as an option.')
-    texts.set(expectKey(key), [...(texts.get(expectKey(key)) ?? []), text])
+export function parseProfileChanges(
+  args: readonly string[],
+  flags: ConnectionFlags,
+  unsetKeys: readonly string[] = [],
+): ProfileChanges {
+  const valuesByKey = new Map<SettingKey, string[]>()
+  for (const arg of args) {
+    const [, key = '', text = ''] = /^([^=]*)=(.*)$/s.exec(arg) ?? []
+    if (/^https?:/.test(arg)) throw new UsageError(`write url=${arg}`)
+    if (!arg.includes('=')) throw new UsageError('write each setting as key=value, or as an option.')
+    valuesByKey.set(parseSettingKey(key), [...(valuesByKey.get(parseSettingKey(key)) ?? []), text])
   }
-  const changes = new Map<string, Value | undefined>()
-  const put = (key: Key, value: Value | undefined) => {
+  const changes = new Map<string, ProfileValue | undefined>()
+  const addChange = (key: SettingKey, value: ProfileValue | undefined) => {
     if (changes.has(key)) throw new UsageError(`${key} is given twice.`)
     changes.set(key, value)
   }
-  for (const [key, given] of texts) put(key, parseAssignment(key, given))
-  const {values} = flagLayer(flags)
-  for (const key of keys) {
+  for (const [key, rawValues] of valuesByKey) addChange(key, parseAssignment(key, rawValues))
+  const {values} = createFlagLayer(flags)
+  for (const key of settingKeys) {
     const value = values[key]
-    if (value !== undefined) put(key, fromFlag(key, value))
+    if (value !== undefined) addChange(key, toProfileValue(key, value))
   }
-  for (const key of unset) put(expectKey(key), undefined)
+  for (const key of unsetKeys) addChange(parseSettingKey(key), undefined)
   return changes
 }
 
-/** @throws UsageError for an unknown key */
-export function expectKey(key: string): Key {
-  if (isKey(key)) return key
-  const near = suggestion(key, keys)
-  const advice = near ? `did you mean ${near}?` : `use one of ${keys.join(', ')}.`
+/** @throws UsageError (64) if the key is unknown */
+export function parseSettingKey(key: string): SettingKey {
+  if (isSettingKey(key)) return key
+  const closestKey = findClosestMatch(key, settingKeys)
+  const advice = closestKey ? `did you mean ${closestKey}?` : `use one of ${settingKeys.join(', ')}.`
   throw new UsageError(`there is no setting '${key}': ${advice}`)
 }
 
-function parseAssignment(key: Key, texts: readonly string[]): Value {
+function parseAssignment(key: SettingKey, rawValues: readonly string[]): ProfileValue {
   try {
-    return fromWords(key, texts) as Value
+    return parseSettingArgs(key, rawValues) as ProfileValue
   } catch (error) {
     throw error instanceof ToolError ? new UsageError(error.message) : error
   }
 }
 
-/** Makes paths absolute: on the command line they are relative to the working directory, in a profile to the config file. */
-function fromFlag(key: Key, value: Value): Value {
-  if (files.has(key)) return resolve(`${value}`)
+/**
+ * Makes paths absolute, because they are relative to the working directory in a flag, but to the config file in a
+ * profile.
+ */
+function toProfileValue(key: SettingKey, value: ProfileValue): ProfileValue {
+  if (pathKeys.has(key)) return resolve(`${value}`)
   return Array.isArray(value) && value.length === 1 ? value[0] : value
 }

@@ -2,13 +2,21 @@ import {access, constants, stat} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
 import {isLoopback} from '../client/http/options.js'
 import {ToolError} from '../lib/errors.js'
-import {doubtOf} from '../lib/file_owners.js'
+import {findTrustProblem} from '../lib/file_owners.js'
 import type {Context} from '../output/context.js'
-import {expectToken, Logins, type UrlSource} from './credentials.js'
-import {arrange} from './endpoint_order.js'
-import {findSetting, type Key, keys, type Layer, profileLayer, programs, secretKeys} from './layers.js'
-import {fullName} from './node_name.js'
-import {currentKey, type Profiles} from './profiles.js'
+import {CredentialResolver, type UrlSource, validateToken} from './credentials.js'
+import {orderEndpoints} from './endpoint_order.js'
+import {
+  commandKeys,
+  createProfileLayer,
+  findSetting,
+  listSecretKeys,
+  type SettingKey,
+  type SettingsLayer,
+  settingKeys,
+} from './layers.js'
+import {qualifyNodeName} from './node_name.js'
+import {currentProfileKey, type Profiles} from './profiles.js'
 import {findProxy} from './proxies.js'
 import {resolveProgram, splitCommand} from './secret_commands.js'
 import {loadTls} from './tls.js'
@@ -16,109 +24,139 @@ import {isTable} from './toml.js'
 import {parseUrl} from './urls.js'
 import {parseTemplate} from './via_template.js'
 
-/** The result of a check. Without a profile, it is about the whole file. */
-export interface Finding {
+/** The result of one check. A finding without `profile` applies to the whole file. */
+export interface ConfigFinding {
   profile?: string
   setting?: string
   verdict: 'ok' | 'warning' | 'failed'
-  /** A sentence. Empty if the verdict is `ok`. */
+  /** One sentence, or '' if the verdict is `ok`. */
   message: string
-  /** Whether the value would be wrong on every machine. */
+  /** Whether the value is invalid on any machine, not only on this one. */
   isMalformed?: boolean
 }
 
-/** Checks a config file without asking a broker and without running the commands in it. */
-export async function checkProfiles(context: Context, profiles: Profiles): Promise<Finding[]> {
+/** Validates a config file without contacting a broker or running the commands that it configures. */
+export async function checkProfiles(context: Context, profiles: Profiles): Promise<ConfigFinding[]> {
   const {file, tables} = profiles
-  const all: Finding[] = [...(await checkFile(profiles))]
+  const findings: ConfigFinding[] = [...(await checkFilePermissions(profiles))]
   for (const [name, table] of tables) {
-    if (isTable(table)) all.push(...(await checkProfile(context, table, name, file)))
-    else all.push({profile: name, verdict: 'failed', message: `${file} must hold only tables, one for each profile.`})
+    if (isTable(table)) findings.push(...(await checkProfile(context, table, name, file)))
+    else
+      findings.push({profile: name, verdict: 'failed', message: `${file} must hold only tables, one for each profile.`})
   }
-  return [...all, ...(await checkChoice(profiles)), ...(await checkOthers(context, profiles))]
-}
-
-/** Finds out whether the profile of `config use` has gone. */
-async function checkChoice(profiles: Profiles): Promise<Finding[]> {
-  const {current: profile, tables} = profiles
-  if (profile === undefined || tables.has(profile)) return []
-  if ((await profiles.others())?.names.includes(profile)) return []
   return [
-    {profile, setting: currentKey, verdict: 'failed', message: 'There is no such profile: choose one with config use.'},
+    ...findings,
+    ...(await checkCurrentProfile(profiles)),
+    ...(await checkRabbitmqadminProfiles(context, profiles)),
   ]
 }
 
-/** Checks the profiles of rabbitmqadmin, except for names that our own file has too. */
-async function checkOthers(context: Context, profiles: Profiles): Promise<Finding[]> {
-  const others = await profiles.others()
-  const found: Finding[] = []
-  for (const profile of others?.names.filter((name) => !profiles.tables.has(name)) ?? []) {
-    const read = await attempt(() => others?.profile(profile))
-    const {layer, warnings = []} = typeof read === 'object' ? read : {}
-    const problem = typeof read === 'string' ? read : await attempt(() => (layer ? checkTogether(layer, context) : ''))
-    if (problem !== '') found.push({profile, verdict: 'failed', message: problem})
-    else found.push(...warnings.map((message): Finding => ({profile, verdict: 'warning', message})))
-    if (problem === '' && warnings.length === 0) found.push({profile, verdict: 'ok', message: ''})
-  }
-  return found
+/** Checks that the profile selected with `config use` still exists. */
+async function checkCurrentProfile(profiles: Profiles): Promise<ConfigFinding[]> {
+  const {current: profile, tables} = profiles
+  if (profile === undefined || tables.has(profile)) return []
+  if ((await profiles.loadRabbitmqadminConfig())?.names.includes(profile)) return []
+  return [
+    {
+      profile,
+      setting: currentProfileKey,
+      verdict: 'failed',
+      message: 'There is no such profile: choose one with config use.',
+    },
+  ]
 }
 
-/** Returns a finding for each key of a profile, and another one if the keys do not fit together. */
+/** Checks rabbitmqadmin's profiles, except those shadowed by an rmqctl profile of the same name. */
+async function checkRabbitmqadminProfiles(context: Context, profiles: Profiles): Promise<ConfigFinding[]> {
+  const rabbitmqadminConfig = await profiles.loadRabbitmqadminConfig()
+  const findings: ConfigFinding[] = []
+  for (const profile of rabbitmqadminConfig?.names.filter((name) => !profiles.tables.has(name)) ?? []) {
+    const converted = await catchErrorMessage(() => rabbitmqadminConfig?.convertProfile(profile))
+    const {layer, warnings = []} = typeof converted === 'object' ? converted : {}
+    const problem =
+      typeof converted === 'string'
+        ? converted
+        : await catchErrorMessage(() => (layer ? checkCombination(layer, context) : ''))
+    if (problem !== '') findings.push({profile, verdict: 'failed', message: problem})
+    else findings.push(...warnings.map((message): ConfigFinding => ({profile, verdict: 'warning', message})))
+    if (problem === '' && warnings.length === 0) findings.push({profile, verdict: 'ok', message: ''})
+  }
+  return findings
+}
+
+/** Returns one finding per key of a profile, and an additional one if the keys are inconsistent. */
 export async function checkProfile(
   context: Context,
   table: Readonly<Record<string, unknown>>,
   profile: string,
   file: string,
-): Promise<Finding[]> {
-  const found: Finding[] = []
+): Promise<ConfigFinding[]> {
+  const findings: ConfigFinding[] = []
   for (const [key, value] of Object.entries(table)) {
-    const about = {profile, setting: key}
-    const layer = await attempt(() => profileLayer({[key]: value}, profile, file))
-    const problem = typeof layer === 'string' ? layer : await attempt(() => checks[key as Key]?.(layer, context) ?? '')
-    const isMalformed = typeof layer === 'string' || (problem !== '' && valueChecks.has(key))
-    const worry = typeof layer === 'string' || problem !== '' ? undefined : doubts[key as Key]?.(layer)
-    if (problem !== '') found.push({...about, verdict: 'failed', message: problem, isMalformed})
-    else if (worry) found.push({...about, verdict: 'warning', message: worry})
-    else found.push({...about, verdict: 'ok', message: ''})
+    const location = {profile, setting: key}
+    const layer = await catchErrorMessage(() => createProfileLayer({[key]: value}, profile, file))
+    const problem =
+      typeof layer === 'string'
+        ? layer
+        : await catchErrorMessage(() => errorChecks[key as SettingKey]?.(layer, context) ?? '')
+    const isMalformed = typeof layer === 'string' || (problem !== '' && machineIndependentKeys.has(key))
+    const warning = typeof layer === 'string' || problem !== '' ? undefined : warningChecks[key as SettingKey]?.(layer)
+    if (problem !== '') findings.push({...location, verdict: 'failed', message: problem, isMalformed})
+    else if (warning) findings.push({...location, verdict: 'warning', message: warning})
+    else findings.push({...location, verdict: 'ok', message: ''})
   }
-  if (found.some(({verdict}) => verdict === 'failed')) return found
-  const layer = profileLayer(table, profile, file)
-  const together = await attempt(() => checkTogether(layer, context))
-  if (together !== '') found.push({profile, verdict: 'failed', message: together})
-  else if (layer.values.url === undefined && credentials.some((key) => layer.values[key] !== undefined)) {
+  if (findings.some(({verdict}) => verdict === 'failed')) return findings
+  const layer = createProfileLayer(table, profile, file)
+  const combinationProblem = await catchErrorMessage(() => checkCombination(layer, context))
+  if (combinationProblem !== '') findings.push({profile, verdict: 'failed', message: combinationProblem})
+  else if (layer.values.url === undefined && credentialKeys.some((key) => layer.values[key] !== undefined)) {
     const message = 'Without a url, its credentials are only for http://localhost:15672.'
-    found.push({profile, verdict: 'warning', message})
+    findings.push({profile, verdict: 'warning', message})
   }
-  return found
+  return findings
 }
 
-const credentials: readonly Key[] = ['password', 'password_file', 'password_command', 'token', 'token_command', 'cert']
-/** The keys whose checks do not depend on the machine. */
-const valueChecks: ReadonlySet<string> = new Set<Key>(['url', 'endpoint_order', 'username', 'token', 'proxy', 'node'])
+const credentialKeys: readonly SettingKey[] = [
+  'password',
+  'password_file',
+  'password_command',
+  'token',
+  'token_command',
+  'cert',
+]
+/** The keys whose checks give the same result on every machine. */
+const machineIndependentKeys: ReadonlySet<string> = new Set<SettingKey>([
+  'url',
+  'endpoint_order',
+  'username',
+  'token',
+  'proxy',
+  'node',
+])
 
-type Check = (layer: Layer, context: Context) => string | Promise<string>
+type SettingCheck = (layer: SettingsLayer, context: Context) => string | Promise<string>
 
-/** Return a problem, or an empty text. They may also throw a ToolError. */
-const checks: {[K in Key]?: Check} = {
+/** Each check returns a description of the problem, or '' if there is none. It may also throw a ToolError. */
+const errorChecks: {[K in SettingKey]?: SettingCheck} = {
   url: (layer) => {
     for (const url of layer.values.url ?? []) parseUrl(url, layer)
     return ''
   },
-  endpoint_order: async (layer) => `${await arrange([], findSetting([layer], 'endpoint_order'), {})}`,
+  endpoint_order: async (layer) => `${await orderEndpoints([], findSetting([layer], 'endpoint_order'), {})}`,
   username: async (layer, context) => {
-    await new Logins(context).choose([layer], nowhere)
+    await new CredentialResolver(context).select([layer], defaultUrlSource)
     return ''
   },
   token: ({values}) => {
-    expectToken(`${values.token}`)
+    validateToken(`${values.token}`)
     return ''
   },
   password_file: async (layer, context) => {
-    await new Logins(context).choose([layer], nowhere)
+    await new CredentialResolver(context).select([layer], defaultUrlSource)
     return ''
   },
-  password_command: (layer, context) => checkProgram(layer, context, 'password_command'),
-  token_command: (layer, context) => checkProgram(layer, context, 'token_command'),
+  password_command: (layer, context) => checkSecretCommand(layer, context, 'password_command'),
+  token_command: (layer, context) => checkSecretCommand(layer, context, 'token_command'),
   via: checkVia,
   cacert: async (layer, context) => {
     await loadTls({cacert: findSetting([layer], 'cacert'), insecure: false}, context)
@@ -130,7 +168,7 @@ const checks: {[K in Key]?: Check} = {
   },
   node: ({values}) => {
     try {
-      fullName(`${values.node}`)
+      qualifyNodeName(`${values.node}`)
     } catch (cause) {
       throw new ToolError(`The node name ${JSON.stringify(values.node)} is invalid.`, 'dataError', {cause})
     }
@@ -138,53 +176,60 @@ const checks: {[K in Key]?: Check} = {
   },
 }
 
-/** Warn about values that work but are not safe. */
-const doubts: {[K in Key]?: (layer: Layer) => string | undefined} = {
+/** Each check returns a warning if the value is valid but insecure. */
+const warningChecks: {[K in SettingKey]?: (layer: SettingsLayer) => string | undefined} = {
   insecure: ({values}) => (values.insecure ? 'Any server is trusted: cacert is safer.' : undefined),
   url: (layer) => {
-    const open = layer.values.url?.map((url) => parseUrl(url, layer).url).find(isUnencrypted)
-    return open && `Requests to ${open.origin} are not encrypted: https is safer.`
+    const unencryptedUrl = layer.values.url?.map((url) => parseUrl(url, layer).url).find(isUnencrypted)
+    return unencryptedUrl && `Requests to ${unencryptedUrl.origin} are not encrypted: https is safer.`
   },
 }
 
 const isUnencrypted = ({protocol, hostname}: URL) => protocol === 'http:' && !isLoopback(hostname)
-const nowhere: UrlSource = {address: {url: new URL('http://localhost:15672')}}
+const defaultUrlSource: UrlSource = {address: {url: new URL('http://localhost:15672')}}
 
-async function checkTogether(layer: Layer, context: Context): Promise<string> {
+async function checkCombination(layer: SettingsLayer, context: Context): Promise<string> {
   const [url] = layer.values.url ?? []
-  const urlSource = url === undefined ? {...nowhere, layer} : {address: parseUrl(url, layer), layer}
-  await new Logins(context).choose([layer], urlSource)
+  const urlSource = url === undefined ? {...defaultUrlSource, layer} : {address: parseUrl(url, layer), layer}
+  await new CredentialResolver(context).select([layer], urlSource)
   const {
     cacert,
     cert,
     key,
     key_passphrase: passphrase,
-  } = Object.fromEntries(keys.map((each) => [each, findSetting([layer], each)]))
+  } = Object.fromEntries(settingKeys.map((settingKey) => [settingKey, findSetting([layer], settingKey)]))
   await loadTls({cacert, cert, key, passphrase, insecure: false} as Parameters<typeof loadTls>[0], context)
   return ''
 }
 
-async function checkProgram(layer: Layer, {env}: Context, key: 'password_command' | 'token_command'): Promise<string> {
+async function checkSecretCommand(
+  layer: SettingsLayer,
+  {env}: Context,
+  key: 'password_command' | 'token_command',
+): Promise<string> {
   const [program = ''] = splitCommand(layer.values[key] ?? [], layer.source(key))
-  return expectProgram(env, program, resolveProgram(program, layer.file ?? ''), layer.source(key))
+  return checkExecutable(env, program, resolveProgram(program, layer.file ?? ''), layer.source(key))
 }
 
-async function checkVia(layer: Layer, {env}: Context): Promise<string> {
+async function checkVia(layer: SettingsLayer, {env}: Context): Promise<string> {
   const via = findSetting([layer], 'via')
   const [program = ''] = via ? parseTemplate(via) : []
-  return expectProgram(env, program, program, layer.source('via'))
+  return checkExecutable(env, program, program, layer.source('via'))
 }
 
-/** Returns a problem, or an empty text. A name without a slash is looked up in PATH. */
-async function expectProgram(env: NodeJS.ProcessEnv, program: string, path: string, source: string): Promise<string> {
-  const folders = path.includes('/') ? [''] : (env.PATH ?? '').split(delimiter)
-  for (const folder of folders) if (await isExecutable(folder ? join(folder, path) : path)) return ''
+/**
+ * Returns a description of the problem, or '' if the program is executable. A name without a slash is looked up in
+ * PATH.
+ */
+async function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: string, source: string): Promise<string> {
+  const directories = path.includes('/') ? [''] : (env.PATH ?? '').split(delimiter)
+  for (const directory of directories) if (await isExecutable(directory ? join(directory, path) : path)) return ''
   return `${program} of ${source} is not a program that this machine can run.`
 }
 
 async function isExecutable(path: string): Promise<boolean> {
   const isFile = await stat(path).then(
-    (entry) => entry.isFile(),
+    (stats) => stats.isFile(),
     () => false,
   )
   return (
@@ -196,24 +241,27 @@ async function isExecutable(path: string): Promise<boolean> {
   )
 }
 
-/** Checks who may read and write a config file. */
-export async function checkFile({file, tables}: Pick<Profiles, 'file' | 'tables'>): Promise<Finding[]> {
-  const used = [...tables.values()].filter(isTable).flatMap((table) => Object.keys(table))
-  const doubt = await doubtOf(file)
-  if (doubt) {
-    const runs = used.some((key) => programs.has(key))
-    const why = `${doubt.why.replace(/^others/, 'Others')}${runs ? ', so its commands are not run' : ''}`
-    return [{verdict: runs ? 'failed' : 'warning', message: `${why}: ${doubt.remedy}.`}]
+/** Checks whether other users can modify a config file or read the secrets in it. */
+export async function checkFilePermissions({
+  file,
+  tables,
+}: Pick<Profiles, 'file' | 'tables'>): Promise<ConfigFinding[]> {
+  const usedKeys = [...tables.values()].filter(isTable).flatMap((table) => Object.keys(table))
+  const trustProblem = await findTrustProblem(file)
+  if (trustProblem) {
+    const hasCommands = usedKeys.some((key) => commandKeys.has(key))
+    const reason = `${trustProblem.reason.replace(/^others/, 'Others')}${hasCommands ? ', so its commands are not run' : ''}`
+    return [{verdict: hasCommands ? 'failed' : 'warning', message: `${reason}: ${trustProblem.remedy}.`}]
   }
   const {mode} = (process.platform !== 'win32' && (await stat(file).catch(() => undefined))) || {mode: 0}
-  if ((mode & 0o044) === 0 || !used.some((key) => secretKeys().includes(key))) return []
+  if ((mode & 0o044) === 0 || !usedKeys.some((key) => listSecretKeys().includes(key))) return []
   return [{verdict: 'warning', message: `Others may read ${file}, which holds secrets: try chmod 600.`}]
 }
 
-/** Returns the message if the work throws a ToolError. */
-async function attempt<T>(work: () => T | Promise<T>): Promise<T | string> {
+/** Returns the result of `action`, or the error message if it throws a ToolError. */
+async function catchErrorMessage<T>(action: () => T | Promise<T>): Promise<T | string> {
   try {
-    return await work()
+    return await action()
   } catch (error) {
     if (error instanceof ToolError) return error.message
     throw error

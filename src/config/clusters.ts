@@ -1,9 +1,9 @@
 import type {Context} from '../output/context.js'
-import type {ConnectionOptions} from './options.js'
+import type {ConnectionFlags} from './options.js'
 import {resolveSettings, type Settings} from './resolve.js'
 
-/** The variables that do not say where to connect, or as whom. */
-const general = new Set([
+/** The environment variables that specify neither an address nor credentials. */
+const clusterIndependentVariables = new Set([
   'RMQCTL_CONFIG',
   'RMQCTL_TIMEOUT',
   'RMQCTL_RETRIES',
@@ -12,23 +12,24 @@ const general = new Set([
   'RMQCTL_VHOST',
 ])
 
-/** A context whose environment lacks what says where to connect, and as whom. */
-export function withoutCluster(context: Context): Context {
-  const isOfOne = (variable: string) => /^RMQCTL_|^RABBITMQ_/.test(variable) && !general.has(variable)
-  const env = Object.fromEntries(Object.entries(context.env).filter(([variable]) => !isOfOne(variable)))
+/** Returns a context without the environment variables that specify an address or credentials. */
+export function omitClusterVariables(context: Context): Context {
+  const isClusterSpecific = (variable: string) =>
+    /^RMQCTL_|^RABBITMQ_/.test(variable) && !clusterIndependentVariables.has(variable)
+  const env = Object.fromEntries(Object.entries(context.env).filter(([variable]) => !isClusterSpecific(variable)))
   return {...context, env}
 }
 
 /**
- * The settings of a cluster that a command names beside others. Its address and login come from its own profile or URL alone, so that
- * no credentials of one cluster reach another.
+ * Resolves the settings of one of several clusters that a command addresses. The address and credentials come only from
+ * that cluster's profile or URL, so that credentials never leak to another cluster.
  *
- * @param name a profile, or a URL
- * @throws ConfigError for an unknown profile, and as resolveSettings does
+ * @param name a profile name or a URL
+ * @throws ConfigError (78) if the profile does not exist, and any error of `resolveSettings`
  */
-export function resolveCluster(name: string, flags: ConnectionOptions, context: Context): Promise<Settings> {
+export function resolveCluster(name: string, flags: ConnectionFlags, context: Context): Promise<Settings> {
   const {config, timeout, vhost, 'trace-http': trace} = flags
-  const place = name.includes('://') ? {url: [name]} : {profile: [name]}
-  const own = {...place, config, timeout, vhost, 'trace-http': trace} as ConnectionOptions
-  return resolveSettings(own, withoutCluster(context))
+  const selector = name.includes('://') ? {url: [name]} : {profile: [name]}
+  const clusterFlags = {...selector, config, timeout, vhost, 'trace-http': trace} as ConnectionFlags
+  return resolveSettings(clusterFlags, omitClusterVariables(context))
 }

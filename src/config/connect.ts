@@ -1,17 +1,19 @@
 import {HttpClient} from '../client/http/client.js'
-import type {Limits} from '../client/http/endpoint.js'
+import type {ConnectionLimits} from '../client/http/endpoint.js'
 import type {ClientHooks} from '../client/http/options.js'
 import type {Io} from '../output/io.js'
 import type {Settings} from './resolve.js'
 
-/** Creates a client that reports its progress, its trace and its warnings on `io`. The caller closes it. */
-export function connect(io: Io, settings: Settings, limits?: Partial<Limits>): HttpClient {
+/** Creates a client that reports progress, HTTP traces and warnings on `io`. The caller must close it. */
+export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionLimits>): HttpClient {
   const {timeout = 10} = settings
-  // Node.js cannot cancel a DNS lookup, which takes 10 seconds if no name server responds. The resolver reads the real environment.
+  // Node.js cannot cancel a DNS lookup, which takes 10 seconds if no name server responds. The system resolver reads
+  // the process environment, not that of the context.
   if (timeout < 10) process.env.RES_OPTIONS ??= `timeout:1 attempts:${timeout}`
   return HttpClient.connect({...settings, hooks: createHooks(io, settings)}, limits)
 }
 
+/** Creates the hooks that print a client's progress, HTTP traces and warnings. */
 export const createHooks = (io: Io, {traceHttp}: Settings): ClientHooks => ({
   onRequest: (description, send) => io.withProgress({kind: 'response', describe: () => description}, send),
   onWarning: (warning) => io.warn(`Warning: ${warning}`),

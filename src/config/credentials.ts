@@ -1,117 +1,124 @@
-import type {Login} from '../client/http/options.js'
+import type {Credentials} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
-import {findSetting, type Key, type Layer} from './layers.js'
-import type {Address} from './urls.js'
+import {findSetting, type SettingKey, type SettingsLayer} from './layers.js'
+import type {ParsedUrl} from './urls.js'
 
-/** Obtains a value when it is first needed, and then keeps it. */
+/** Produces a value on first use and caches it. */
 export type Lazy<T> = () => Promise<T>
 
+/** A URL and the layer that supplied it. */
 export interface UrlSource {
-  address: Address
-  /** The layer that names the URL. Missing for the built-in URL. */
-  layer?: Layer | undefined
+  address: ParsedUrl
+  /** Absent for the default URL. */
+  layer?: SettingsLayer | undefined
 }
 
 interface Secret {
   isToken: boolean
   source: string
-  obtain: Lazy<string>
+  getValue: Lazy<string>
 }
 
-/** The credentials in use, and their sources. */
-export interface Choice {
-  /** `guest` if no layer names a user. */
+/** The selected username and secret, with their sources. */
+export interface SelectedCredentials {
+  /** `guest` if no layer sets a username. */
   username: {value: string; source?: string}
-  /** Without it, the user is asked for the password. Only guest has a built-in one. */
+  /** If absent, the user is prompted for a password. Only `guest` has a default password. */
   secret?: Secret
 }
 
 /**
- * Whether the credentials of a layer may be sent to a URL. If the layer names URLs, they are only for those. If it names none,
- * credentials from options and variables are for every URL, and credentials from a profile only for the built-in URL. The same
- * holds for client certificates and for `insecure`.
+ * Whether a layer's credentials may be sent to a URL. If the layer sets URLs, its credentials apply only to those.
+ * Otherwise, credentials from flags and environment variables apply to every URL, and credentials from a profile only
+ * to the default URL. The same rule governs client certificates and `insecure`.
  */
-export function serves(layer: Layer, urlSource: UrlSource): boolean {
+export function appliesToUrl(layer: SettingsLayer, urlSource: UrlSource): boolean {
   if (layer.values.url !== undefined) return layer === urlSource.layer
   return layer.kind !== 'profile' || urlSource.layer === undefined
 }
 
-/** Finds the credentials for each URL. Asks for each password only once. */
-export class Logins {
-  readonly #obtained = new Map<string | Layer, Lazy<string>>()
+/** Resolves the credentials for each URL, prompting at most once per password. */
+export class CredentialResolver {
+  readonly #secretCache = new Map<string | SettingsLayer, Lazy<string>>()
 
   /**
-   * @param seconds the time limit for a command that prints a secret
-   * @param isUnattended whether to use only secrets that are stored: nobody is asked, and no command runs
+   * @param commandTimeout the timeout of `password_command` and `token_command`, in seconds
+   * @param isUnattended whether to use only stored secrets, without prompting or running a command
    */
   constructor(
     private readonly context: Context,
-    private readonly seconds?: number,
+    private readonly commandTimeout?: number,
     private readonly isUnattended = false,
   ) {}
 
   /**
-   * @param serving the layers whose credentials are for this URL, the most important first
-   * @returns a function that runs a command or asks the user, if necessary
-   * @throws ConfigError for a user without a password, an unreadable file, and a command that must not be run
+   * Resolves the credentials for a URL.
+   *
+   * @param applicableLayers the layers whose credentials apply to the URL, in order of precedence
+   * @returns a function that returns the credentials, running a command or prompting if necessary
+   * @throws ConfigError (78) if the user has no password and cannot be prompted, a file is unreadable, or a command
+   *   must not be run
    */
-  async find(serving: readonly Layer[], urlSource: UrlSource): Promise<Lazy<Login>> {
-    const {username, secret} = await this.choose(serving, urlSource)
+  async resolve(applicableLayers: readonly SettingsLayer[], urlSource: UrlSource): Promise<Lazy<Credentials>> {
+    const {username, secret} = await this.select(applicableLayers, urlSource)
     if (secret) {
-      const {isToken, source, obtain} = secret
-      if (isToken) return async () => ({token: expectToken(await obtain()), source})
-      return async () => ({username: username.value, password: await obtain(), source})
+      const {isToken, source, getValue} = secret
+      if (isToken) return async () => ({token: validateToken(await getValue()), source})
+      return async () => ({username: username.value, password: await getValue(), source})
     }
     if (username.value === 'guest') return async () => ({username: 'guest', password: 'guest'})
-    return this.#ask(username.value, urlSource)
+    return this.#preparePrompt(username.value, urlSource)
   }
 
   /**
-   * Chooses a user and a secret that belong together. A password counts only for the user name of its layer. A token counts only
-   * if no higher layer names a user.
+   * Selects a matching username and secret. A layer's password is skipped if that layer sets a different username. A
+   * token is skipped if a layer with higher precedence sets a username.
    *
-   * @throws ConfigError for a user name with a colon, an unreadable file, and a command that must not be run
+   * @throws ConfigError (78) if the username contains a colon, a file is unreadable, or a command must not be run
    */
-  async choose(serving: readonly Layer[], urlSource: UrlSource): Promise<Choice> {
-    const names = serving.map((layer) => findUsername(layer, urlSource))
-    const named = names.find((name) => name !== undefined)
-    const isNamedAbove = (index: number) => names.slice(0, index).some((name) => name !== undefined)
-    for (const [index, layer] of serving.entries()) {
-      if (names[index] !== undefined && names[index]?.value !== named?.value) continue
+  async select(applicableLayers: readonly SettingsLayer[], urlSource: UrlSource): Promise<SelectedCredentials> {
+    const usernames = applicableLayers.map((layer) => findUsername(layer, urlSource))
+    const selectedUsername = usernames.find((name) => name !== undefined)
+    const hasHigherUsername = (index: number) => usernames.slice(0, index).some((name) => name !== undefined)
+    for (const [index, layer] of applicableLayers.entries()) {
+      if (usernames[index] !== undefined && usernames[index]?.value !== selectedUsername?.value) continue
       const secret = await this.#findSecret(layer, urlSource)
-      if (secret && !(secret.isToken && isNamedAbove(index))) {
-        return {username: secret.isToken ? guest : expectUsableName(named), secret}
+      if (secret && !(secret.isToken && hasHigherUsername(index))) {
+        return {username: secret.isToken ? defaultUsername : validateUsername(selectedUsername), secret}
       }
     }
-    return {username: expectUsableName(named)}
+    return {username: validateUsername(selectedUsername)}
   }
 
-  /** Asks at a terminal: once for all URLs together, except for those that name a user. */
-  #ask(username: string, {address}: UrlSource): Lazy<Login> {
+  /** One prompt serves all URLs, except that a URL with an embedded username gets a separate prompt. */
+  #preparePrompt(username: string, {address}: UrlSource): Lazy<Credentials> {
     const {origin} = address.url
     if (this.isUnattended || !this.context.io.canPrompt) throw missingPasswordError(username, origin)
-    const obtain = this.#once(address.username === undefined ? username : `${username} at ${origin}`, async () => {
+    const getValue = this.#memoize(address.username === undefined ? username : `${username} at ${origin}`, async () => {
       const {promptForSecret} = await import('../output/prompt.js')
-      const answer = await promptForSecret(this.context, `Password of ${username} at ${origin}: `)
-      if (answer === undefined) throw missingPasswordError(username, origin)
-      return answer
+      const password = await promptForSecret(this.context, `Password of ${username} at ${origin}: `)
+      if (password === undefined) throw missingPasswordError(username, origin)
+      return password
     })
-    return async () => ({username, password: await obtain()})
+    return async () => ({username, password: await getValue()})
   }
 
-  async #findSecret(layer: Layer, {address, ...urlSource}: UrlSource): Promise<Secret | undefined> {
-    const isOwnUrl = layer === urlSource.layer
+  async #findSecret(layer: SettingsLayer, {address, ...urlSource}: UrlSource): Promise<Secret | undefined> {
+    const isUrlLayer = layer === urlSource.layer
     const {password} = address
-    if (isOwnUrl && password !== undefined) {
-      return {isToken: false, source: layer.source('url'), obtain: async () => password}
+    if (isUrlLayer && password !== undefined) {
+      return {isToken: false, source: layer.source('url'), getValue: async () => password}
     }
-    const keys: Key[] = ['password', 'password_file', 'password_command', 'token', 'token_command']
-    const isUserNamed = isOwnUrl && address.username !== undefined
-    const named = keys.filter((key) => layer.values[key] !== undefined && !(isUserNamed && key.startsWith('token')))
-    if (named.length > 1) throw layer.refuse(`Only one of ${named.map(layer.source).join(' and ')} can be given.`)
-    const [key] = named
+    const secretKeys: SettingKey[] = ['password', 'password_file', 'password_command', 'token', 'token_command']
+    const hasUrlUsername = isUrlLayer && address.username !== undefined
+    const presentKeys = secretKeys.filter(
+      (key) => layer.values[key] !== undefined && !(hasUrlUsername && key.startsWith('token')),
+    )
+    if (presentKeys.length > 1)
+      throw layer.createError(`Only one of ${presentKeys.map(layer.source).join(' and ')} can be given.`)
+    const [key] = presentKeys
     if (key === undefined) return undefined
     const isToken = key.startsWith('token')
     const source = layer.source(key)
@@ -121,38 +128,45 @@ export class Logins {
       return {
         isToken,
         source,
-        obtain: this.#once(layer, await prepareSecretCommand(this.context, layer, key, this.seconds)),
+        getValue: this.#memoize(layer, await prepareSecretCommand(this.context, layer, key, this.commandTimeout)),
       }
     }
     const file = findSetting([layer], 'password_file')
     const text = file ? readFirstLine(file.value, file.source) : `${layer.values[key]}`
-    if (isToken) expectToken(text)
-    return {isToken, source, obtain: async () => text}
+    if (isToken) validateToken(text)
+    return {isToken, source, getValue: async () => text}
   }
 
-  #once(key: string | Layer, obtain: Lazy<string>): Lazy<string> {
+  #memoize(key: string | SettingsLayer, getValue: Lazy<string>): Lazy<string> {
     let promise: Promise<string> | undefined
-    const once = this.#obtained.get(key) ?? (() => (promise ??= obtain()))
-    this.#obtained.set(key, once)
-    return once
+    const memoized = this.#secretCache.get(key) ?? (() => (promise ??= getValue()))
+    this.#secretCache.set(key, memoized)
+    return memoized
   }
 }
 
-const guest: Choice['username'] = {value: 'guest'}
+const defaultUsername: SelectedCredentials['username'] = {value: 'guest'}
 
-function findUsername(layer: Layer, {address, ...urlSource}: UrlSource): Choice['username'] | undefined {
+function findUsername(
+  layer: SettingsLayer,
+  {address, ...urlSource}: UrlSource,
+): SelectedCredentials['username'] | undefined {
   if (layer === urlSource.layer && address.username !== undefined)
     return {value: address.username, source: layer.source('url')}
   return findSetting([layer], 'username')
 }
 
-function expectUsableName(username = guest): Choice['username'] {
+function validateUsername(username = defaultUsername): SelectedCredentials['username'] {
   if (username.value.includes(':')) throw new ConfigError('A user name with a colon cannot log in over HTTP.')
   return username
 }
 
-/** @throws ConfigError for a token that cannot be sent in a header */
-export function expectToken(text: string): string {
+/**
+ * Returns the token unchanged.
+ *
+ * @throws ConfigError (78) if it cannot be sent in an HTTP header
+ */
+export function validateToken(text: string): string {
   if (/^[\x21-\x7e]+$/.test(text)) return text
   throw new ConfigError('The token is empty or has invalid characters.')
 }

@@ -1,56 +1,56 @@
-import {withoutSecrets} from '../lib/redact.js'
+import {redactSecrets} from '../lib/redact.js'
 import type {Context} from '../output/context.js'
-import {Logins, type UrlSource} from './credentials.js'
-import {findSetting, type Key, type Layer, parseSwitch, type Sourced} from './layers.js'
-import type {ConnectionOptions} from './options.js'
+import {CredentialResolver, type UrlSource} from './credentials.js'
+import {findSetting, parseBoolean, type SettingKey, type SettingsLayer, type SourcedValue} from './layers.js'
+import type {ConnectionFlags} from './options.js'
 import {locateConfig} from './profiles.js'
 import {findProxy} from './proxies.js'
 import {
-  findGivenConfig,
+  findApplicableLayers,
+  findExplicitConfig,
   findNode,
   findProfile,
-  findServingLayers,
   findTlsFiles,
   findUrls,
   readLayers,
 } from './sources.js'
 
-/** A setting in force. */
-export interface Effective {
+/** The effective value of a setting, and where it comes from. */
+export interface EffectiveSetting {
   setting: string
   /** `****` for a secret. */
   value: string
-  /** The option, variable or key that sets it. */
+  /** The flag, environment variable or profile key that sets the value. */
   origin: string
 }
 
 /**
- * Lists the settings in force and their sources, without asking the user, running a command or connecting. Leaves out credentials
- * for other URLs.
+ * Lists the effective settings and their sources without prompting, running a command or connecting. Credentials that
+ * apply to other URLs are omitted.
  *
- * @throws as `resolveSettings` does
+ * @throws the same errors as `resolveSettings`
  */
-export async function effectiveSettings(flags: ConnectionOptions, context: Context): Promise<Effective[]> {
+export async function listEffectiveSettings(flags: ConnectionFlags, context: Context): Promise<EffectiveSetting[]> {
   const {env} = context
-  const asked = findGivenConfig(flags, env)
+  const explicitConfig = findExplicitConfig(flags, env)
   const layers = await readLayers(flags, context)
   const profile = await findProfile(flags, context)
   const urlSources = findUrls(layers)
-  const serving = findServingLayers(layers, urlSources)
-  const {insecure: _, ...tls} = findTlsFiles(layers, serving)
-  const file = locateConfig(asked, env)
-  const rows: Array<Effective | undefined> = [
-    {setting: 'config', value: file, origin: asked?.source ?? builtIn},
+  const applicableLayers = findApplicableLayers(layers, urlSources)
+  const {insecure: _, ...tls} = findTlsFiles(layers, applicableLayers)
+  const file = locateConfig(explicitConfig, env)
+  const rows: Array<EffectiveSetting | undefined> = [
+    {setting: 'config', value: file, origin: explicitConfig?.source ?? builtIn},
     profile && {setting: 'profile', value: profile.value, origin: profile.source},
   ]
-  for (const urlSource of urlSources) rows.push(...(await describeUrl(urlSource, serving, context)))
+  for (const urlSource of urlSources) rows.push(...(await describeUrl(urlSource, applicableLayers, context)))
   rows.push(
     describeSetting('endpoint_order', findSetting(layers, 'endpoint_order') ?? {value: 'given'}),
     describeSetting('cacert', tls.cacert),
     describeSetting('cert', tls.cert),
     describeSetting('key', tls.key),
     describeSetting('key_passphrase', tls.passphrase),
-    describeSetting('insecure', findSetting(serving, 'insecure') ?? {value: false}),
+    describeSetting('insecure', findSetting(applicableLayers, 'insecure') ?? {value: false}),
     describeSetting('timeout', findSetting(layers, 'timeout')),
     describeSetting('retries', findSetting(layers, 'retries') ?? {value: 2}),
     describeSetting('vhost', findSetting(layers, 'vhost') ?? {value: '/'}),
@@ -62,46 +62,49 @@ export async function effectiveSettings(flags: ConnectionOptions, context: Conte
   )
   return (
     rows
-      .filter((each) => each !== undefined)
-      // The first row names the file.
+      .filter((row) => row !== undefined)
+      // The first row already shows the path of the config file.
       .map((row) => ({...row, origin: row.origin.replace(` in ${file}`, '')}))
   )
 }
 
 const builtIn = 'built in'
 
-type Found = Pick<Sourced<unknown>, 'value'> & {source?: string}
+type SettingValueWithSource = Pick<SourcedValue<unknown>, 'value'> & {source?: string}
 
-function describeSetting(setting: Key, found: Found | undefined): Effective | undefined {
-  if (!found) return undefined
-  return {setting, value: withoutSecrets(`${found.value}`, setting), origin: found.source ?? builtIn}
+function describeSetting(
+  setting: SettingKey,
+  resolved: SettingValueWithSource | undefined,
+): EffectiveSetting | undefined {
+  if (!resolved) return undefined
+  return {setting, value: redactSecrets(`${resolved.value}`, setting), origin: resolved.source ?? builtIn}
 }
 
-/** A URL, with its credentials and its proxy. */
-async function describeUrl(urlSource: UrlSource, serving: readonly Layer[], context: Context) {
+/** Returns the rows for a URL, its credentials and its proxy. */
+async function describeUrl(urlSource: UrlSource, applicableLayers: readonly SettingsLayer[], context: Context) {
   const {url} = urlSource.address
   const value = `${url.origin}${url.pathname.replace(/\/$/, '')}`
   const origin = urlSource.layer?.values.url ? urlSource.layer.source('url') : urlSource.layer?.source('node')
-  const {username, secret} = await new Logins(context).choose(serving, urlSource)
-  const proxy = findProxy(url, findSetting(serving, 'proxy'), context.env)
+  const {username, secret} = await new CredentialResolver(context).select(applicableLayers, urlSource)
+  const proxy = findProxy(url, findSetting(applicableLayers, 'proxy'), context.env)
   return [
     describeSetting('url', {value, ...(origin !== undefined && {source: origin})}),
-    secret?.isToken ? describeSetting('token', hideSecret(secret)) : describeSetting('username', username),
+    secret?.isToken ? describeSetting('token', omitSecretValue(secret)) : describeSetting('username', username),
     secret?.isToken ? undefined : describeSetting('password', describePassword(username.value, secret)),
     proxy && {setting: 'proxy', value: proxy.url.origin, origin: proxy.source},
   ]
 }
 
-const hideSecret = ({source}: {source: string}): Found => ({value: '', source})
+const omitSecretValue = ({source}: {source: string}): SettingValueWithSource => ({value: '', source})
 
-function describePassword(username: string, secret: {source: string} | undefined): Found {
-  if (secret) return hideSecret(secret)
+function describePassword(username: string, secret: {source: string} | undefined): SettingValueWithSource {
+  if (secret) return omitSecretValue(secret)
   return username === 'guest' ? {value: ''} : {value: '', source: 'asked for at a terminal'}
 }
 
-function describeTraceHttp(flags: ConnectionOptions, env: NodeJS.ProcessEnv): Effective {
+function describeTraceHttp(flags: ConnectionFlags, env: NodeJS.ProcessEnv): EffectiveSetting {
   const name = 'RMQCTL_TRACE_HTTP'
-  const isOn = flags['trace-http'] ?? parseSwitch(name, env[name] ?? '')
+  const isEnabled = flags['trace-http'] ?? parseBoolean(name, env[name] ?? '')
   const origin = flags['trace-http'] !== undefined ? '--trace-http' : env[name] ? name : builtIn
-  return {setting: 'trace_http', value: `${isOn}`, origin}
+  return {setting: 'trace_http', value: `${isEnabled}`, origin}
 }

@@ -3,7 +3,7 @@ import {ConfigError, type ToolError, UsageError} from '../lib/errors.js'
 import {isSecretName} from '../lib/redact.js'
 
 /** The keys of a profile, and the kind of value that each takes. */
-const kinds = {
+const settingKinds = {
   url: 'texts',
   endpoint_order: 'text',
   username: 'text',
@@ -27,7 +27,7 @@ const kinds = {
   via_secrets_in_argv: 'switch',
 } as const
 
-interface Kinds {
+interface KindTypes {
   texts: readonly string[]
   text: string
   words: string | readonly string[]
@@ -36,48 +36,48 @@ interface Kinds {
   count: number
 }
 
-export type Key = keyof typeof kinds
-export type Values = {[K in Key]?: Kinds[(typeof kinds)[K]]}
+export type SettingKey = keyof typeof settingKinds
+export type SettingValues = {[K in SettingKey]?: KindTypes[(typeof settingKinds)[K]]}
 
-/** One source of settings: the options, the environment variables or a profile. */
-export interface Layer {
+/** One source of settings: the flags, the environment variables or a profile. */
+export interface SettingsLayer {
   readonly kind: 'flags' | 'environment' | 'profile'
-  readonly values: Values
-  /** The name of the profile, if the layer is one. */
+  readonly values: SettingValues
+  /** The profile name, if the layer is a profile. */
   readonly profile?: string
-  /** Its config file. */
+  /** The config file that contains the profile. */
   readonly file?: string
-  /** Whether the path of its URLs replaces `/api`, instead of coming before it. */
-  readonly standsForApi?: boolean
-  /** Whether to accept a trusted certificate for another host. */
-  readonly ignoresNames?: boolean
-  /** The option, variable or key of a value, for messages. */
-  source(key: Key): string
-  /** The error for a wrong value: UsageError for an option, ConfigError for anything else. */
-  refuse(message: string): ToolError
+  /** Whether the path of the layer's URLs replaces `/api` instead of preceding it. */
+  readonly replacesApiPath?: boolean
+  /** Whether to skip TLS hostname verification. The certificate chain is still verified. */
+  readonly skipsHostnameCheck?: boolean
+  /** Names the flag, environment variable or profile key of a setting, for messages. */
+  source(key: SettingKey): string
+  /** Creates the error for an invalid value: UsageError for a flag, otherwise ConfigError. */
+  createError(message: string): ToolError
 }
 
-/** A value and its source. */
-export interface Sourced<T> {
+/** The value of a setting, and where it comes from. */
+export interface SourcedValue<T> {
   value: T
   source: string
-  layer: Layer
+  layer: SettingsLayer
 }
 
-export const keys = Object.keys(kinds) as Key[]
-export const isKey = (text: string): text is Key => Object.hasOwn(kinds, text)
-/** The keys whose values are secret. A function, since few commands need it. */
-export const secretKeys = (): readonly string[] => keys.filter(isSecretName)
+export const settingKeys = Object.keys(settingKinds) as SettingKey[]
+export const isSettingKey = (text: string): text is SettingKey => Object.hasOwn(settingKinds, text)
+/** Lists the keys whose values are secrets. Computed on demand, because few commands need it. */
+export const listSecretKeys = (): readonly string[] => settingKeys.filter(isSecretName)
 /** The keys whose values are commands to run. */
-export const programs: ReadonlySet<string> = new Set<Key>(['password_command', 'token_command', 'via'])
+export const commandKeys: ReadonlySet<string> = new Set<SettingKey>(['password_command', 'token_command', 'via'])
 /** The keys whose values are paths. In a profile, they are relative to the config file. */
-export const files: ReadonlySet<Key> = new Set(['password_file', 'cacert', 'cert', 'key'])
+export const pathKeys: ReadonlySet<SettingKey> = new Set(['password_file', 'cacert', 'cert', 'key'])
 
-/** The value of the first layer that has one. */
-export function findSetting<K extends Key>(
-  layers: readonly Layer[],
+/** Returns a setting from the first layer that defines it, or `undefined` if none does. */
+export function findSetting<K extends SettingKey>(
+  layers: readonly SettingsLayer[],
   key: K,
-): Sourced<NonNullable<Values[K]>> | undefined {
+): SourcedValue<NonNullable<SettingValues[K]>> | undefined {
   for (const layer of layers) {
     const value = layer.values[key]
     if (value !== undefined && value !== null) return {value, source: layer.source(key), layer}
@@ -85,95 +85,108 @@ export function findSetting<K extends Key>(
   return undefined
 }
 
-export function flagLayer(flags: Readonly<Record<string, unknown>>): Layer {
-  const flag = (key: Key) => key.replaceAll('_', '-')
-  const values = Object.fromEntries(keys.map((key) => [key, flags[flag(key)]])) as Values
+export function createFlagLayer(flags: Readonly<Record<string, unknown>>): SettingsLayer {
+  const toFlagName = (key: SettingKey) => key.replaceAll('_', '-')
+  const values = Object.fromEntries(settingKeys.map((key) => [key, flags[toFlagName(key)]])) as SettingValues
   return {
     kind: 'flags',
     values,
-    source: (key) => `--${flag(key)}`,
-    refuse: (message) => new UsageError(message),
+    source: (key) => `--${toFlagName(key)}`,
+    createError: (message) => new UsageError(message),
   }
 }
 
-/** An empty variable counts as unset. An empty password does not: otherwise a missing secret would turn into guest's password. */
-export function environmentLayer(env: NodeJS.ProcessEnv): Layer {
-  const variable = (key: Key) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
+/**
+ * An empty variable counts as unset, except for the password: a missing secret must not fall back to the password of
+ * `guest`.
+ */
+export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
+  const toVariableName = (key: SettingKey) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
   const values: Record<string, unknown> = {}
-  for (const key of keys) {
-    const text = env[variable(key)]
-    if (text === undefined || (text === '' && key !== 'password') || kinds[key] === 'words') continue
-    values[key] = fromText(key, variable(key), text)
+  for (const key of settingKeys) {
+    const text = env[toVariableName(key)]
+    if (text === undefined || (text === '' && key !== 'password') || settingKinds[key] === 'words') continue
+    values[key] = parseSettingText(key, toVariableName(key), text)
   }
   return {
     kind: 'environment',
-    values: values as Values,
-    source: variable,
-    refuse: (message) => new ConfigError(message),
+    values: values as SettingValues,
+    source: toVariableName,
+    createError: (message) => new ConfigError(message),
   }
 }
 
-/** @throws ConfigError for an unknown key, or a value of the wrong type */
-export function profileLayer(table: Readonly<Record<string, unknown>>, name: string, file: string): Layer {
-  const place = `profile ${JSON.stringify(name)} in ${file}`
-  const source = (key: string) => `${key} of ${place}`
+/** @throws ConfigError (78) if a key is unknown or a value has the wrong type */
+export function createProfileLayer(
+  table: Readonly<Record<string, unknown>>,
+  name: string,
+  file: string,
+): SettingsLayer {
+  const location = `profile ${JSON.stringify(name)} in ${file}`
+  const source = (key: string) => `${key} of ${location}`
   const values: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(table)) {
-    if (!Object.hasOwn(kinds, key)) throw new ConfigError(`There is no setting ${source(JSON.stringify(key))}.`)
-    const checked = fromToml(key as Key, source(key), value)
-    values[key] = files.has(key as Key) ? resolve(dirname(file), checked as string) : checked
+    if (!Object.hasOwn(settingKinds, key)) throw new ConfigError(`There is no setting ${source(JSON.stringify(key))}.`)
+    const validated = validateTomlValue(key as SettingKey, source(key), value)
+    values[key] = pathKeys.has(key as SettingKey) ? resolve(dirname(file), validated as string) : validated
   }
   return {
     kind: 'profile',
-    values: values as Values,
+    values: values as SettingValues,
     profile: name,
     file,
     source,
-    refuse: (message) => new ConfigError(message),
+    createError: (message) => new ConfigError(message),
   }
 }
 
-/** Reads `key=value` from the command line. Several values are a list. @throws ConfigError */
-export function fromWords(key: Key, words: readonly string[]): unknown {
-  const [text = '', ...more] = words
-  if (more.length === 0) return kinds[key] === 'texts' ? text : fromText(key, key, text)
-  if (kinds[key] === 'texts' || kinds[key] === 'words') return words
+/**
+ * Parses the values of the `key=value` arguments for one key. Several values form a list.
+ *
+ * @throws ConfigError (78) if a value is invalid, or the key does not accept a list
+ */
+export function parseSettingArgs(key: SettingKey, args: readonly string[]): unknown {
+  const [text = '', ...extraArgs] = args
+  if (extraArgs.length === 0) return settingKinds[key] === 'texts' ? text : parseSettingText(key, key, text)
+  if (settingKinds[key] === 'texts' || settingKinds[key] === 'words') return args
   throw new ConfigError(`${key} can be given once.`)
 }
 
-function fromText(key: Key, source: string, text: string): unknown {
-  switch (kinds[key]) {
+function parseSettingText(key: SettingKey, source: string, text: string): unknown {
+  switch (settingKinds[key]) {
     case 'texts':
       return splitUrls(text)
     case 'switch':
-      return parseSwitch(source, text)
+      return parseBoolean(source, text)
     case 'seconds':
     case 'count':
       if (!/^\d{1,15}$/.test(text))
-        throw new ConfigError(`${source} must be ${numberNames[kinds[key] as keyof typeof numberNames]}.`)
+        throw new ConfigError(
+          `${source} must be ${numberDescriptions[settingKinds[key] as keyof typeof numberDescriptions]}.`,
+        )
       return Number(text)
     default:
       return text
   }
 }
 
-/** A comma separates two URLs only if another URL follows. Otherwise it may be part of a password. */
+/** A comma is a separator only if another URL follows it. Otherwise it may be part of a password. */
 function splitUrls(text: string): string[] | undefined {
   const urls = text.split(/,(?=\s*(?:[a-z]+:\/\/|,|$))/i).flatMap((part) => part.trim() || [])
   return urls.length > 0 ? urls : undefined
 }
 
-const numberNames = {seconds: 'a whole number of seconds', count: 'a whole number'} as const
+const numberDescriptions = {seconds: 'a whole number of seconds', count: 'a whole number'} as const
 
-const isText = (value: unknown) => typeof value === 'string'
+const isString = (value: unknown) => typeof value === 'string'
 
-function fromToml(key: Key, source: string, value: unknown): unknown {
-  switch (kinds[key]) {
+function validateTomlValue(key: SettingKey, source: string, value: unknown): unknown {
+  switch (settingKinds[key]) {
     case 'words':
     case 'texts': {
-      if (kinds[key] === 'words' && isText(value)) return value
-      const list = isText(value) ? [value] : value
-      if (Array.isArray(list) && list.length > 0 && list.every(isText)) return list
+      if (settingKinds[key] === 'words' && isString(value)) return value
+      const list = isString(value) ? [value] : value
+      if (Array.isArray(list) && list.length > 0 && list.every(isString)) return list
       throw new ConfigError(`${source} must be a string or a list of strings.`)
     }
     case 'switch':
@@ -182,15 +195,21 @@ function fromToml(key: Key, source: string, value: unknown): unknown {
     case 'seconds':
     case 'count':
       if (Number.isSafeInteger(value) && (value as number) >= 0) return value
-      throw new ConfigError(`${source} must be ${numberNames[kinds[key] as keyof typeof numberNames]}.`)
+      throw new ConfigError(
+        `${source} must be ${numberDescriptions[settingKinds[key] as keyof typeof numberDescriptions]}.`,
+      )
     case 'text':
-      if (isText(value)) return value
+      if (isString(value)) return value
       throw new ConfigError(`${source} must be a string.`)
   }
 }
 
-/** Reads `1`, `true`, `0` or `false`. An empty text is false. @throws ConfigError (78) that names `source` */
-export function parseSwitch(source: string, text: string): boolean {
+/**
+ * Parses `1`, `true`, `0` or `false`, ignoring case. An empty string is false.
+ *
+ * @throws ConfigError (78) for any other value, naming `source`
+ */
+export function parseBoolean(source: string, text: string): boolean {
   if (/^(1|true)$/i.test(text)) return true
   if (/^(0|false|)$/i.test(text)) return false
   throw new ConfigError(`${source} must be 1 or true, or 0 or false.`)

@@ -1,7 +1,7 @@
-/** The connection flags of a command line. A flag that was not given is missing or `undefined`. */
-export type ConnectionOptions = {[Name in keyof Values]?: Values[Name] | undefined}
+/** The connection flags of a command line. A flag that was not specified is absent or `undefined`. */
+export type ConnectionFlags = {[Name in keyof FlagValues]?: FlagValues[Name] | undefined}
 
-interface Values {
+interface FlagValues {
   url: string[]
   'endpoint-order': string
   username: string

@@ -3,101 +3,113 @@ import {isAbsolute, join, resolve} from 'node:path'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
-import {type Layer, profileLayer} from './layers.js'
-import type {Rabbitmqadmin} from './rabbitmqadmin/file.js'
+import {createProfileLayer, type SettingsLayer} from './layers.js'
+import type {RabbitmqadminConfig} from './rabbitmqadmin/file.js'
 import {isTable, parseToml} from './toml.js'
 
-/** The value of an option or a variable. */
-export interface GivenValue {
+/** A value, and the flag or environment variable that supplied it. */
+export interface ExplicitValue {
   value: string
   source: string
 }
 
-/** The key above the profiles that names the one of `config use`. */
-export const currentKey = 'current_profile'
+/** The top-level key that stores the profile selected with `config use`. */
+export const currentProfileKey = 'current_profile'
 
-/** The profiles of a config file, and those of rabbitmqadmin. */
+/** The profiles of rmqctl's config file, with those of rabbitmqadmin as a fallback. */
 export class Profiles {
   readonly tables: ReadonlyMap<string, unknown>
-  /** The profile of `config use`. */
+  /** The name of the profile selected with `config use`. */
   readonly current?: string
 
-  /** @param content the file as TOML */
+  /** @param content the parsed TOML document */
   constructor(
     readonly file: string,
     content: Readonly<Record<string, unknown>>,
     private readonly context: Context,
   ) {
-    const {[currentKey]: current, ...tables} = content
-    const isNamed = typeof current === 'string'
-    this.tables = new Map(Object.entries(isNamed ? tables : content))
-    if (isNamed) this.current = current
+    const {[currentProfileKey]: current, ...tables} = content
+    const hasCurrent = typeof current === 'string'
+    this.tables = new Map(Object.entries(hasCurrent ? tables : content))
+    if (hasCurrent) this.current = current
   }
 
-  /** The profile that counts if --profile names none: that of RMQCTL_PROFILE, else of `config use`, else `default`. */
-  get usual(): GivenValue | undefined {
+  /**
+   * The profile that applies without --profile: RMQCTL_PROFILE, then the one selected with `config use`, then
+   * `default`.
+   */
+  get defaultProfile(): ExplicitValue | undefined {
     if (this.context.env.RMQCTL_PROFILE) return {value: this.context.env.RMQCTL_PROFILE, source: 'RMQCTL_PROFILE'}
-    if (this.current !== undefined) return {value: this.current, source: currentKey}
-    // That of rabbitmqadmin must be named.
+    if (this.current !== undefined) return {value: this.current, source: currentProfileKey}
+    // rabbitmqadmin's `default` profile is used only if it is selected explicitly.
     return this.tables.has('default') ? {value: 'default', source: 'built in'} : undefined
   }
 
   /**
-   * Finds a profile by its name. Warns once about settings of rabbitmqadmin that rmqctl reads differently.
-   * @throws ConfigError for an unknown profile or key, and for a value of the wrong type
+   * Looks up a profile by name. Warns once about rabbitmqadmin settings that rmqctl interprets differently.
+   *
+   * @throws ConfigError (78) if the profile or one of its keys is unknown, or a value has the wrong type
    */
-  async find({value, source}: GivenValue): Promise<Layer> {
-    const own = this.#own(value)
-    if (own) return own
-    const others = await this.others()
-    const named = `The profile ${JSON.stringify(value)} of ${source}`
-    if (!others) throw new ConfigError(`${named} is not in ${this.file}.`)
-    if (!others.names.includes(value))
-      throw new ConfigError(`${named} is neither in ${this.file} nor in ${others.file}.`)
-    const {layer, warnings} = others.profile(value)
+  async find({value, source}: ExplicitValue): Promise<SettingsLayer> {
+    const nativeLayer = this.#findNative(value)
+    if (nativeLayer) return nativeLayer
+    const rabbitmqadminConfig = await this.loadRabbitmqadminConfig()
+    const subject = `The profile ${JSON.stringify(value)} of ${source}`
+    if (!rabbitmqadminConfig) throw new ConfigError(`${subject} is not in ${this.file}.`)
+    if (!rabbitmqadminConfig.names.includes(value))
+      throw new ConfigError(`${subject} is neither in ${this.file} nor in ${rabbitmqadminConfig.file}.`)
+    const {layer, warnings} = rabbitmqadminConfig.convertProfile(value)
     for (const warning of warnings) this.context.io.warnOnce(`Warning: ${warning}`)
     return layer
   }
 
-  /** The profiles of rabbitmqadmin. A profile of ours with the same name comes first. */
-  async others(): Promise<Rabbitmqadmin | undefined> {
-    const {readRabbitmqadmin} = await import('./rabbitmqadmin/file.js')
-    return readRabbitmqadmin(this.context.env)
+  /**
+   * Returns `undefined` if rabbitmqadmin has no config file. An rmqctl profile takes precedence over one of the same
+   * name there.
+   */
+  async loadRabbitmqadminConfig(): Promise<RabbitmqadminConfig | undefined> {
+    const {readRabbitmqadminConfig} = await import('./rabbitmqadmin/file.js')
+    return readRabbitmqadminConfig(this.context.env)
   }
 
-  #own(name: string): Layer | undefined {
+  #findNative(name: string): SettingsLayer | undefined {
     if (!this.tables.has(name)) return undefined
     const table = this.tables.get(name)
     if (!isTable(table)) throw new ConfigError(`${this.file} must hold only tables, one for each profile, not ${name}.`)
-    return profileLayer(table, name, this.file)
+    return createProfileLayer(table, name, this.file)
   }
 }
 
 /**
- * @param given the file of --config or RMQCTL_CONFIG. Without it, the file in the user's config folder is read, if it exists.
- * @throws ConfigError for a file that cannot be read or is not TOML. The message does not quote the file.
+ * Reads the config file.
+ *
+ * @param explicitConfig the path from --config or RMQCTL_CONFIG. Without it, the default file is read if it exists.
+ * @throws ConfigError (78) if the file is unreadable or is not valid TOML. The message does not quote the file's
+ *   content.
  */
 export async function readProfiles(
-  given: GivenValue | undefined,
+  explicitConfig: ExplicitValue | undefined,
   context: Context,
-  mayBeMissing = given === undefined,
+  mayBeMissing = explicitConfig === undefined,
 ): Promise<Profiles> {
-  const file = locateConfig(given, context.env)
+  const file = locateConfig(explicitConfig, context.env)
   let text: string
   try {
     text = readTextFileSync(file)
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException
     if (mayBeMissing && (code === 'ENOENT' || code === 'ENOTDIR')) return new Profiles(file, {}, context)
-    throw new ConfigError(`The file ${file}${given ? ` of ${given.source}` : ''} cannot be read (${code}).`)
+    throw new ConfigError(
+      `The file ${file}${explicitConfig ? ` of ${explicitConfig.source}` : ''} cannot be read (${code}).`,
+    )
   }
   return new Profiles(file, await parseToml(text, file), context)
 }
 
-/** The path of the config file, which need not exist. */
-export function locateConfig(given: GivenValue | undefined, env: NodeJS.ProcessEnv): string {
-  if (given) return resolve(given.value)
-  const xdg = env.XDG_CONFIG_HOME
-  const folder = xdg && isAbsolute(xdg) ? xdg : join(env.HOME || homedir(), '.config')
-  return join(folder, 'rmqctl', 'config.toml')
+/** Returns the path of the config file, which need not exist. */
+export function locateConfig(explicitConfig: ExplicitValue | undefined, env: NodeJS.ProcessEnv): string {
+  if (explicitConfig) return resolve(explicitConfig.value)
+  const configHome = env.XDG_CONFIG_HOME
+  const directory = configHome && isAbsolute(configHome) ? configHome : join(env.HOME || homedir(), '.config')
+  return join(directory, 'rmqctl', 'config.toml')
 }

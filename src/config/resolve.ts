@@ -1,46 +1,49 @@
 import type {ClientOptions} from '../client/http/failover.js'
-import type {Target, Tls} from '../client/http/options.js'
+import type {Target, TlsOptions} from '../client/http/options.js'
 import type {Context} from '../output/context.js'
-import {Logins, type UrlSource} from './credentials.js'
-import {findSetting, type Layer, parseSwitch, type Sourced} from './layers.js'
-import {fullName, nodeNameBesideUrl} from './node_name.js'
-import type {ConnectionOptions} from './options.js'
+import {CredentialResolver, type UrlSource} from './credentials.js'
+import {findSetting, parseBoolean, type SettingsLayer, type SourcedValue} from './layers.js'
+import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
+import type {ConnectionFlags} from './options.js'
 import {findProxy} from './proxies.js'
-import {findNode, findServingLayers, findTlsFiles, findUrls, readLayers} from './sources.js'
+import {findApplicableLayers, findNode, findTlsFiles, findUrls, readLayers} from './sources.js'
 
-/** The settings in force, from all layers. */
+/** The effective settings, merged from all layers. */
 export interface Settings extends ClientOptions {
   vhost: string
-  /** Whether the user named the virtual host. */
+  /** Whether the virtual host was specified explicitly. */
   hasVhost?: true
-  /** Whether the user gave a URL, rather than only a node's name or nothing. */
+  /** Whether a URL was specified explicitly, rather than derived from a node name or defaulted. */
   hasUrl: boolean
-  /** The profile that the URLs come from. */
+  /** The profile that supplied the URLs. */
   profile?: string
-  /** The node to act on. Without it, the node that answers. */
-  node?: NamedNode
+  /** The target node. Defaults to the serving node. */
+  node?: TargetNode
   traceHttp: boolean
-  /** Whether the node's own tools do everything (--via-always). */
+  /** Whether every command is delegated to RabbitMQ's CLI tools (--via-always). */
   isViaAlways?: true
-  /** Whether the node's own tools can do what the API lacks (--via). */
+  /** Whether RabbitMQ's CLI tools are available for what the API does not support (--via). */
   hasVia?: true
 }
 
-export interface NamedNode {
-  /** With its host: `rabbit@mq1`. */
+export interface TargetNode {
+  /** The full node name, such as `rabbit@mq1`. */
   name: string
-  /** The option, variable or key that names it. */
+  /** The flag, environment variable or profile key that supplied the name. */
   source: string
-  /** Whether it is known to belong to the cluster that answers. */
-  isFound?: true
+  /** Whether the node is known to be a member of the connected cluster. */
+  isVerified?: true
 }
 
 /**
- * @param isUnattended whether to use only secrets that are stored: nobody is asked, and no command runs
- * @throws UsageError for a wrong option, ConfigError for any other wrong value, file or profile
+ * Merges flags, environment variables and profiles into the effective settings.
+ *
+ * @param isUnattended whether to use only stored secrets, without prompting or running a command
+ * @throws UsageError (64) if a flag is invalid
+ * @throws ConfigError (78) if any other value, file or profile is invalid
  */
 export async function resolveSettings(
-  flags: ConnectionOptions,
+  flags: ConnectionFlags,
   context: Context,
   isUnattended = false,
 ): Promise<Settings> {
@@ -49,14 +52,19 @@ export async function resolveSettings(
   const url = findSetting(layers, 'url')
   const hasUrl = url !== undefined
   const {profile} = url?.layer ?? {}
-  if (!isUnattended) warnOfUnusedUrl(layers, context)
+  if (!isUnattended) warnIfProfileUrlOverridden(layers, context)
   const node = resolveNode(findNode(layers), hasUrl)
   const urlSources = findUrls(layers)
   const timeout = findSetting(layers, 'timeout')?.value
-  const targets = await resolveTargets(layers, urlSources, new Logins(context, timeout, isUnattended), context)
+  const targets = await resolveTargets(
+    layers,
+    urlSources,
+    new CredentialResolver(context, timeout, isUnattended),
+    context,
+  )
   const order = findSetting(layers, 'endpoint_order')
   return {
-    targets: order ? await arrangeTargets(targets, order, env) : targets,
+    targets: order ? await orderTargets(targets, order, env) : targets,
     ...(timeout !== undefined && {timeout}),
     retries: findSetting(layers, 'retries')?.value ?? 2,
     vhost: findSetting(layers, 'vhost')?.value ?? '/',
@@ -66,58 +74,64 @@ export async function resolveSettings(
     ...(node && {node}),
     ...(findSetting(layers, 'via_always')?.value && {isViaAlways: true}),
     ...(findSetting(layers, 'via') && {hasVia: true}),
-    traceHttp: flags['trace-http'] ?? parseSwitch('RMQCTL_TRACE_HTTP', env.RMQCTL_TRACE_HTTP ?? ''),
+    traceHttp: flags['trace-http'] ?? parseBoolean('RMQCTL_TRACE_HTTP', env.RMQCTL_TRACE_HTTP ?? ''),
   }
 }
 
-/** Whoever names a profile in one variable and a URL in another learns which one counts. */
-function warnOfUnusedUrl(layers: readonly Layer[], {env, io}: Context): void {
+/** If both RMQCTL_URL and RMQCTL_PROFILE supply a URL, tells the user which takes precedence. */
+function warnIfProfileUrlOverridden(layers: readonly SettingsLayer[], {env, io}: Context): void {
   const [first, second] = layers.filter(({values}) => values.url)
   if (first?.kind === 'environment' && second && env.RMQCTL_PROFILE && io.stderr.isInteractive)
     io.warn('Warning: RMQCTL_URL counts more than the URL of RMQCTL_PROFILE. Unset one of them, or use --profile.')
 }
 
-/** @throws ToolError (65) for an invalid name */
+/**
+ * Returns `undefined` if no node is specified, or if the name stands for the serving node.
+ *
+ * @throws ToolError (65) if the name is invalid
+ */
 export function resolveNode(
-  found: Pick<Sourced<string>, 'value' | 'source'> | undefined,
+  setting: Pick<SourcedValue<string>, 'value' | 'source'> | undefined,
   hasUrl: boolean,
-): NamedNode | undefined {
-  if (!found) return undefined
-  const name = hasUrl ? nodeNameBesideUrl(found.value) : fullName(found.value)
-  return name === undefined ? undefined : {name, source: found.source}
+): TargetNode | undefined {
+  if (!setting) return undefined
+  const name = hasUrl ? resolveNodeNameWithUrl(setting.value) : qualifyNodeName(setting.value)
+  return name === undefined ? undefined : {name, source: setting.source}
 }
 
 async function resolveTargets(
-  layers: readonly Layer[],
+  layers: readonly SettingsLayer[],
   urlSources: readonly UrlSource[],
-  logins: Logins,
+  resolver: CredentialResolver,
   context: Context,
 ): Promise<Target[]> {
-  const serving = findServingLayers(layers, urlSources)
+  const applicableLayers = findApplicableLayers(layers, urlSources)
   const isTls = ({address}: UrlSource) => address.url.protocol === 'https:'
-  const plain: Tls = {rejectUnauthorized: true}
-  const files = findTlsFiles(layers, serving)
-  const tls = urlSources.some(isTls) ? await (await import('./tls.js')).loadTls(files, context) : plain
+  const defaultTls: TlsOptions = {rejectUnauthorized: true}
+  const files = findTlsFiles(layers, applicableLayers)
+  const tls = urlSources.some(isTls) ? await (await import('./tls.js')).loadTls(files, context) : defaultTls
   const targets: Target[] = []
   for (const urlSource of urlSources) {
     const {url} = urlSource.address
-    const proxy = findProxy(url, findSetting(serving, 'proxy'), context.env)
-    const login = await logins.find(serving, urlSource)
-    const {standsForApi, ignoresNames} = urlSource.layer ?? {}
-    const own = isTls(urlSource) ? {...tls, ...(ignoresNames && {checkServerIdentity: () => undefined})} : plain
+    const proxy = findProxy(url, findSetting(applicableLayers, 'proxy'), context.env)
+    const getCredentials = await resolver.resolve(applicableLayers, urlSource)
+    const {replacesApiPath, skipsHostnameCheck} = urlSource.layer ?? {}
+    const targetTls = isTls(urlSource)
+      ? {...tls, ...(skipsHostnameCheck && {checkServerIdentity: () => undefined})}
+      : defaultTls
     targets.push({
       url,
-      login,
-      tls: own,
+      getCredentials,
+      tls: targetTls,
       ...(isTls(urlSource) && {files}),
-      ...(standsForApi && {standsForApi}),
+      ...(replacesApiPath && {replacesApiPath}),
       ...(proxy && {proxy}),
     })
   }
   return targets
 }
 
-async function arrangeTargets(targets: Target[], order: Sourced<string>, env: NodeJS.ProcessEnv): Promise<Target[]> {
-  const {arrange} = await import('./endpoint_order.js')
-  return arrange(targets, order, env)
+async function orderTargets(targets: Target[], order: SourcedValue<string>, env: NodeJS.ProcessEnv): Promise<Target[]> {
+  const {orderEndpoints} = await import('./endpoint_order.js')
+  return orderEndpoints(targets, order, env)
 }

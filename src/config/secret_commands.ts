@@ -1,62 +1,70 @@
 import {once} from 'node:events'
 import {dirname, resolve} from 'node:path'
 import {ConfigError, TimedOut} from '../lib/errors.js'
-import {expectTrusted} from '../lib/file_owners.js'
-import {plainWords} from '../lib/shell_split.js'
+import {assertTrusted} from '../lib/file_owners.js'
+import {shellSplit} from '../lib/shell_split.js'
 import type {Context} from '../output/context.js'
 import {decodeText} from '../output/input.js'
 import type {Io} from '../output/io.js'
-import type {Layer} from './layers.js'
+import type {SettingsLayer} from './layers.js'
 
-/** Long enough for a user who must touch a security key. */
-const usualSeconds = 60
-const outputLimit = 100_000
+/** In seconds. Long enough for a user to touch a security key. */
+const maxTimeout = 60
+const maxOutputBytes = 100_000
 
 /**
- * Checks a command of a profile that prints a secret, such as that of a password manager.
+ * Validates a profile's `password_command` or `token_command`, such as a call to a password manager.
  *
  * @returns a function that runs the command and returns the first line of its output
- * @throws ConfigError for shell syntax, and when other users may write the config file
+ * @throws ConfigError (78) if the command uses shell syntax, or the config file is writable by other users
  */
 export async function prepareSecretCommand(
   {io}: Context,
-  layer: Layer,
+  layer: SettingsLayer,
   key: 'password_command' | 'token_command',
-  seconds = usualSeconds,
+  timeout = maxTimeout,
 ): Promise<() => Promise<string>> {
   const {file = '', values} = layer
   const source = layer.source(key)
   const [program = '', ...args] = splitCommand(values[key] ?? [], source)
-  await expectTrusted(file, `${source} is not run`)
+  await assertTrusted(file, `${source} is not run`)
   const path = resolveProgram(program, file)
-  return () => run(io, path, args, source, Math.min(seconds, usualSeconds))
+  return () => runSecretCommand(io, path, args, source, Math.min(timeout, maxTimeout))
 }
 
-/** A path is relative to the config file. A name without a slash is looked up in PATH later. */
+/**
+ * Resolves a path relative to the config file. A name without a slash is returned unchanged, to be looked up in PATH.
+ */
 export const resolveProgram = (program: string, file: string) =>
   program.includes('/') ? resolve(dirname(file), program) : program
 
-/** @throws ConfigError for shell syntax, and for an empty command */
+/** @throws ConfigError (78) if the command is empty or uses shell syntax */
 export function splitCommand(command: string | readonly string[], source: string): readonly string[] {
-  const words = split(command, source)
-  if (!words[0]) throw new ConfigError(`${source} names no program.`)
-  return words
+  const argv = toArgv(command, source)
+  if (!argv[0]) throw new ConfigError(`${source} names no program.`)
+  return argv
 }
 
-function split(command: string | readonly string[], source: string): readonly string[] {
+function toArgv(command: string | readonly string[], source: string): readonly string[] {
   if (typeof command !== 'string') return command
-  const words = plainWords(command)
-  if (!words) {
+  const argv = shellSplit(command)
+  if (!argv) {
     throw new ConfigError(`${source} is run without a shell: put special characters in quotes, or run a script.`)
   }
-  return words
+  return argv
 }
 
-/** The command must not read our standard input, which may hold data. Its stderr is shown only at a terminal. */
-async function run(io: Io, program: string, args: readonly string[], source: string, seconds: number): Promise<string> {
+/** The command does not inherit stdin, which may carry data for rmqctl. Its stderr is shown only on a terminal. */
+async function runSecretCommand(
+  io: Io,
+  program: string,
+  args: readonly string[],
+  source: string,
+  timeout: number,
+): Promise<string> {
   const {spawn} = await import('node:child_process')
   const child = spawn(program, args, {stdio: ['ignore', 'pipe', io.root.stderr.isTTY ? 'inherit' : 'ignore']})
-  const end = () => {
+  const kill = () => {
     child.kill('SIGKILL')
     // A child process of the command may still hold the pipe open.
     child.stdout?.destroy()
@@ -64,18 +72,18 @@ async function run(io: Io, program: string, args: readonly string[], source: str
   let output = Buffer.alloc(0)
   child.stdout?.on('data', (chunk: Buffer) => {
     output = Buffer.concat([output, chunk])
-    if (output.length > outputLimit) end()
+    if (output.length > maxOutputBytes) kill()
   })
-  let isLate = false
+  let isTimedOut = false
   const timer = setTimeout(() => {
-    isLate = true
-    end()
-  }, seconds * 1000)
+    isTimedOut = true
+    kill()
+  }, timeout * 1000)
   try {
     const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null]
-    if (isLate) {
-      const unit = seconds === 1 ? 'second' : 'seconds'
-      throw new TimedOut('idle', `The command of ${source} did not end within ${seconds} ${unit}.`)
+    if (isTimedOut) {
+      const unit = timeout === 1 ? 'second' : 'seconds'
+      throw new TimedOut('idle', `The command of ${source} did not end within ${timeout} ${unit}.`)
     }
     if (code !== 0) throw new ConfigError(`The command of ${source} failed (${signal ?? `exit code ${code}`}).`)
   } catch (error) {
@@ -84,12 +92,12 @@ async function run(io: Io, program: string, args: readonly string[], source: str
   } finally {
     clearTimeout(timer)
   }
-  const line = firstLineOf(output, source)
+  const line = decodeFirstLine(output, source)
   if (!line) throw new ConfigError(`The command of ${source} printed nothing on its first line.`)
   return line
 }
 
-function firstLineOf(output: Buffer, source: string): string | undefined {
+function decodeFirstLine(output: Buffer, source: string): string | undefined {
   try {
     return decodeText(output, `The output of ${source}`).split(/\r?\n/, 1)[0]
   } catch (error) {

@@ -1,86 +1,94 @@
 import type {TlsFiles} from '../client/http/options.js'
 import {UsageError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
-import {serves, type UrlSource} from './credentials.js'
-import {environmentLayer, findSetting, flagLayer, type Layer, type Sourced} from './layers.js'
-import {fullName} from './node_name.js'
-import type {ConnectionOptions} from './options.js'
-import {type GivenValue, readProfiles} from './profiles.js'
+import {appliesToUrl, type UrlSource} from './credentials.js'
+import {createEnvironmentLayer, createFlagLayer, findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
+import {qualifyNodeName} from './node_name.js'
+import type {ConnectionFlags} from './options.js'
+import {type ExplicitValue, readProfiles} from './profiles.js'
 import {parseUrl} from './urls.js'
 
 /**
- * Options, the profile of --profile, variables, and the usual profile: the first one counts.
- * @throws UsageError for several profiles: `fleet/run.ts` splits them up wherever they are supported
+ * Returns the layers in order of precedence: flags, the profile named by --profile, environment variables, the default
+ * profile.
+ *
+ * @throws UsageError (64) if several profiles are named. For commands that support this, `fleet/run.ts` splits them
+ *   beforehand.
  */
-export async function readLayers(flags: ConnectionOptions, context: Context): Promise<Layer[]> {
+export async function readLayers(flags: ConnectionFlags, context: Context): Promise<SettingsLayer[]> {
   if (new Set([flags.profile].flat()).size > 1) throw new UsageError('--profile can name only one cluster here')
-  const profiles = await readProfiles(findGivenConfig(flags, context.env), context)
-  const upper = byFlag(flags, 'profile')
-  const {usual} = profiles
+  const profiles = await readProfiles(findExplicitConfig(flags, context.env), context)
+  const flagProfile = readFlag(flags, 'profile')
+  const {defaultProfile} = profiles
   const layers = [
-    flagLayer(flags),
-    upper && (await profiles.find(upper)),
-    environmentLayer(context.env),
-    usual && (await profiles.find(usual)),
+    createFlagLayer(flags),
+    flagProfile && (await profiles.find(flagProfile)),
+    createEnvironmentLayer(context.env),
+    defaultProfile && (await profiles.find(defaultProfile)),
   ]
   return layers.filter((layer) => layer !== undefined)
 }
 
-/** The profile that was asked for, or the usual one. */
-export const findProfile = async (flags: ConnectionOptions, context: Context): Promise<GivenValue | undefined> =>
-  byFlag(flags, 'profile') ?? (await readProfiles(findGivenConfig(flags, context.env), context)).usual
+/** Returns the profile named by --profile, or else the default profile, or `undefined` if there is neither. */
+export const findProfile = async (flags: ConnectionFlags, context: Context): Promise<ExplicitValue | undefined> =>
+  readFlag(flags, 'profile') ?? (await readProfiles(findExplicitConfig(flags, context.env), context)).defaultProfile
 
-/** The config file of --config or RMQCTL_CONFIG. */
-export const findGivenConfig = (flags: ConnectionOptions, env: NodeJS.ProcessEnv): GivenValue | undefined =>
-  byFlag(flags, 'config') ?? byVariable(env, 'RMQCTL_CONFIG')
+/** Returns the path from --config or RMQCTL_CONFIG, or `undefined` if neither is set. */
+export const findExplicitConfig = (flags: ConnectionFlags, env: NodeJS.ProcessEnv): ExplicitValue | undefined =>
+  readFlag(flags, 'config') ?? readVariable(env, 'RMQCTL_CONFIG')
 
-function byFlag(flags: ConnectionOptions, flag: 'config' | 'profile'): GivenValue | undefined {
+function readFlag(flags: ConnectionFlags, flag: 'config' | 'profile'): ExplicitValue | undefined {
   const value = [flags[flag] ?? []].flat().at(-1)
   return value === undefined ? undefined : {value, source: `--${flag}`}
 }
 
-const byVariable = (env: NodeJS.ProcessEnv, name: string): GivenValue | undefined =>
+const readVariable = (env: NodeJS.ProcessEnv, name: string): ExplicitValue | undefined =>
   env[name] ? {value: env[name], source: name} : undefined
 
-/** The URLs of the first layer that has any, or else a URL for the host of --node, or else the built-in one. */
-export function findUrls(layers: readonly Layer[]): UrlSource[] {
+/**
+ * Returns the URLs of the first layer that has any, or else a URL derived from the host of --node, or else the default
+ * URL.
+ */
+export function findUrls(layers: readonly SettingsLayer[]): UrlSource[] {
   const urls = findSetting(layers, 'url')
   if (urls) return urls.value.map((text) => ({address: parseUrl(text, urls.layer), layer: urls.layer}))
-  const flags = layers.find((layer) => layer.kind === 'flags' && layer.values.node !== undefined)
-  if (!flags?.values.node) return [{address: {url: new URL('http://localhost:15672')}}]
-  const [, host] = fullName(flags.values.node).split('@')
+  const flagLayer = layers.find((layer) => layer.kind === 'flags' && layer.values.node !== undefined)
+  if (!flagLayer?.values.node) return [{address: {url: new URL('http://localhost:15672')}}]
+  const [, host] = qualifyNodeName(flagLayer.values.node).split('@')
 
-  const urlSource = {address: {url: new URL(`http://${host}:15672`)}, layer: flags}
-  const {cacert, cert, key, insecure} = findTlsFiles(layers, findServingLayers(layers, [urlSource]))
+  const urlSource = {address: {url: new URL(`http://${host}:15672`)}, layer: flagLayer}
+  const {cacert, cert, key, insecure} = findTlsFiles(layers, findApplicableLayers(layers, [urlSource]))
   if (cacert || cert || key || insecure) urlSource.address.url = new URL(`https://${host}:15671`)
   return [urlSource]
 }
 
 /**
- * The node that the settings name. A name counts only if its layer is not below the layer of the URL. So --url overrides
- * RABBITMQ_NODENAME, which is often set on machines with a broker.
+ * Returns the configured node name, ignoring layers with lower precedence than the one that supplies the URL. --url
+ * therefore overrides RABBITMQ_NODENAME, which is often set on broker hosts.
  */
-export function findNode(layers: readonly Layer[]): Sourced<string> | undefined {
+export function findNode(layers: readonly SettingsLayer[]): SourcedValue<string> | undefined {
   const url = findSetting(layers, 'url')
   return findSetting(url ? layers.slice(0, layers.indexOf(url.layer) + 1) : layers, 'node')
 }
 
 /**
- * Finds the files for TLS. `cacert` is for every URL. The client certificate and `insecure` are only for the URLs that `serving`
- * allows. A key counts only with the certificate of its own layer, or if its layer has no certificate.
+ * Collects the TLS settings. `cacert` applies to every URL. The client certificate and `insecure` come only from
+ * `applicableLayers`. A private key is skipped if its layer sets a certificate other than the selected one.
  */
-export function findTlsFiles(layers: readonly Layer[], serving: readonly Layer[]): TlsFiles {
-  const cert = findSetting(serving, 'cert')
-  const keys = serving.filter((layer) => layer === cert?.layer || layer.values.cert === undefined)
+export function findTlsFiles(layers: readonly SettingsLayer[], applicableLayers: readonly SettingsLayer[]): TlsFiles {
+  const cert = findSetting(applicableLayers, 'cert')
+  const keyLayers = applicableLayers.filter((layer) => layer === cert?.layer || layer.values.cert === undefined)
   return {
     cacert: findSetting(layers, 'cacert'),
     cert,
-    key: findSetting(keys, 'key'),
-    passphrase: findSetting(serving, 'key_passphrase'),
-    insecure: findSetting(serving, 'insecure')?.value ?? false,
+    key: findSetting(keyLayers, 'key'),
+    passphrase: findSetting(applicableLayers, 'key_passphrase'),
+    insecure: findSetting(applicableLayers, 'insecure')?.value ?? false,
   }
 }
 
-/** The layers whose credentials may be sent to all these URLs. */
-export const findServingLayers = (layers: readonly Layer[], urlSources: readonly UrlSource[]): Layer[] =>
-  layers.filter((layer) => urlSources.every((urlSource) => serves(layer, urlSource)))
+/** Returns the layers whose credentials may be sent to all of the given URLs. */
+export const findApplicableLayers = (
+  layers: readonly SettingsLayer[],
+  urlSources: readonly UrlSource[],
+): SettingsLayer[] => layers.filter((layer) => urlSources.every((urlSource) => appliesToUrl(layer, urlSource)))

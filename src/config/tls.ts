@@ -1,27 +1,31 @@
 import {createPrivateKey, X509Certificate} from 'node:crypto'
-import type {Tls, TlsFile, TlsFiles} from '../client/http/options.js'
+import type {TlsFile, TlsFiles, TlsOptions} from '../client/http/options.js'
 import {ConfigError} from '../lib/errors.js'
 import type {Context} from '../output/context.js'
 import {readTextFile} from '../output/input.js'
 
-/** @throws ConfigError for a file that cannot be read or used, and for a key that does not match the certificate */
+/**
+ * Reads and validates the CA certificates, client certificate and private key.
+ *
+ * @throws ConfigError (78) if a file is unreadable or invalid, or the key does not match the certificate
+ */
 export async function loadTls(
   {cacert, cert, key = cert, passphrase, insecure}: TlsFiles,
   context: Context,
-): Promise<Tls> {
-  const tls: Tls = {rejectUnauthorized: !insecure}
+): Promise<TlsOptions> {
+  const tls: TlsOptions = {rejectUnauthorized: !insecure}
   if (cacert) {
-    tls.ca = await read(cacert)
+    tls.ca = await readTlsFile(cacert)
     parseCertificates(cacert, tls.ca)
   }
   if (cert && key) {
-    tls.cert = await read(cert)
-    tls.key = key === cert ? tls.cert : await read(key)
-    const isLocked = isEncrypted(tls.key) && !passphrase && context.io.canPrompt
-    const check = (secret?: string) => checkPair({cert, key, passphrase}, `${tls.cert}`, `${tls.key}`, secret)
-    let asked: Promise<string> | undefined
-    if (isLocked) tls.unlock = () => (asked ??= askPassphrase(context, key, check))
-    else check(passphrase?.value)
+    tls.cert = await readTlsFile(cert)
+    tls.key = key === cert ? tls.cert : await readTlsFile(key)
+    const needsPrompt = isEncrypted(tls.key) && !passphrase && context.io.canPrompt
+    const validate = (secret?: string) => validateKeyPair({cert, key, passphrase}, `${tls.cert}`, `${tls.key}`, secret)
+    let pendingPassphrase: Promise<string> | undefined
+    if (needsPrompt) tls.getPassphrase = () => (pendingPassphrase ??= promptForPassphrase(context, key, validate))
+    else validate(passphrase?.value)
     if (passphrase) tls.passphrase = passphrase.value
   } else if (key) {
     throw new ConfigError(`${key.source} needs a certificate too: give it with --cert.`)
@@ -29,13 +33,13 @@ export async function loadTls(
   return tls
 }
 
-async function read({value, source}: TlsFile): Promise<string> {
+async function readTlsFile({value, source}: TlsFile): Promise<string> {
   return readTextFile(value).catch((error: NodeJS.ErrnoException) => {
     throw new ConfigError(`The file ${value} of ${source} cannot be read (${error.code}).`)
   })
 }
 
-/** Checked here, since OpenSSL accepts a file without certificates. */
+/** OpenSSL accepts a file without any certificates, so that case is rejected here. */
 function parseCertificates({value, source}: TlsFile, pem: string): X509Certificate[] {
   const blocks = pem.match(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END[^\n]*/g) ?? []
   try {
@@ -46,26 +50,35 @@ function parseCertificates({value, source}: TlsFile, pem: string): X509Certifica
 
 const isEncrypted = (pem: string) => /ENCRYPTED/.test(pem)
 
-async function askPassphrase(context: Context, {value}: TlsFile, check: (secret: string) => void): Promise<string> {
+async function promptForPassphrase(
+  context: Context,
+  {value}: TlsFile,
+  validate: (secret: string) => void,
+): Promise<string> {
   const {promptForSecret} = await import('../output/prompt.js')
   const secret = (await promptForSecret(context, `Passphrase of ${value}: `)) ?? ''
-  check(secret)
+  validate(secret)
   return secret
 }
 
-type Pair = {cert: TlsFile; key: TlsFile} & Pick<TlsFiles, 'passphrase'>
+type KeyPairFiles = {cert: TlsFile; key: TlsFile} & Pick<TlsFiles, 'passphrase'>
 
-function checkPair({cert, key, passphrase}: Pair, certPem: string, keyPem: string, secret?: string): void {
+function validateKeyPair(
+  {cert, key, passphrase}: KeyPairFiles,
+  certPem: string,
+  keyPem: string,
+  secret?: string,
+): void {
   const [leaf] = parseCertificates(cert, certPem)
-  let matches: boolean | undefined
+  let isMatch: boolean | undefined
   try {
-    matches = leaf?.checkPrivateKey(createPrivateKey({key: keyPem, ...(secret !== undefined && {passphrase: secret})}))
+    isMatch = leaf?.checkPrivateKey(createPrivateKey({key: keyPem, ...(secret !== undefined && {passphrase: secret})}))
   } catch {
     throw new ConfigError(
       describeUnusableKey(key, keyPem, secret === undefined ? undefined : (passphrase?.source ?? 'the terminal')),
     )
   }
-  if (!matches) {
+  if (!isMatch) {
     throw new ConfigError(
       `The key in ${key.value} of ${key.source} does not belong to the certificate in ${cert.value} of ${cert.source}.`,
     )

@@ -1,12 +1,12 @@
 import {ConfigError} from '../lib/errors.js'
 
-/** @throws ConfigError with the line and the column, but without the text */
+/** @throws ConfigError (78) with the line and column of the syntax error, but without the file's content */
 export async function parseToml(text: string, file: string): Promise<Record<string, unknown>> {
   const {parse, TomlError} = await import('smol-toml')
   try {
     return parse(text)
   } catch (error) {
-    // The message of the library quotes the line, which may hold a password.
+    // The parser's message quotes the line, which may contain a password.
     if (!(error instanceof TomlError)) throw error
     throw new ConfigError(`${file} is not valid TOML at line ${error.line}, column ${error.column}.`)
   }

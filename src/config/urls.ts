@@ -1,35 +1,41 @@
-import {withoutUserinfo} from '../lib/redact.js'
-import type {Layer} from './layers.js'
+import {stripUserinfo} from '../lib/redact.js'
+import type {SettingsLayer} from './layers.js'
 
-export interface Address {
-  /** Without user and password. The path is the prefix before `/api`, without a trailing slash. */
+/** A management API URL, with its userinfo split off and decoded. */
+export interface ParsedUrl {
+  /** The base URL, without userinfo. Its path is the prefix before `/api`, without a trailing slash. */
   url: URL
   username?: string
   password?: string
 }
 
 /**
- * Reads a URL, with or without a trailing slash or `/api`.
- * @throws UsageError or ConfigError for an invalid URL. The message has no user and password.
+ * Parses a management API URL. A trailing slash or `/api` is optional.
+ *
+ * @throws UsageError (64) or ConfigError (78) if the URL is invalid. The message omits its userinfo.
  */
-export function parseUrl(text: string, layer: Layer): Address {
-  const refuse = (problem: string) =>
-    layer.refuse(`The URL ${withoutUserinfo(text)} of ${layer.source('url')} ${problem}.`)
+export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
+  const createError = (problem: string) =>
+    layer.createError(`The URL ${stripUserinfo(text)} of ${layer.source('url')} ${problem}.`)
   if (!/^https?:\/\//i.test(text.trim())) {
     const isHost = /^[\w.-]+(:\d+)?$/.test(text.trim())
-    throw refuse(`must begin with http:// or https://${isHost ? `, such as http://${text.trim()}` : ''}`)
+    throw createError(`must begin with http:// or https://${isHost ? `, such as http://${text.trim()}` : ''}`)
   }
-  if (!URL.canParse(text)) throw refuse('is malformed (a user or password may need percent-encoding)')
+  if (!URL.canParse(text)) throw createError('is malformed (a user or password may need percent-encoding)')
   const url = new URL(text)
-  // If a password has a slash, as in http://alice:12/34@mq, the URL parser takes alice for the host.
-  if (url.pathname.includes('@')) throw refuse('has an @ in its path (a user or password may need percent-encoding)')
+  // If a password contains a slash, as in http://alice:12/34@mq, the URL parser treats alice as the host.
+  if (url.pathname.includes('@'))
+    throw createError('has an @ in its path (a user or password may need percent-encoding)')
   if (url.search || url.hash)
-    throw refuse(
+    throw createError(
       `must not have a query or a fragment${url.hash.startsWith('#/') ? ': leave out /#/ and what follows' : ''}`,
     )
-  if (url.hostname.includes(',')) throw refuse('must be a single URL')
+  if (url.hostname.includes(',')) throw createError('must be a single URL')
 
-  const address: Address = {url, ...readUserinfo(url, () => refuse('has a user or password that cannot be decoded'))}
+  const address: ParsedUrl = {
+    url,
+    ...readUserinfo(url, () => createError('has a user or password that cannot be decoded')),
+  }
   url.username = ''
   url.password = ''
   url.pathname = url.pathname
@@ -39,13 +45,14 @@ export function parseUrl(text: string, layer: Layer): Address {
   return address
 }
 
-export function readUserinfo(url: URL, undecodable: () => Error): Pick<Address, 'username' | 'password'> {
+/** Percent-decodes the username and password of a URL. Throws the result of `createError` if they are malformed. */
+export function readUserinfo(url: URL, createError: () => Error): Pick<ParsedUrl, 'username' | 'password'> {
   try {
     return {
       ...(url.username && {username: decodeURIComponent(url.username)}),
       ...(url.password && {password: decodeURIComponent(url.password)}),
     }
   } catch {
-    throw undecodable()
+    throw createError()
   }
 }

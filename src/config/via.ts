@@ -1,48 +1,48 @@
 import {ConfigError, UsageError} from '../lib/errors.js'
-import {expectTrusted} from '../lib/file_owners.js'
+import {assertTrusted} from '../lib/file_owners.js'
 import type {Context} from '../output/context.js'
-import {findSetting, type Layer, type Sourced} from './layers.js'
-import {fullName, nodeNameBesideUrl} from './node_name.js'
-import type {ConnectionOptions} from './options.js'
+import {findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
+import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
+import type {ConnectionFlags} from './options.js'
 import {findNode, readLayers} from './sources.js'
-import {namesNode, type Places, parseTemplate, type Template} from './via_template.js'
+import {hasNodePlaceholder, type NodePlaceholders, parseTemplate, type ViaTemplate} from './via_template.js'
 
-export interface Via {
-  template: Template
-  places: Places
-  /** The option, variable or key that sets it. */
+export interface ViaSettings {
+  template: ViaTemplate
+  placeholders: NodePlaceholders
+  /** The flag, environment variable or profile key that supplied the template. */
   source: string
-  showsSecrets: boolean
-  /** The settings that are also options of the original tools. */
-  settled: {node?: string | undefined; vhost?: string | undefined; timeout?: number | undefined}
+  allowsSecretsInArgv: boolean
+  /** The settings that are passed on as flags to RabbitMQ's CLI tools. */
+  forwardedFlags: {node?: string | undefined; vhost?: string | undefined; timeout?: number | undefined}
 }
 
 /**
- * Reads how to reach the node's own tools. Returns nothing if --via is not set.
+ * Resolves how to run RabbitMQ's CLI tools on the node. Returns `undefined` if --via is not set.
  *
- * @throws UsageError or ConfigError for a template or a node that cannot be used
+ * @throws UsageError (64) or ConfigError (78) if the template or the node name is unusable
  */
-export async function readVia(flags: ConnectionOptions, context: Context): Promise<Via | undefined> {
+export async function resolveViaSettings(flags: ConnectionFlags, context: Context): Promise<ViaSettings | undefined> {
   const layers = await readLayers(flags, context)
   const via = findSetting(layers, 'via')
   if (!via) return undefined
   const template = parseTemplate(via)
-  if (via.layer.file !== undefined) await expectTrusted(via.layer.file, `${via.source} is not run`)
+  if (via.layer.file !== undefined) await assertTrusted(via.layer.file, `${via.source} is not run`)
   const node = findNode(layers)
-  if (!node && namesNode(template))
+  if (!node && hasNodePlaceholder(template))
     throw new UsageError(`${via.source} needs the name of a node: give it with --node.`, 'usage', 'Error')
-  // Together with a URL, a name without a host means the node at that URL, whose host is unknown.
-  if (node && namesNode(template) && findSetting(layers, 'url') && !nodeNameBesideUrl(node.value))
-    throw createRefusal(
+  // Combined with a URL, a name without a host stands for the serving node, whose host is unknown.
+  if (node && hasNodePlaceholder(template) && findSetting(layers, 'url') && !resolveNodeNameWithUrl(node.value))
+    throw createViaError(
       node.layer,
       `${via.source} needs the host of the node, which ${node.source} does not name: use --node name@host.`,
     )
   return {
     template,
-    places: node ? readPlaces(node) : {node: '', host: ''},
+    placeholders: node ? toPlaceholders(node) : {node: '', host: ''},
     source: via.source,
-    showsSecrets: findSetting(layers, 'via_secrets_in_argv')?.value ?? false,
-    settled: {
+    allowsSecretsInArgv: findSetting(layers, 'via_secrets_in_argv')?.value ?? false,
+    forwardedFlags: {
       node: node?.value,
       vhost: findSetting(layers, 'vhost')?.value,
       timeout: findSetting(layers, 'timeout')?.value,
@@ -50,14 +50,16 @@ export async function readVia(flags: ConnectionOptions, context: Context): Promi
   }
 }
 
-/** The program that the template runs must not take the host or the name for an option, or for several words. */
-function readPlaces({value, source, layer}: Sourced<string>): Places {
-  const [name = '', host = ''] = (value.includes('@') ? value : fullName(value)).split(/@(.*)/s)
+/**
+ * Restricts the name and host, so that the template's program cannot interpret them as a flag or as several arguments.
+ */
+function toPlaceholders({value, source, layer}: SourcedValue<string>): NodePlaceholders {
+  const [name = '', host = ''] = (value.includes('@') ? value : qualifyNodeName(value)).split(/@(.*)/s)
   if (!/^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(host))
-    throw createRefusal(layer, `${source} has a host that --via cannot use.`)
-  if (!/^[A-Za-z0-9][\w.-]*$/.test(name)) throw createRefusal(layer, `${source} has a name that --via cannot use.`)
+    throw createViaError(layer, `${source} has a host that --via cannot use.`)
+  if (!/^[A-Za-z0-9][\w.-]*$/.test(name)) throw createViaError(layer, `${source} has a name that --via cannot use.`)
   return {node: `${name}@${host}`, host}
 }
 
-const createRefusal = (layer: Layer, message: string) =>
+const createViaError = (layer: SettingsLayer, message: string) =>
   layer.kind === 'flags' ? new UsageError(message, 'usage', 'Error') : new ConfigError(message)

@@ -14,7 +14,7 @@ export const clock: Clock = {
   now: () => Number(process.hrtime.bigint()) / 1e6,
   sleep: (ms) => sleep(ms),
   setTimer(onEnd, ms) {
-    // setTimeout takes at most 2^31 - 1 ms.
+    // setTimeout accepts at most 2^31 - 1 ms.
     const timer = setTimeout(onEnd, Math.min(ms, 2 ** 31 - 1))
     return () => clearTimeout(timer)
   },

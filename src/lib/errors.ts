@@ -1,7 +1,7 @@
-/** The exit codes, with the names of sysexits.h where it has one. No other module uses the numbers. */
+/** The exit codes, named after sysexits.h where possible. No other module uses the numbers. */
 export const exitCodes = {
   success: 0,
-  /** The broker does not match the files, and nothing was changed. */
+  /** The broker's state differs from the desired state, and nothing was changed. */
   differs: 2,
   partial: 3,
   usage: 64,
@@ -16,45 +16,47 @@ export const exitCodes = {
   closedPipe: 141,
 } as const
 
-/** The exit codes of rabbitmqadmin, which does not tell its failures apart. */
+/** The exit codes of rabbitmqadmin, which does not distinguish between kinds of failure. */
 export const rabbitmqadminExitCodes = {failure: 1, badOption: 2} as const
 
-export type Exit = keyof typeof exitCodes
+export type ExitName = keyof typeof exitCodes
 
-export const findExit = (code: number): Exit =>
-  (Object.keys(exitCodes) as Exit[]).find((name) => exitCodes[name] === code) ?? 'software'
+/** Returns the name of an exit code, or `software` if the code is unknown. */
+export const toExitName = (code: number): ExitName =>
+  (Object.keys(exitCodes) as ExitName[]).find((name) => exitCodes[name] === code) ?? 'software'
 
-/** How rabbitmqctl prints an error: after `Error:`, on the lines below it, or without that word. */
-type Layout = 'inline' | 'block' | 'bare'
+/** How rabbitmqctl prints a message: on the same line as `Error:`, on the lines below it, or without that prefix. */
+type ErrorLayout = 'inline' | 'block' | 'bare'
 
 interface ToolErrorOptions extends ErrorOptions {
-  layout?: Layout
-  /** Instead of the usual code of `exit`. */
+  layout?: ErrorLayout
+  /** Overrides the code that `exit` maps to. */
   exitCode?: number
 }
 
 /** An error that the user can act on. It is printed without a stack trace. Any other error is a bug. */
 export class ToolError extends Error {
   override name = 'ToolError'
-  readonly exit: Exit
+  readonly exit: ExitName
   readonly exitCode: number
-  readonly layout: Layout
+  readonly layout: ErrorLayout
 
   /** @param message one sentence, without secrets */
-  constructor(message: string, exit: Exit, options: ToolErrorOptions = {}) {
+  constructor(message: string, exit: ExitName, options: ToolErrorOptions = {}) {
     super(message, options)
     this.exit = exit
     this.exitCode = options.exitCode ?? exitCodes[exit]
     this.layout = options.layout ?? 'inline'
   }
 
-  /** The text for stderr, without a line feed at the end. */
+  /** The text to print on stderr, without a trailing newline. */
   get report(): string {
     return {inline: `Error: ${this.message}`, block: `Error:\n${this.message}`, bare: this.message}[this.layout]
   }
 }
 
-const isOfKind = (error: unknown, ...kinds: Exit[]): boolean => error instanceof ToolError && kinds.includes(error.exit)
+const isOfKind = (error: unknown, ...kinds: ExitName[]): boolean =>
+  error instanceof ToolError && kinds.includes(error.exit)
 
 /** Whether the broker is unavailable or has timed out, so that the same request may succeed later. */
 export const isTransient = (error: unknown): boolean => isOfKind(error, 'unavailable', 'temporary')
@@ -71,19 +73,20 @@ export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataErr
 /** Whether some changes were made before the error. */
 export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'partial')
 
-/** A wrong command line. It is printed with the arguments and the usage line. */
+/** An invalid command line. It is printed with the arguments and the usage line. */
 export class UsageError extends ToolError {
   override name = 'UsageError'
 
-  static notEnough = () => new UsageError('not enough arguments.')
-  static tooMany = () => new UsageError('too many arguments.')
+  static notEnoughArguments = () => new UsageError('not enough arguments.')
+  static tooManyArguments = () => new UsageError('too many arguments.')
   static badArgument = (detail: string) => new UsageError(`Bad argument: ${detail}`, 'dataError')
-  /** For a node that only the broker can check. */
-  static notMember = (node: string) => new UsageError(`node ${node} is not a member of the cluster`, 'usage', 'Error')
+  /** For a node name that can be validated only against the broker. */
+  static notClusterMember = (node: string) =>
+    new UsageError(`node ${node} is not a member of the cluster`, 'usage', 'Error')
 
   constructor(
     message: string,
-    exit: Exit = 'usage',
+    exit: ExitName = 'usage',
     readonly heading = 'Error (argument validation)',
   ) {
     super(message, exit)
@@ -108,7 +111,7 @@ export class ConnectionRefused extends ToolError {
   }
 }
 
-/** Ends the command when everything has been printed already, for example by the node's own tool. */
+/** Ends a command whose error has already been printed, for example by one of RabbitMQ's CLI tools. */
 export class AlreadyReported extends ToolError {
   override name = 'AlreadyReported'
 
@@ -121,23 +124,23 @@ export class AlreadyReported extends ToolError {
   }
 }
 
-/** For what the management API cannot do, but the node's own tool can (--via). */
+/** An operation that the management API does not support, but RabbitMQ's CLI tools do through --via (69). */
 export class MissingFromApi extends ToolError {
   override name = 'MissingFromApi'
 
   /**
-   * @param gap what the API cannot do, as a clause
-   * @param advice what to do without --via
+   * @param limitation a clause that says what the API cannot do
+   * @param advice what the user can do without --via
    */
   constructor(
-    readonly gap: string,
+    readonly limitation: string,
     advice = '',
   ) {
-    super(`${gap}${advice && `: ${advice}`}.`, 'unavailable')
+    super(`${limitation}${advice && `: ${advice}`}.`, 'unavailable')
   }
 }
 
-/** A setting, profile or file that cannot be used (78). */
+/** An invalid or unusable setting, profile or file (78). */
 export class ConfigError extends ToolError {
   override name = 'ConfigError'
 
@@ -155,16 +158,16 @@ export class NoProfile extends ToolError {
   }
 }
 
-/** A name that cannot be part of a path of the API (65). Thrown before any request is sent. */
+/** A name that cannot be used as a segment of an API path (65). Thrown before any request is sent. */
 export class InvalidName extends ToolError {
   override name = 'InvalidName'
 
-  constructor(name: string, why = 'the server would take it for a part of the path') {
-    super(`${JSON.stringify(name)} cannot be addressed over the management API: ${why}.`, 'dataError')
+  constructor(name: string, reason = 'the server would take it for a part of the path') {
+    super(`${JSON.stringify(name)} cannot be addressed over the management API: ${reason}.`, 'dataError')
   }
 }
 
-/** An answer with valid JSON that RabbitMQ would not send (69). */
+/** A response with valid JSON in a shape that RabbitMQ does not send (69). */
 export class UnexpectedResponse extends ToolError {
   override name = 'UnexpectedResponse'
 
@@ -173,7 +176,7 @@ export class UnexpectedResponse extends ToolError {
   }
 }
 
-/** An answer with more data than this program reads (69). Asking for less of it helps. */
+/** A response that exceeds the size limit (69). Requesting less data may succeed. */
 export class TooLarge extends ToolError {
   override name = 'TooLarge'
 
@@ -182,15 +185,17 @@ export class TooLarge extends ToolError {
   }
 }
 
-/** `deadline` is the time of --timeout, `connect` the time to connect, `idle` the time between two bytes of an answer. */
-export type TimeLimit = 'deadline' | 'connect' | 'idle'
+/**
+ * `deadline` is --timeout, `connect` is the connect timeout, and `idle` is the timeout between two bytes of a response.
+ */
+export type TimeoutKind = 'deadline' | 'connect' | 'idle'
 
-/** The broker did not answer in time (75). */
+/** The broker did not respond in time (75). */
 export class TimedOut extends ToolError {
   override name = 'TimedOut'
 
   constructor(
-    readonly limit: TimeLimit,
+    readonly limit: TimeoutKind,
     message: string,
     options: ErrorOptions = {},
   ) {
@@ -198,38 +203,37 @@ export class TimedOut extends ToolError {
   }
 }
 
-/** A change that was sent but not answered, so it may have taken effect. The cause says why there is no answer. */
+/** A change was sent but no response arrived, so it may have taken effect. `cause` is the underlying failure. */
 export class UnknownOutcome extends ToolError {
   override name = 'UnknownOutcome'
 
   /**
-   * @param sentence names the change
-   * @param isOver whether the change can no longer take effect. After a mere timeout, it still may.
+   * @param description a sentence that identifies the change
+   * @param isSettled whether the change can no longer take effect if it has not already. After a timeout, it still can.
    */
   constructor(
     override readonly cause: ToolError,
-    readonly sentence: string,
-    readonly isOver: boolean,
+    readonly description: string,
+    readonly isSettled: boolean,
   ) {
-    super(`${cause.message} ${sentence}`, cause.exit, {cause})
+    super(`${cause.message} ${description}`, cause.exit, {cause})
   }
 
-  /** Finds an UnknownOutcome among the causes of an error. */
-  static findBehind(error: unknown): UnknownOutcome | undefined {
+  /** Returns the first UnknownOutcome in an error's cause chain, including the error itself, or `undefined`. */
+  static findInCauses(error: unknown): UnknownOutcome | undefined {
     if (error instanceof UnknownOutcome) return error
-    return error instanceof Error && error.cause ? UnknownOutcome.findBehind(error.cause) : undefined
+    return error instanceof Error && error.cause ? UnknownOutcome.findInCauses(error.cause) : undefined
   }
 }
 
-/** An answer of the broker other than 2xx. The exit code depends on the status. */
+/** A response with an error status. The exit code depends on the status. */
 export class HttpError extends ToolError {
   override name = 'HttpError'
 
   /**
-   * @param status the HTTP status
-   * @param reason the server's `reason` (or `error`), decoded
+   * @param reason the decoded `reason` field of the response, or else its `error` field
    * @param message names the URL, what happened and what to do
-   * @param body the JSON of the answer, with `error` and `reason` decoded
+   * @param body the JSON body of the response, with `error` and `reason` decoded
    */
   constructor(
     readonly status: number,
@@ -245,22 +249,22 @@ export class HttpError extends ToolError {
   }
 }
 
-function statusToExit(status: number): Exit {
+function statusToExit(status: number): ExitName {
   if (status === 401 || status === 403) return 'noPermission'
   if (status === 408 || status === 429 || status === 504) return 'temporary'
   return status >= 400 && status < 500 ? 'dataError' : 'unavailable'
 }
 
 /**
- * An error that an API function has recognised, such as UserNotFound. Commands can replace the message with `errorTexts`, since the
- * original has different texts for it.
+ * An error that an API function has recognized, such as UserNotFound. Commands can override the message with
+ * `errorTexts`, because rabbitmqctl's text differs from command to command.
  */
 export abstract class BrokerError extends ToolError {
-  /** @param subject the name of the user, the virtual host, … */
+  /** @param subject the name of the affected resource, such as a user or virtual host */
   constructor(
     readonly subject: string,
     message: string,
-    exit: Exit,
+    exit: ExitName,
     options: ToolErrorOptions = {layout: 'block'},
   ) {
     super(message, exit, options)

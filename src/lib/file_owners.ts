@@ -3,93 +3,93 @@ import {join, resolve} from 'node:path'
 
 import {ConfigError} from './errors.js'
 
-/** Why a file cannot be trusted, as a clause, and what to do about it. */
-export interface Doubt {
-  why: string
+/** Why a file is not trusted and how to fix that, each as a clause. */
+export interface TrustProblem {
+  reason: string
   remedy: string
 }
 
-const mostLinks = 40
+const maxSymlinks = 40
 
 /**
- * Checks whether other users could have written or replaced a file. The file and all folders above it must belong to
- * the user or to root, and nobody else may write to them. A folder that everybody can write to is fine if it is sticky,
- * like `/tmp`, because users can then replace only their own files. Links are followed. If the file does not exist yet,
- * its folder is checked.
+ * Checks whether other users could have modified or replaced a file. The file and all its parent directories must be
+ * owned by the current user or root, and be writable by nobody else. A world-writable directory is accepted if it has
+ * the sticky bit, like `/tmp`, because users can then replace only their own files. Symbolic links are followed. If the
+ * file does not exist yet, only its directories are checked.
  *
- * @returns undefined if the file can be trusted, and on systems without file owners, such as Windows
+ * @returns `undefined` if the file is trusted, and on systems without POSIX file ownership, such as Windows
  */
-export async function doubtOf(file: string): Promise<Doubt | undefined> {
-  const user = process.getuid?.()
-  if (user === undefined) return undefined
-  let left = ['/', ...splitPath(resolve(file))]
-  let links = 0
-  for (let path = '/', name = left.shift(); name !== undefined; name = left.shift()) {
-    const next = join(path, name)
-    const entry = await lstat(next).catch(() => undefined)
-    if (!entry) return undefined
-    if (entry.uid !== user && entry.uid !== 0)
-      return {why: `${next} belongs to another user`, remedy: 'use a file of your own'}
-    if (entry.isSymbolicLink()) {
-      if (++links > mostLinks) return undefined
-      const target = await readlink(next)
-      left = [...splitPath(target), ...left]
+export async function findTrustProblem(file: string): Promise<TrustProblem | undefined> {
+  const uid = process.getuid?.()
+  if (uid === undefined) return undefined
+  let remainingSegments = ['/', ...splitPath(resolve(file))]
+  let linkCount = 0
+  for (let path = '/', name = remainingSegments.shift(); name !== undefined; name = remainingSegments.shift()) {
+    const nextPath = join(path, name)
+    const stats = await lstat(nextPath).catch(() => undefined)
+    if (!stats) return undefined
+    if (stats.uid !== uid && stats.uid !== 0)
+      return {reason: `${nextPath} belongs to another user`, remedy: 'use a file of your own'}
+    if (stats.isSymbolicLink()) {
+      if (++linkCount > maxSymlinks) return undefined
+      const target = await readlink(nextPath)
+      remainingSegments = [...splitPath(target), ...remainingSegments]
       path = target.startsWith('/') ? '/' : path
       continue
     }
-    // A file has no entries, so the rest of the path cannot exist.
-    if (!entry.isDirectory() && left.length > 0) return undefined
-    if (await isWritableByOthers(next, entry))
-      return {why: `others can write to ${next}`, remedy: `run chmod go-w ${next}`}
-    path = next
+    // This is not a directory, so the rest of the path cannot exist.
+    if (!stats.isDirectory() && remainingSegments.length > 0) return undefined
+    if (await isWritableByOthers(nextPath, stats))
+      return {reason: `others can write to ${nextPath}`, remedy: `run chmod go-w ${nextPath}`}
+    path = nextPath
   }
   return undefined
 }
 
 /**
- * @param refusal the start of the message, which says what is not done
- * @throws ConfigError (78)
+ * @param messagePrefix the start of the error message, which names the refused action
+ * @throws ConfigError (78) if other users could have modified the file
  */
-export async function expectTrusted(file: string, refusal: string): Promise<void> {
-  const doubt = await doubtOf(file)
-  if (doubt) throw new ConfigError(`${refusal}, since ${doubt.why}: ${doubt.remedy}.`)
+export async function assertTrusted(file: string, messagePrefix: string): Promise<void> {
+  const problem = await findTrustProblem(file)
+  if (problem) throw new ConfigError(`${messagePrefix}, since ${problem.reason}: ${problem.remedy}.`)
 }
 
 const splitPath = (path: string) => path.split('/').filter((name) => name !== '')
 
-interface FileEntry {
+interface FileStats {
   mode: number
   uid: number
   gid: number
   isDirectory(): boolean
 }
 
-/** Whether others can write to a file, or replace files in a folder. */
-async function isWritableByOthers(path: string, entry: FileEntry): Promise<boolean> {
-  const {mode} = entry
+/** Whether other users can write to a file, or replace files in a directory. */
+async function isWritableByOthers(path: string, stats: FileStats): Promise<boolean> {
+  const {mode} = stats
   if ((mode & 0o022) === 0) return false
-  if (!entry.isDirectory()) return true
+  if (!stats.isDirectory()) return true
   if ((mode & 0o1000) !== 0) return false
-  if ((mode & 0o002) === 0 && (await isPrivate(entry))) return false
-  return !(await isReadOnly(path))
+  if ((mode & 0o002) === 0 && (await isUserPrivateGroup(stats))) return false
+  return !(await isOnReadOnlyFileSystem(path))
 }
 
-/** Whether only the owner is in the group. Many systems create such a group for each user. */
-async function isPrivate({uid, gid}: FileEntry): Promise<boolean> {
-  const [users, groups] = await Promise.all(['/etc/passwd', '/etc/group'].map(readTable))
+/** Whether the owner is the only member of the file's group. Many systems create such a group for each user. */
+async function isUserPrivateGroup({uid, gid}: FileStats): Promise<boolean> {
+  const [users, groups] = await Promise.all(['/etc/passwd', '/etc/group'].map(readAccountFile))
   const owner = users?.find(([, , id]) => id === `${uid}`)?.[0]
   const group = groups?.find(([, , id]) => id === `${gid}`)
   if (!owner || group?.[0] !== owner) return false
   const members = (group[3] ?? '').split(',').filter(Boolean)
-  const others = users?.filter(([name, , , id]) => id === `${gid}` && name !== owner) ?? []
-  return others.length === 0 && members.every((name) => name === owner)
+  const otherUsers = users?.filter(([name, , , id]) => id === `${gid}` && name !== owner) ?? []
+  return otherUsers.length === 0 && members.every((name) => name === owner)
 }
 
-const readTable = async (file: string) =>
+const readAccountFile = async (file: string) =>
   (await readFile(file, 'utf8').catch(() => '')).split('\n').map((line) => line.split(':'))
 
-/** Whether nobody can write to the file system, for example a ConfigMap mounted by Kubernetes. */
-const isReadOnly = (path: string) =>
+/** A Kubernetes ConfigMap, for example, is mounted read-only. */
+const isOnReadOnlyFileSystem = (path: string) =>
   access(path, constants.W_OK).then(
     () => false,
     (error: NodeJS.ErrnoException) => error.code === 'EROFS',

@@ -2,7 +2,7 @@
 export class Float {
   constructor(readonly value: number) {}
 
-  /** Lets it be compared and counted like any number. */
+  /** Allows comparison and arithmetic as with a plain number. */
   valueOf(): number {
     return this.value
   }

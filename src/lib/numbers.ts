@@ -1,62 +1,68 @@
 import {Float} from './float.js'
 
-/** Makes a number of what the JSON of the broker has, where fractions are objects. */
-export const numberOf = (value: unknown): number => (value instanceof Float ? value.value : Number(value))
+/** Converts a parsed JSON number, which may be a Float or a bigint, to a plain number. */
+export const toPlainNumber = (value: unknown): number => (value instanceof Float ? value.value : Number(value))
 
 /** V8 creates the formatter on first use, which takes 15 ms, and then reuses it. */
-const withSeparators = (value: number | bigint): string => value.toLocaleString('en-US')
+const formatWithSeparators = (value: number | bigint): string => value.toLocaleString('en-US')
 
-/** Such as `12,408`; empty if the broker does not say. */
-export const count = (value: number | bigint | undefined): string => (value === undefined ? '' : withSeparators(value))
+/** Formats a count such as `12,408`. Returns '' for `undefined`. */
+export const formatCount = (value: number | bigint | undefined): string =>
+  value === undefined ? '' : formatWithSeparators(value)
 
-/** Such as `1 message` or `12,408 messages`. */
-export const amount = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`
+/** Formats a count with a noun, such as `1 message` or `12,408 messages`. */
+export const formatQuantity = (value: number, noun: string): string =>
+  `${formatCount(value)} ${noun}${value === 1 ? '' : 's'}`
 
-/** With at most three decimals, such as `0.875`. */
-export const number = (value: number | bigint | Float): string => withSeparators(numberOf(value))
+/** Formats a number with at most three decimals, such as `0.875`. */
+export const formatNumber = (value: number | bigint | Float): string => formatWithSeparators(toPlainNumber(value))
 
-/** A rate per second, such as `12.4`. */
-export function rate(value: number | bigint | Float | undefined): string {
+/** Formats a per-second rate such as `12.4`. Returns '' for `undefined`. */
+export function formatPerSecond(value: number | bigint | Float | undefined): string {
   if (value === undefined) return ''
-  const number = numberOf(value)
-  return number >= 1000 ? count(Math.round(number)) : number.toFixed(1)
+  const perSecond = toPlainNumber(value)
+  return perSecond >= 1000 ? formatCount(Math.round(perSecond)) : perSecond.toFixed(1)
 }
 
-/** Such as `62 GB`. */
-export function size(value: number | bigint | Float | undefined): string {
+/** Formats a number of bytes in decimal units, such as `62 GB`. Returns '' for `undefined`. */
+export function formatSize(value: number | bigint | Float | undefined): string {
   if (value === undefined) return ''
-  const bytes = numberOf(value)
+  const bytes = toPlainNumber(value)
   const units = ['B', 'kB', 'MB', 'GB', 'TB']
   const power = bytes < 1000 ? 0 : Math.min(units.length - 1, Math.floor(Math.log10(bytes) / 3))
   const scaled = bytes / 1000 ** power
   return `${scaled < 10 && power > 0 ? scaled.toFixed(1) : Math.round(scaled)} ${units[power]}`
 }
 
-/** Such as `2026-12-24 18:04:05`, where the user is. */
-export const dateAndTime = (date: Date): string => date.toLocaleString('sv')
+/** Formats a date in the local time zone, such as `2026-12-24 18:04:05`. */
+export const formatDateTime = (date: Date): string => date.toLocaleString('sv')
 
-export const time = (date: Date): string => date.toTimeString().slice(0, 8)
+/** Formats the local time of day, such as `18:04:05`. */
+export const formatTime = (date: Date): string => date.toTimeString().slice(0, 8)
 
-const durations = [
+const durationUnits = [
   ['day', 86_400_000],
   ['hour', 3_600_000],
   ['minute', 60_000],
   ['second', 1000],
 ] as const
 
-/** A time in milliseconds in the largest unit that gives a whole number: `90 seconds`, `2 hours`. */
-export function duration(ms: number): string {
-  const [unit, length] = durations.find(([, length]) => ms >= length && ms % length === 0) ?? ['ms', 1]
-  const number = ms / length
-  return unit === 'ms' || number === 1 ? `${number} ${unit}` : `${number} ${unit}s`
+/** Formats a duration in the largest unit that divides it evenly, such as `90 seconds` or `2 hours`. */
+export function formatDuration(ms: number): string {
+  const [unit, unitMs] = durationUnits.find(([, unitMs]) => ms >= unitMs && ms % unitMs === 0) ?? ['ms', 1]
+  const count = ms / unitMs
+  return unit === 'ms' || count === 1 ? `${count} ${unit}` : `${count} ${unit}s`
 }
 
-/** A time in milliseconds that need not be exact, such as `14 minutes`. */
-export function roughly(ms: number): string {
-  const [, length] = durations.find(([, length]) => ms >= 2 * length) ?? ['second', 1000]
-  return duration(Math.max(1, Math.floor(ms / length)) * length)
+/** Formats a duration rounded down to a convenient unit, such as `14 minutes`. The minimum is `1 second`. */
+export function formatApproximateDuration(ms: number): string {
+  const [, unitMs] = durationUnits.find(([, unitMs]) => ms >= 2 * unitMs) ?? ['second', 1000]
+  return formatDuration(Math.max(1, Math.floor(ms / unitMs)) * unitMs)
 }
 
-/** The largest of any number of values, or -Infinity for none. A spread into `Math.max` overflows the stack at about 120,000. */
+/**
+ * Returns the largest value, or -Infinity for an empty array. Spreading into `Math.max` overflows the stack at about
+ * 120,000 values.
+ */
 export const maxOf = (values: readonly number[]): number =>
   values.reduce((max, value) => Math.max(max, value), Number.NEGATIVE_INFINITY)

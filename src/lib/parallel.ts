@@ -1,33 +1,34 @@
-/** How many items are worked on at once. */
-export const parallel = 8
+/** The number of items that are processed at the same time. */
+export const concurrency = 8
 
 /**
- * Calls a function for each item of a list, for some at once, and takes the items off the list.
- * @param goesOn whether to begin with another item
- * @throws the first error, after the calls in flight have ended. No call starts after an error.
+ * Calls `run` for each item with limited concurrency, removing each item from the array as it starts.
+ *
+ * @param shouldContinue checked before each item. Items that were not started remain in the array.
+ * @throws the first error, after the calls in flight have settled. No call starts after an error.
  */
-export async function inParallel<T>(
+export async function consumeConcurrently<T>(
   items: T[],
   run: (item: T) => Promise<unknown>,
-  goesOn: () => boolean = () => true,
+  shouldContinue: () => boolean = () => true,
 ): Promise<void> {
   let hasFailed = false
-  const next = async () => {
+  const runWorker = async () => {
     try {
-      while (items.length > 0 && !hasFailed && goesOn()) await run(items.shift() as T)
+      while (items.length > 0 && !hasFailed && shouldContinue()) await run(items.shift() as T)
     } catch (error) {
       hasFailed = true
       throw error
     }
   }
-  await awaitAll(Array.from({length: parallel}, next))
+  await awaitAll(Array.from({length: concurrency}, runWorker))
 }
 
 /**
- * Waits for concurrent writes. `Promise.all` rejects while the others are still in flight, so that they would race with
- * the clean-up and be missing from the report.
+ * Waits for all concurrent writes to settle. `Promise.all` would reject while others are still in flight, so that they
+ * would race with cleanup and be missing from the report.
  *
- * @throws the error that occurred first, after all promises have settled
+ * @throws the earliest error, after all promises have settled
  */
 export async function awaitAll(writes: readonly Promise<unknown>[]): Promise<void> {
   const errors: unknown[] = []

@@ -1,143 +1,152 @@
-import {shellWord} from './shell_quote.js'
+import {shellQuote} from './shell_quote.js'
 
-/** Whether a word looks like an option; `-`, `- x` and negative numbers do not. */
-export const isOption = (word: string): boolean =>
-  word.startsWith('-') && word !== '-' && !word.startsWith('- ') && !/^-\d/.test(word)
+/** Whether an argument looks like a flag. `-`, `- x` and negative numbers do not. */
+export const isFlag = (arg: string): boolean =>
+  arg.startsWith('-') && arg !== '-' && !arg.startsWith('- ') && !/^-\d/.test(arg)
 
-/** Returns the text that replaces a secret. The name says what the secret is, such as `password`. */
-export type Hide = (name: string, secret: string) => string
+/** Returns the replacement for a secret. `name` identifies the secret, such as `password`. */
+export type SecretReplacer = (name: string, secret: string) => string
 
-const stars: Hide = () => '****'
+const defaultReplacer: SecretReplacer = () => '****'
 
-const ofSecrets =
+const secretNamePattern =
   /pass(?:w(?:or)?d|phrase|code)|pass$|pwd$|secret|token|credential|cookie|(?:private|api|access)[-_]?key/i
-/** Names such as `password-file`, whose value is no secret itself. */
-const aboutSecrets = /[-_](?:file|command|argv)$/i
-const usualNames = ['password', 'passphrase', 'secret', 'token']
-
-/** Whether an option, a member of JSON, a variable or a key holds a secret, going by its name, which may be misspelt. */
-export const isSecretName = (name: string): boolean =>
-  !aboutSecrets.test(name) &&
-  (ofSecrets.test(name) || name.split(/[^a-z]+/i).some((part) => usualNames.some((usual) => isSlip(part, usual))))
-
-/** Whether a word is a misspelling such as `pasword`: the same first letter, and nearly the same others in any order. */
-function isSlip(word: string, meant: string): boolean {
-  const surplus = [...word.toLowerCase()]
-  if (surplus[0] !== meant[0]) return false
-  let missing = 0
-  for (const letter of meant) {
-    const at = surplus.indexOf(letter)
-    if (at === -1) missing++
-    else surplus.splice(at, 1)
-  }
-  return missing + surplus.length <= meant.length / 4
-}
-
-/** The user and password in a URL, or in a text that was meant as one. */
-const userinfo = /^(\s*[a-z][a-z0-9+.-]*:\/\/)?(.*)@/is
-const ofUrls = /(?:ur[il]s?|proxy)$/i
-
-/** Removes user and password from a URL. */
-export const withoutUserinfo = (url: string): string => url.replace(userinfo, '$1').trim()
+/** Matches names such as `password-file`, whose value is not itself a secret. */
+const nonSecretSuffixPattern = /[-_](?:file|command|argv)$/i
+const commonSecretNames = ['password', 'passphrase', 'secret', 'token']
 
 /**
- * Replaces the secrets in a text by `****`: the whole text if its name says so, user and password in a URL, the text after
- * `password=`, and all of these in JSON.
- *
- * @param name the option, member or key that has the text as its value
- * @param hide returns another text than `****`
+ * Whether the name of a flag, JSON field, environment variable or config key indicates a secret. Tolerates
+ * misspellings.
  */
-export function withoutSecrets(text: string, name = '', hide = stars): string {
-  if (isSecretName(name)) return hide(name, text)
-  if (name === 'via') return lineWithoutSecrets(text)
-  if (/^\s*[[{"]/.test(text)) return jsonWithoutSecrets(text, hide)
+export const isSecretName = (name: string): boolean =>
+  !nonSecretSuffixPattern.test(name) &&
+  (secretNamePattern.test(name) ||
+    name.split(/[^a-z]+/i).some((part) => commonSecretNames.some((secretName) => isMisspelling(part, secretName))))
+
+/** Detects misspellings such as `pasword`: the same first letter, and nearly the same letters in any order. */
+function isMisspelling(candidate: string, expected: string): boolean {
+  const extraLetters = [...candidate.toLowerCase()]
+  if (extraLetters[0] !== expected[0]) return false
+  let missingCount = 0
+  for (const letter of expected) {
+    const index = extraLetters.indexOf(letter)
+    if (index === -1) missingCount++
+    else extraLetters.splice(index, 1)
+  }
+  return missingCount + extraLetters.length <= expected.length / 4
+}
+
+/** Matches the userinfo of a URL, even a malformed one. */
+const userinfoPattern = /^(\s*[a-z][a-z0-9+.-]*:\/\/)?(.*)@/is
+const urlNamePattern = /(?:ur[il]s?|proxy)$/i
+
+/** Removes the username and password from a URL. */
+export const stripUserinfo = (url: string): string => url.replace(userinfoPattern, '$1').trim()
+
+/**
+ * Replaces secrets with `****`: the whole text if `name` indicates a secret, the userinfo of URLs, the value after
+ * `password=` and similar names, and all of these inside JSON.
+ *
+ * @param name the flag, field or key whose value the text is
+ * @param replacer produces a replacement other than `****`
+ */
+export function redactSecrets(text: string, name = '', replacer = defaultReplacer): string {
+  if (isSecretName(name)) return replacer(name, text)
+  if (name === 'via') return redactCommandLine(text)
+  if (/^\s*[[{"]/.test(text)) return redactJson(text, replacer)
   const [key = ''] = /^[\w.-]+(?==)/.exec(text) ?? []
-  if (isSecretName(key)) return valueHidden(text, hide)
-  // Each part is looked at once: an answer may be long, and an attacker may have written it.
-  const withoutLogins = ofUrls.test(name)
-    ? text.replace(userinfo, (_, start = '', found) => `${start}${hide(login, found)}@`)
-    : text.replace(/[^\s"'<>]+/g, (part) => (part.includes('://') ? loginHidden(part, hide) : part))
-  return withoutLogins.replace(/[^\s"'<>?&;,]+/g, (part) => valueHidden(part, hide))
+  if (isSecretName(key)) return redactAssignment(text, replacer)
+  // Each part is scanned only once, because a response may be long and controlled by an attacker.
+  const redacted = urlNamePattern.test(name)
+    ? text.replace(userinfoPattern, (_, scheme = '', userinfo) => `${scheme}${replacer(userinfoSecretName, userinfo)}@`)
+    : text.replace(/[^\s"'<>]+/g, (part) => (part.includes('://') ? redactUserinfo(part, replacer) : part))
+  return redacted.replace(/[^\s"'<>?&;,]+/g, (part) => redactAssignment(part, replacer))
 }
 
-/** What `Hide` is told of the part of a URL that logs in. */
-export const login = 'user:password'
+/** The name that a SecretReplacer receives for the userinfo of a URL. */
+export const userinfoSecretName = 'user:password'
 
-/** A password may contain a slash that should have been encoded. */
-function loginHidden(piece: string, hide: Hide): string {
-  const start = piece.indexOf('://') + 3
-  const [authority = ''] = piece.slice(start).split(/[/?#]/, 1)
-  const end = authority.includes(':') ? piece.lastIndexOf('@') : start + authority.lastIndexOf('@')
-  return end <= start ? piece : `${piece.slice(0, start)}${hide(login, piece.slice(start, end))}${piece.slice(end)}`
+/** Allows for a password that contains an unencoded slash. */
+function redactUserinfo(url: string, replacer: SecretReplacer): string {
+  const start = url.indexOf('://') + 3
+  const [authority = ''] = url.slice(start).split(/[/?#]/, 1)
+  const end = authority.includes(':') ? url.lastIndexOf('@') : start + authority.lastIndexOf('@')
+  return end <= start
+    ? url
+    : `${url.slice(0, start)}${replacer(userinfoSecretName, url.slice(start, end))}${url.slice(end)}`
 }
 
-/** Hides the text after the first `name=` whose name is that of a secret. */
-function valueHidden(text: string, hide: Hide): string {
-  for (const {0: found, 1: name = '', index} of text.matchAll(/(?<![\w.-])([\w.-]+)=/g)) {
-    const start = index + found.length
-    if (isSecretName(name)) return `${text.slice(0, start)}${hide(name, text.slice(start))}`
+/** Redacts everything after the first `name=` whose name indicates a secret. */
+function redactAssignment(text: string, replacer: SecretReplacer): string {
+  for (const {0: match, 1: name = '', index} of text.matchAll(/(?<![\w.-])([\w.-]+)=/g)) {
+    const start = index + match.length
+    if (isSecretName(name)) return `${text.slice(0, start)}${replacer(name, text.slice(start))}`
   }
   return text
 }
 
-/** A text in quotes, or without them if a shell has removed them. A colon follows the name of a member. */
-const jsonToken = /(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s"'[\]{},:]+(?::\/\/[^\s"'[\]{},]*)?)(\s*:)?|[[\]{}]/gs
+/**
+ * Matches a bracket or a scalar, which is unquoted if a shell has removed its quotes. A field name is followed by a
+ * colon.
+ */
+const jsonTokenPattern = /(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s"'[\]{},:]+(?::\/\/[^\s"'[\]{},]*)?)(\s*:)?|[[\]{}]/gs
 
-/** The member of an object that a value belongs to. */
-interface Member {
+/** The field that a JSON value belongs to. */
+interface JsonField {
   name: string
-  /** Its name, or that of a member around it, if that is the name of a secret. */
-  secret: string | undefined
+  /** The name of this field or of an enclosing one, if that name indicates a secret. */
+  secretName: string | undefined
 }
 
-/** Keeps layout and numbers as they are. The JSON may be invalid: errors show it too. */
-function jsonWithoutSecrets(json: string, hide: Hide): string {
-  const isKey = /\bkty\b/.test(json)
-  const isSecret = remembered((name) => isSecretName(name) || (isKey && /^(?:k|d|p|q|dp|dq|qi)$/.test(name)))
-  const outer: Member[] = []
-  let member: Member = {name: '', secret: undefined}
+/** Preserves whitespace and number formatting. Accepts invalid JSON, because error messages show that too. */
+function redactJson(json: string, replacer: SecretReplacer): string {
+  const isJwk = /\bkty\b/.test(json)
+  const isSecret = memoize((name) => isSecretName(name) || (isJwk && /^(?:k|d|p|q|dp|dq|qi)$/.test(name)))
+  const ancestors: JsonField[] = []
+  let field: JsonField = {name: '', secretName: undefined}
   let isValue = false
   const parts: string[] = []
   let end = 0
-  // `replace` with a function takes ten times as long, and a body may have millions of tokens.
-  for (const {0: token, 1: colon, index} of json.matchAll(jsonToken)) {
+  // `replace` with a callback is ten times slower, and a body may have millions of tokens.
+  for (const {0: token, 1: colon, index} of json.matchAll(jsonTokenPattern)) {
     const name: string | undefined =
-      colon === undefined || isValue ? undefined : meaningOf(token.slice(0, -colon.length))
+      colon === undefined || isValue ? undefined : decodeToken(token.slice(0, -colon.length))
     isValue = name !== undefined
-    if (token === '{' || token === '[') outer.push(member)
-    else if (token === '}' || token === ']') member = outer.pop() ?? member
+    if (token === '{' || token === '[') ancestors.push(field)
+    else if (token === '}' || token === ']') field = ancestors.pop() ?? field
     else if (name !== undefined) {
-      member = {name, secret: outer.at(-1)?.secret ?? (isSecret(name) ? name : undefined)}
+      field = {name, secretName: ancestors.at(-1)?.secretName ?? (isSecret(name) ? name : undefined)}
     } else {
-      parts.push(json.slice(end, index), valueWithoutSecrets(token, member, hide))
+      parts.push(json.slice(end, index), redactJsonValue(token, field, replacer))
       end = index + token.length
     }
   }
   return parts.join('') + json.slice(end)
 }
 
-function remembered(test: (name: string) => boolean): typeof test {
-  const known = new Map<string, boolean>()
+function memoize(predicate: (name: string) => boolean): typeof predicate {
+  const cache = new Map<string, boolean>()
   return (name) => {
-    const is = known.get(name) ?? test(name)
-    known.set(name, is)
-    return is
+    const result = cache.get(name) ?? predicate(name)
+    cache.set(name, result)
+    return result
   }
 }
 
-function valueWithoutSecrets(token: string, {name, secret}: Member, hide: Hide): string {
+function redactJsonValue(token: string, {name, secretName}: JsonField, replacer: SecretReplacer): string {
   if (/^(?:true|false|null)$/.test(token)) return token
-  // Without one of these there is neither a URL with a password in it, nor `password=`, nor more JSON.
-  if (secret === undefined && !/[@=[{\\]/.test(token)) return token
-  const meaning = meaningOf(token)
+  // Without one of these characters, the token contains no userinfo, no `password=` and no nested JSON.
+  if (secretName === undefined && !/[@=[{\\]/.test(token)) return token
+  const value = decodeToken(token)
   const [quote = ''] = /^["']/.exec(token) ?? []
-  if (secret !== undefined) return `${quote}${hide(secret, meaning)}${quote}`
-  const shown = withoutSecrets(meaning, name, hide)
-  if (shown === meaning) return token
-  return quote ? JSON.stringify(shown) : shown
+  if (secretName !== undefined) return `${quote}${replacer(secretName, value)}${quote}`
+  const redacted = redactSecrets(value, name, replacer)
+  if (redacted === value) return token
+  return quote ? JSON.stringify(redacted) : redacted
 }
 
-function meaningOf(token: string): string {
+function decodeToken(token: string): string {
   try {
     return `${JSON.parse(token)}`
   } catch {
@@ -145,45 +154,45 @@ function meaningOf(token: string): string {
   }
 }
 
-/** Programs whose option for a password has another name. */
-const passwordOptions = new Map([
+/** Programs whose password flag cannot be recognized by its name. */
+const passwordFlags = new Map([
   ['sshpass', '-p'],
   ['plink', '-pw'],
 ])
-const typedWord = /(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s'"\\])+/gs
-const quoting = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)/gs
+const shellTokenPattern = /(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s'"\\])+/gs
+const quotingPattern = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)/gs
 
-/** Masks the command line of any program. A word may be a command line itself. */
-export function wordsWithoutSecrets(words: readonly string[]): string[] {
-  let option: string | undefined
-  return words.map((word, at) => {
-    const previous = words[at - 1] ?? ''
-    if (previous === option || (isOption(previous) && !previous.includes('=') && isSecretName(previous))) {
-      option = undefined
+/** Redacts the secrets in the arguments of any program. An argument may itself be a command line. */
+export function redactArgv(argv: readonly string[]): string[] {
+  let passwordFlag: string | undefined
+  return argv.map((arg, index) => {
+    const previous = argv[index - 1] ?? ''
+    if (previous === passwordFlag || (isFlag(previous) && !previous.includes('=') && isSecretName(previous))) {
+      passwordFlag = undefined
       return '****'
     }
-    if (option !== undefined && word !== option && word.startsWith(option)) {
-      const typed = option
-      option = undefined
-      return `${typed}****`
+    if (passwordFlag !== undefined && arg !== passwordFlag && arg.startsWith(passwordFlag)) {
+      const flag = passwordFlag
+      passwordFlag = undefined
+      return `${flag}****`
     }
-    option = passwordOptions.get(word.split('/').at(-1) ?? '') ?? option
-    const shown = withoutSecrets(word)
-    return shown === word && /\s/.test(word) ? lineWithoutSecrets(word) : shown
+    passwordFlag = passwordFlags.get(arg.split('/').at(-1) ?? '') ?? passwordFlag
+    const redacted = redactSecrets(arg)
+    return redacted === arg && /\s/.test(arg) ? redactCommandLine(arg) : redacted
   })
 }
 
-function lineWithoutSecrets(line: string): string {
-  const typed = line.match(typedWord) ?? []
-  if (typed.length < 2) return withoutSecrets(line)
-  const words = typed.map((word) =>
-    word.replace(quoting, (_, single, double, escaped) => single ?? double?.replace(/\\(.)/gs, '$1') ?? escaped),
+function redactCommandLine(line: string): string {
+  const tokens = line.match(shellTokenPattern) ?? []
+  if (tokens.length < 2) return redactSecrets(line)
+  const argv = tokens.map((arg) =>
+    arg.replace(quotingPattern, (_, single, double, escaped) => single ?? double?.replace(/\\(.)/gs, '$1') ?? escaped),
   )
-  const shown = wordsWithoutSecrets(words)
-  let at = 0
-  return line.replace(typedWord, (word) => {
-    const without = shown[at] ?? ''
-    if (without === words[at++]) return word
-    return /\s/.test(without) ? shellWord(without) : without
+  const redacted = redactArgv(argv)
+  let index = 0
+  return line.replace(shellTokenPattern, (arg) => {
+    const redactedArg = redacted[index] ?? ''
+    if (redactedArg === argv[index++]) return arg
+    return /\s/.test(redactedArg) ? shellQuote(redactedArg) : redactedArg
   })
 }

@@ -1,6 +1,8 @@
-/** Quotes a word for a shell. */
-export const shellWord = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`
+/** Encloses an argument in single quotes for a POSIX shell. */
+export const shellQuote = (arg: string) => `'${arg.replaceAll("'", `'\\''`)}'`
 
-/** Writes words as a command line, with quotes where a shell needs them. zsh also expands an `=` at the start of a word. */
-export const shellWords = (words: readonly string[]) =>
-  words.map((word) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word) ? word : shellWord(word))).join(' ')
+/**
+ * Joins arguments into a command line, quoting only where necessary. A leading `=` is quoted because zsh expands it.
+ */
+export const shellJoin = (argv: readonly string[]) =>
+  argv.map((arg) => (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(arg) ? arg : shellQuote(arg))).join(' ')

@@ -1,9 +1,13 @@
 import {parse} from 'shell-quote'
 
-/** Splits a text as a shell would. @returns undefined if it needs a shell, such as for a variable, or if a quote is not closed */
-export function plainWords(text: string): string[] | undefined {
-  const words = parse(text, (name) => ({op: `$${name}`}))
-  const withoutQuotes = text.replace(/\\.|'[^']*'|"(?:[^"\\`]|\\.)*"/gs, '')
-  if (/['"`\\]/.test(withoutQuotes)) return undefined
-  return words.every((word) => typeof word === 'string') ? words : undefined
+/**
+ * Splits a command line into arguments as a shell would.
+ *
+ * @returns `undefined` if it has an unclosed quote or needs a real shell, for example to expand a variable
+ */
+export function shellSplit(text: string): string[] | undefined {
+  const tokens = parse(text, (name) => ({op: `$${name}`}))
+  const unquotedText = text.replace(/\\.|'[^']*'|"(?:[^"\\`]|\\.)*"/gs, '')
+  if (/['"`\\]/.test(unquotedText)) return undefined
+  return tokens.every((token) => typeof token === 'string') ? tokens : undefined
 }

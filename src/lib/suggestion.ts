@@ -1,14 +1,20 @@
 import jaro from 'talisman/metrics/jaro'
 
-/** Elixir's own limit for "did you mean". */
-const usual = 0.77
+/** The threshold that Elixir uses for "did you mean". */
+const defaultThreshold = 0.77
 
 /**
- * Finds the name most like the typed one, by Jaro distance as in rabbitmqctl.
- * @param threshold how much alike they must be, up to 1
+ * Returns the candidate most similar to the input by Jaro similarity, as rabbitmqctl does, or `undefined` if none is
+ * close enough.
+ *
+ * @param threshold the minimum similarity, from 0 to 1
  */
-export function suggestion(typed: string, names: Iterable<string>, threshold = usual): string | undefined {
-  const ranked = [...names].sort().map((name) => ({name, score: jaro(name, typed)}))
+export function findClosestMatch(
+  input: string,
+  candidates: Iterable<string>,
+  threshold = defaultThreshold,
+): string | undefined {
+  const ranked = [...candidates].sort().map((name) => ({name, score: jaro(name, input)}))
   const best = ranked.reduce((a, b) => (b.score > a.score ? b : a), {name: '', score: 0})
   return best.score >= threshold ? best.name : undefined
 }

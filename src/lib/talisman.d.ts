@@ -3,6 +3,6 @@ declare module 'talisman/metrics/jaro' {
 }
 
 declare module 'talisman/metrics/damerau-levenshtein' {
-  /** How many letters have to be changed, added, removed or swapped to make one word of the other. */
-  export default function distance(one: string, other: string): number
+  /** The number of substitutions, insertions, deletions and transpositions that turn one string into the other. */
+  export default function distance(a: string, b: string): number
 }

@@ -1,4 +1,4 @@
-/** Items by what a function says of each, in the order in which they come. */
+/** Groups items by key, preserving their order. */
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, [T, ...T[]]> {
   const groups = new Map<K, [T, ...T[]]>()
   for (const item of items) {
@@ -10,21 +10,24 @@ export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K,
   return groups
 }
 
-/** The same groups without their keys. */
-export const groupsOf = <T>(items: Iterable<T>, keyOf: (item: T) => unknown): [T, ...T[]][] => [
+/** Like `groupBy`, but returns only the groups. */
+export const groupValues = <T>(items: Iterable<T>, keyOf: (item: T) => unknown): [T, ...T[]][] => [
   ...groupBy(items, keyOf).values(),
 ]
 
-/** Chooses the word that agrees with the number of things: `is` or `are`. */
-export const agree = (things: readonly unknown[], one: string, many: string): string =>
-  things.length === 1 ? one : many
+/** Returns the singular form for exactly one item and otherwise the plural form, such as `is` or `are`. */
+export const selectPlural = (items: readonly unknown[], singular: string, plural: string): string =>
+  items.length === 1 ? singular : plural
 
-/** Such as `1 message` or `1200 messages`. See `amount` for numbers that only people read. */
-export const counted = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`
+/**
+ * Formats a count with a noun, such as `1 message` or `1200 messages`. For thousands separators, use `formatQuantity`.
+ */
+export const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
-/** Such as `a, b and c`, or `a, b and 7 more`. */
-export function listed(words: readonly string[], most = Number.POSITIVE_INFINITY): string {
-  const shown = words.length > most ? [...words.slice(0, most - 1), `${words.length - most + 1} more`] : words
-  // The first formatter takes 20 ms, so it is not made while the file loads.
-  return new Intl.ListFormat('en-GB').format(shown)
+/** Formats a list such as `a, b and c`, or `a, b and 7 more` if it exceeds `maxItems`. */
+export function formatList(items: readonly string[], maxItems = Number.POSITIVE_INFINITY): string {
+  const visibleItems =
+    items.length > maxItems ? [...items.slice(0, maxItems - 1), `${items.length - maxItems + 1} more`] : items
+  // Creating the first formatter takes 20 ms, so it is not done when the module loads.
+  return new Intl.ListFormat('en-GB').format(visibleItems)
 }

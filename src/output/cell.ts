@@ -1,5 +1,5 @@
-import {addressText} from '../lib/erlang/address.js'
-import {numberText, oneLine, pretty} from '../lib/erlang/print.js'
+import {formatAddressTuple} from '../lib/erlang/address.js'
+import {formatNumberTerm, formatOnOneLine, prettyPrint} from '../lib/erlang/print.js'
 import {Atom, atomName, Bytes, isList, isNumber, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 
 /**
@@ -7,27 +7,27 @@ import {Atom, atomName, Bytes, isList, isNumber, type Term, TermMap, Tuple} from
  */
 export function cell(term: Term): string {
   if (typeof term === 'string') return term
-  if (isNumber(term)) return numberText(term)
+  if (isNumber(term)) return formatNumberTerm(term)
   if (term instanceof TermMap) return `#{${term.entries.map(([key, value]) => `${key} => ${cell(value)}`).join(', ')}}`
   if (term instanceof Tuple) return tuple(term)
   if (isList(term)) return list(term)
-  if (term instanceof Bytes) return oneLine(term)
+  if (term instanceof Bytes) return formatOnOneLine(term)
   return term instanceof Atom && term.name === 'nil' ? '' : (atomName(term) ?? '')
 }
 
 function tuple(term: Tuple): string {
-  const address = addressText(term.elements)
+  const address = formatAddressTuple(term.elements)
   if (address !== undefined) return address
-  if (term.elements.length !== 2) return oneLine(term)
+  if (term.elements.length !== 2) return formatOnOneLine(term)
   const [key, value] = term.elements as [Term, Term]
-  return `{${pretty(key)}, ${cell(value)}}`
+  return `{${prettyPrint(key)}, ${cell(value)}}`
 }
 
 function list(terms: readonly Term[]): string {
   const [first] = terms
-  if (isAmqpField(first)) return oneLine(removeTypes(terms))
+  if (isAmqpField(first)) return formatOnOneLine(removeTypes(terms))
   const isBare = first === undefined || isNumber(first) || first instanceof TermMap
-  return isBare ? oneLine(terms) : `[${terms.map(cell).join(', ')}]`
+  return isBare ? formatOnOneLine(terms) : `[${terms.map(cell).join(', ')}]`
 }
 
 const isAmqpField = (term: Term | undefined): term is Tuple =>

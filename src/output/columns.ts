@@ -1,4 +1,4 @@
-import {byBytes} from '../lib/byte_order.js'
+import {compareBytes} from '../lib/byte_order.js'
 import {atom, atoms, type Row, type Term, TermMap} from '../lib/erlang/term.js'
 import {UnknownColumns} from '../lib/errors.js'
 
@@ -72,7 +72,7 @@ export const shownAs = <K extends string, R>(look: Look, columns: Record<K, Colu
  */
 export function chosenColumns(columns: Readonly<Record<string, unknown>>, words: readonly string[]): string[] {
   const names = [...new Set(words.flatMap((word) => word.split(',')).map((name) => name.trim()))].filter(Boolean)
-  const unknown = names.filter((name) => !Object.hasOwn(columns, name)).sort(byBytes)
+  const unknown = names.filter((name) => !Object.hasOwn(columns, name)).sort(compareBytes)
   if (unknown.length > 0) throw new UnknownColumns(unknown)
   return names
 }

@@ -1,4 +1,4 @@
-import {numberText} from '../lib/erlang/print.js'
+import {formatNumberTerm} from '../lib/erlang/print.js'
 import {atomName, Bytes, getPairs, isList, isNumber, type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 import type {FormatOptions} from './formatters/formatter.js'
 import {escapeInQuotes} from './terminal.js'
@@ -6,7 +6,7 @@ import {escapeInQuotes} from './terminal.js'
 /** Prints a term on one line, as the original's JSON does. A list of pairs becomes an object. */
 export function json(term: Term, options: FormatOptions): string {
   if (typeof term === 'string') return text(term, options)
-  if (isNumber(term)) return numberText(term)
+  if (isNumber(term)) return formatNumberTerm(term)
   const object = properties(term)
   if (object) return entries(object, options)
   if (term instanceof Tuple) return array(term.elements, options)

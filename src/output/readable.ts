@@ -1,5 +1,5 @@
 import {isInteger, isNumber, type Row, type Term} from '../lib/erlang/term.js'
-import {count, dateAndTime, number, rate, size} from '../lib/numbers.js'
+import {formatCount, formatDateTime, formatNumber, formatPerSecond, formatSize} from '../lib/numbers.js'
 import {cell} from './cell.js'
 import type {Look} from './columns.js'
 import type {FormatOptions} from './formatters/formatter.js'
@@ -42,8 +42,8 @@ function readableColumn(
 
 function textOf(term: Term, look: Look | undefined): string {
   if (!isNumber(term) || look === 'exact') return cell(term)
-  if (look === 'size') return size(term)
-  if (look === 'rate') return rate(term)
-  if (look === 'time') return dateAndTime(new Date(Number(term)))
-  return isInteger(term) ? count(term) : number(term)
+  if (look === 'size') return formatSize(term)
+  if (look === 'rate') return formatPerSecond(term)
+  if (look === 'time') return formatDateTime(new Date(Number(term)))
+  return isInteger(term) ? formatCount(term) : formatNumber(term)
 }

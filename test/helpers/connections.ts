@@ -2,7 +2,7 @@ import {inspect} from 'node:util'
 
 import {afterEach, expect} from 'vitest'
 import type {HttpClient} from '../../src/client/http/client.js'
-import type {Limits} from '../../src/client/http/endpoint.js'
+import type {ConnectionLimits} from '../../src/client/http/endpoint.js'
 import {connect} from '../../src/config/connect.js'
 import {ToolError} from '../../src/lib/errors.js'
 import {testContext} from './context.js'
@@ -42,7 +42,7 @@ export function connections() {
     seen.length = 0
   })
 
-  function open(url: string | readonly string[], more: More = {}, limits: Partial<Limits> = {}): HttpClient {
+  function open(url: string | readonly string[], more: More = {}, limits: Partial<ConnectionLimits> = {}): HttpClient {
     const client = connect(testContext().io, settings(url, more), limits)
     clients.push(client)
     return client

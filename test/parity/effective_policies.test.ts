@@ -4,7 +4,7 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {resolveEffectivePolicy} from '../../src/client/api/effective_policy.js'
 import type {NamedPolicy} from '../../src/client/api/policies.js'
-import {fromPcre} from '../../src/lib/erlang/pcre.js'
+import {compilePcre} from '../../src/lib/erlang/pcre.js'
 import {api} from '../helpers/broker/api.js'
 import {until} from '../helpers/live/clients.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -159,7 +159,7 @@ it('patterns match what they match in the Erlang of the broker', async () => {
   const rows = (stdout.match(/[\d,\s<>"\\]+(?=\])/g) ?? []).map((row) => row.replaceAll(/\D/g, ''))
   const bytes = (text: string) => Buffer.from(text).toString('latin1')
   const computed = patterns.map((pattern) =>
-    names.map((name) => Number(fromPcre(bytes(pattern)).test(bytes(name)))).join(''),
+    names.map((name) => Number(compilePcre(bytes(pattern)).test(bytes(name)))).join(''),
   )
   expect(computed).toEqual(rows)
 })

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import * as amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {shellWords} from '../../src/lib/shell_quote.js'
+import {shellJoin} from '../../src/lib/shell_quote.js'
 import {api} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -21,7 +21,7 @@ function wayTo({tools: {prefix, bin, env}}: typeof broker, name = 'way'): string
   const settings = Object.entries(env).map(([key, value]) => `${key}=${value}`)
   writeFileSync(
     path,
-    `#!/bin/sh\necho "$*" >> ${log}\ntool=$1\nshift\nexec env -i ${shellWords(settings)} ${shellWords([...prefix])} ${bin}/"$tool" "$@"\n`,
+    `#!/bin/sh\necho "$*" >> ${log}\ntool=$1\nshift\nexec env -i ${shellJoin(settings)} ${shellJoin([...prefix])} ${bin}/"$tool" "$@"\n`,
   )
   chmodSync(path, 0o755)
   return path

@@ -7,7 +7,7 @@ import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {HttpClient} from '../../src/client/http/client.js'
-import {inParallel} from '../../src/lib/parallel.js'
+import {consumeConcurrently} from '../../src/lib/parallel.js'
 import {ReplacementRun} from '../../src/operations/recreate/journal.js'
 import {removeOrphanedQueue} from '../../src/operations/recreate/orphaned_queue.js'
 import {api} from '../helpers/broker/api.js'
@@ -270,7 +270,9 @@ describe('apply --replace', {timeout: 600_000}, () => {
     for (const name of young) await send('PUT', `/queues/halves/${name}`, JSON.parse(body))
     await fill(broker, 'halves', 'full', 3)
     const client = HttpClient.connect(settings(broker.url, {password: broker.password}))
-    await inParallel([...young, ...halves], (queue) => removeOrphanedQueue(client, 'halves', {action: 'create', queue}))
+    await consumeConcurrently([...young, ...halves], (queue) =>
+      removeOrphanedQueue(client, 'halves', {action: 'create', queue}),
+    )
     await client.close()
     // rmqctl has read the first message, which 3.13 requeues at the tail of a queue without a delivery limit.
     const isRotated = since('3.13') && !since('4.0')

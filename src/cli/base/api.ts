@@ -3,7 +3,7 @@ import type {Command} from '@oclif/core/command'
 import * as nodes from '../../client/api/nodes.js'
 import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {Limits} from '../../client/http/endpoint.js'
+import type {ConnectionLimits} from '../../client/http/endpoint.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
@@ -27,7 +27,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   /** In seconds, for commands that time out by default in rabbitmqctl. */
   static defaultTimeout?: number
   /** For commands that need longer than usual, or more sockets. */
-  static limits: Partial<Limits> = {}
+  static limits: Partial<ConnectionLimits> = {}
   static errorTexts: ErrorTexts = {}
 
   /** After `prepare`, the virtual host, node and timeout are those of the settings. */
@@ -105,7 +105,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.assertTimeLeft()
     if (!this.isDryRun) await this.fallback?.expectAnswer(this.client)
     // A node of another cluster is refused before anything is read or changed.
-    if (node && !node.isFound && !this.isDryRun) {
+    if (node && !node.isVerified && !this.isDryRun) {
       await this.assertNode(node.name)
       this.connection.confirmNode(node.name, node.source)
     }
@@ -175,8 +175,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   protected override progress(): string {
-    const {done, expected} = this.client.changes
-    return expected === undefined ? '' : `${done} of ${expected} changes done`
+    const {completedCount, expectedCount} = this.client.changes
+    return expectedCount === undefined ? '' : `${completedCount} of ${expectedCount} changes done`
   }
 
   override async catch(error: Error): Promise<void> {

@@ -5,7 +5,7 @@ import type {InferredArgs, InferredFlags, Input, ParserOutput} from '@oclif/core
 
 import type {Recorder} from '../../client/http/recorder.js'
 import type {Row, Term} from '../../lib/erlang/term.js'
-import {AlreadyReported, type Exit, exitCodes, findExit, ToolError} from '../../lib/errors.js'
+import {AlreadyReported, type ExitName, exitCodes, ToolError, toExitName} from '../../lib/errors.js'
 import {type Context, createContext} from '../../output/context.js'
 import type {FormatOptions, ListOptions} from '../../output/formatters/formatter.js'
 import {type FormatterName, formatter, machineReadable} from '../../output/formatters/index.js'
@@ -75,7 +75,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** The user tag or the permission that the API requires. */
   static access?: string
   /** The meanings of exit codes that are particular to this command, for its help. */
-  static exits: Partial<Record<Exit, string>> = {}
+  static exits: Partial<Record<ExitName, string>> = {}
   /** Whether only rmqctl has the command, and none of RabbitMQ's CLI tools. */
   static isExtension = false
   /** Why the management API cannot do it, as a clause; `undefined` if it can. */
@@ -356,7 +356,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   override error(input: Error | string, options?: {exit?: number}): never
   override error(input: Error | string, {exit = exitCodes.unavailable}: {exit?: number | false} = {}): void {
     const exitCode = exit || exitCodes.unavailable
-    const error = new ToolError(messageOf(input), findExit(exitCode), {exitCode, cause: input})
+    const error = new ToolError(messageOf(input), toExitName(exitCode), {exitCode, cause: input})
     if (exit !== false) throw error
     this.io.error(error.report)
   }
@@ -382,7 +382,7 @@ async function runClass(this: unknown, argv: string[] = process.argv.slice(2)): 
   const Class = this as CommandClass
   const context = createContext()
   const id = Class.id ?? (await findId(built, Class))
-  const {invocation} = await parseNested(context, built, {id, argv: argv, Class})
+  const {invocation} = await parseNested(context, built, {id, argv, Class})
   return (await createCommand(Class, {invocation, context}).start()) as never
 }
 

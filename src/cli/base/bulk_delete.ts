@@ -1,7 +1,7 @@
 import {isNotFound} from '../../client/api/broker_errors.js'
 import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
-import {inParallel} from '../../lib/parallel.js'
+import {consumeConcurrently} from '../../lib/parallel.js'
 
 /** What there is at one moment. */
 export interface Look<R> {
@@ -49,7 +49,7 @@ export async function removeInRounds<R>(first: Look<R>, steps: Steps<R>): Promis
   while (left.length > 0) {
     const end = clock.now() + Math.max(freshMs, tookMs)
     const decideOn = async (name: string) => fates.push({name, ...(await decide(name, now, steps))})
-    await inParallel(left, decideOn, () => clock.now() < end)
+    await consumeConcurrently(left, decideOn, () => clock.now() < end)
     if (left.length === 0) break
     const began = clock.now()
     try {
@@ -85,7 +85,7 @@ function failure(error: unknown): Omit<Fate, 'name'> {
 
 /** The same for all objects, so that it need not be printed for each. */
 function reasonOf(error: ToolError): string {
-  if (UnknownOutcome.findBehind(error)) return 'there was no answer, so it may have taken effect'
+  if (UnknownOutcome.findInCauses(error)) return 'there was no answer, so it may have taken effect'
   const refusal = [error, error.cause].find((each) => each instanceof HttpError)
   const reason = refusal?.reason || error.message
   return reason.replace(/\.$/, '')

@@ -1,8 +1,8 @@
 import type {Command} from '@oclif/core/command'
 import {Profiles, readProfiles} from '../../config/profiles.js'
-import {findGivenConfig} from '../../config/sources.js'
+import {findExplicitConfig} from '../../config/sources.js'
 import {parseToml} from '../../config/toml.js'
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import type {FormatterName} from '../../output/formatters/index.js'
@@ -28,7 +28,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
 
   /** Reads the config file. @throws ConfigError */
   protected profiles({mayBeMissing = false} = {}): Promise<Profiles> {
-    return readProfiles(findGivenConfig(this.flags, this.context.env), this.context, mayBeMissing)
+    return readProfiles(findExplicitConfig(this.flags, this.context.env), this.context, mayBeMissing)
   }
 
   /** Without rows, it prints an empty list for programs and nothing for people. */
@@ -48,8 +48,8 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
   /** Rewrites the file. @param edit returns its new text; `location` names the profile in errors */
   protected async saveEdit(profile: string, edit: (text: string, location: string) => string): Promise<void> {
     const {context, file} = this
-    const {rewrite} = await import('../../config/file/writing.js')
-    await rewrite(context.shutdown, file, async (text) => {
+    const {rewriteFile} = await import('../../config/file/writing.js')
+    await rewriteFile(context.shutdown, file, async (text) => {
       await this.assertEditable(new Profiles(file, await parseToml(text, file), context))
       return edit(text, `The profile ${JSON.stringify(profile)} in ${file}`)
     })
@@ -58,4 +58,4 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
 }
 
 export const sortByProfile = <R extends {profile: string}>(rows: readonly R[]): R[] =>
-  rows.toSorted((a, b) => byBytes(a.profile, b.profile))
+  rows.toSorted((a, b) => compareBytes(a.profile, b.profile))

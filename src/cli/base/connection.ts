@@ -1,5 +1,5 @@
 import type {HttpClient} from '../../client/http/client.js'
-import type {Limits} from '../../client/http/endpoint.js'
+import type {ConnectionLimits} from '../../client/http/endpoint.js'
 import {connect, createHooks} from '../../config/connect.js'
 import {resolveNode, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
@@ -49,32 +49,32 @@ export class Connection {
    * @param timeout in seconds; 0 and `undefined` mean no deadline
    * @param limits with any of these, the command needs sockets of its own
    */
-  open(io: Io, timeout: number | undefined, limits: Partial<Limits>): void {
+  open(io: Io, timeout: number | undefined, limits: Partial<ConnectionLimits>): void {
     const {timeout: _, ...withoutTimeout} = this.settings
     const settings = timeout ? {...withoutTimeout, timeout} : withoutTimeout
     this.client =
       this.sharedClient && Object.keys(limits).length === 0
-        ? this.sharedClient.share({...settings, hooks: createHooks(io, settings)})
+        ? this.sharedClient.withOptions({...settings, hooks: createHooks(io, settings)})
         : connect(io, settings, limits)
   }
 
   /** A client with the same sockets and the whole --timeout, for each refresh of a command that repeats its work. */
   withNewDeadline(io: Io): HttpClient {
-    return this.client.share({...this.settings, hooks: createHooks(io, this.settings)})
+    return this.client.withOptions({...this.settings, hooks: createHooks(io, this.settings)})
   }
 
   /** Records that a node belongs to the cluster, so that nested commands need not check it again. */
   confirmNode(name: string, source = '--node'): void {
-    this.settings = {...this.settings, node: {name, source, isFound: true}}
+    this.settings = {...this.settings, node: {name, source, isVerified: true}}
   }
 
   /** Makes an interrupted command report which changes it has made. @param verifyWith the command that shows them */
   reportChangesOnShutdown({io, shutdown}: Context, verifyWith: string | undefined): void {
     const {changes} = this.client
-    changes.onFirst = async () => {
-      const {retryAdvice, summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
+    changes.beforeFirstChange = async () => {
+      const {formatRetryAdvice, summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
       this.#removeHook = shutdown.addHook(() => {
-        const advice = changes.underWay.size > 0 ? ` ${retryAdvice(verifyWith)}` : ''
+        const advice = changes.inFlight.size > 0 ? ` ${formatRetryAdvice(verifyWith)}` : ''
         io.error(summarizeChanges(changes) + advice)
       })
     }

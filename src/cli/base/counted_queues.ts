@@ -3,8 +3,8 @@ import * as consumers from '../../client/api/consumers.js'
 import {countOf, describeMessages} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {amount, count} from '../../lib/numbers.js'
-import {agree} from '../../lib/text.js'
+import {formatCount, formatQuantity} from '../../lib/numbers.js'
+import {selectPlural} from '../../lib/text.js'
 import type {Condition, Selection} from '../views/conditions.js'
 import {RemovalCommand} from './removal.js'
 import type {Targets} from './selected.js'
@@ -38,8 +38,11 @@ export const countedQueues = (
     const unknown = counts.filter((each) => each === 'unknown')
     const total = filled.reduce((sum, each) => sum + each, 0)
     const holding = (some: unknown[], what: string) =>
-      some.length > 0 ? [`${count(some.length)} of them ${agree(some, 'holds', 'hold')} ${what}.`] : []
-    return [...holding(filled, amount(total, 'message')), ...holding(unknown, describeMessages('unknown'))].join(' ')
+      some.length > 0 ? [`${formatCount(some.length)} of them ${selectPlural(some, 'holds', 'hold')} ${what}.`] : []
+    return [
+      ...holding(filled, formatQuantity(total, 'message')),
+      ...holding(unknown, describeMessages('unknown')),
+    ].join(' ')
   },
   findObjection(items) {
     const old = items.filter(queues.hasStaleCounts).length

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {decodeTerm, encodeTerm} from '../../lib/erlang/external_term.js'
-import {parseValue} from '../../lib/erlang/parse.js'
+import {parseLiteralTerm} from '../../lib/erlang/parse.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {readSecrets} from '../../output/prompt.js'
@@ -61,7 +61,7 @@ export const decryptionMessages: CipherMessages = {
 
 /** @param text an Erlang term. @returns Base64 */
 export const encryptTerm = async (text: string, passphrase: string, method: Method): Promise<string> =>
-  encrypt(encodeTerm(parseValue(text)), passphrase, method)
+  encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method)
 
 export const decryptTerm = async (base64: string, passphrase: string, method: Method): Promise<Term> =>
   decodeTerm(await decrypt(base64, passphrase, method))

@@ -2,11 +2,11 @@ import {AmqpError, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as overview from '../../client/api/overview.js'
 import * as releases from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {type Exit, ToolError} from '../../lib/errors.js'
+import {type ExitName, ToolError} from '../../lib/errors.js'
 
 interface ErrorText {
   text: string
-  exit: Exit
+  exit: ExitName
   /** The message inside the object that JSON and YAML print. Without one, they print the text. */
   json?: string
 }
@@ -39,7 +39,7 @@ export const permissionErrorTexts: ErrorTexts = {
   ExchangeNotFound: (exchange) => sameText(`Exchange ${exchange} does not exist`, 'unavailable'),
 }
 
-const sameText = (text: string, exit: Exit): ErrorText => ({text, exit, json: text})
+const sameText = (text: string, exit: ExitName): ErrorText => ({text, exit, json: text})
 
 /** For add_super_stream. The original crashes when the virtual host does not exist. */
 export const superStreamErrorTexts: ErrorTexts = {
@@ -47,7 +47,7 @@ export const superStreamErrorTexts: ErrorTexts = {
 }
 
 /** The exit code differs from command to command. */
-export const missingPassword = (exit: Exit) =>
+export const missingPassword = (exit: ExitName) =>
   new ToolError('Password is not provided via argument or stdin', exit, {layout: 'block'})
 
 /**

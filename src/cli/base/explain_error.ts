@@ -1,7 +1,7 @@
 import {NodeNotRunning, VhostNotFound} from '../../client/api/broker_errors.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {retryAdvice} from '../../client/http/unknown_outcomes.js'
+import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {BrokerError, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
 import type {Output} from '../../output/io.js'
 import type {ErrorTexts} from './error_texts.js'
@@ -23,10 +23,11 @@ export interface ErrorContext {
 /** Words an error as the original does for this command, and adds what the user can do about it. */
 export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
   const {client, timeoutError} = context
-  const unknown = UnknownOutcome.findBehind(error)
+  const unknown = UnknownOutcome.findInCauses(error)
   if (unknown) return withRetryAdvice(error as ToolError, unknown, context)
   if (isTimeout(error)) return timeoutError()
-  if (!(error instanceof ToolError) && client && client.answered.length > 0) return toUnexpectedResponse(error, client)
+  if (!(error instanceof ToolError) && client && client.recentRequests.length > 0)
+    return toUnexpectedResponse(error, client)
   if (error instanceof NodeNotRunning) return withNodeAdvice(error, context)
   if (!(error instanceof BrokerError)) return error
   const worded = await toOriginalText(error, context)
@@ -37,14 +38,14 @@ export async function explainError(error: Error, context: ErrorContext): Promise
 const isTimeout = (error: Error) => error instanceof TimedOut && error.limit === 'deadline'
 
 function withRetryAdvice(error: ToolError, unknown: UnknownOutcome, {verifyWith, timeoutError}: ErrorContext) {
-  const {cause, sentence} = unknown
-  const message = error === unknown && isTimeout(cause) ? `${timeoutError().message}. ${sentence}` : error.message
-  return new ToolError(`${message} ${retryAdvice(verifyWith)}`, error.exit, {cause: error, layout: error.layout})
+  const {cause, description} = unknown
+  const message = error === unknown && isTimeout(cause) ? `${timeoutError().message}. ${description}` : error.message
+  return new ToolError(`${message} ${formatRetryAdvice(verifyWith)}`, error.exit, {cause: error, layout: error.layout})
 }
 
 /** For an error of our own code while it reads an answer: the answer is more likely to be wrong than the code. */
-function toUnexpectedResponse(error: Error, {url, answered}: HttpClient) {
-  const message = `what ${url} answered to ${answered.join(', ')} makes no sense (${error.message}): is it RabbitMQ's management API?`
+function toUnexpectedResponse(error: Error, {url, recentRequests}: HttpClient) {
+  const message = `what ${url} answered to ${recentRequests.join(', ')} makes no sense (${error.message}): is it RabbitMQ's management API?`
   return new UnexpectedResponse(message, {cause: error})
 }
 

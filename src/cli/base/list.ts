@@ -3,7 +3,7 @@ import type {Command} from '@oclif/core/command'
 import type {InferredFlags} from '@oclif/core/interfaces'
 
 import * as session from '../../client/api/session.js'
-import {byBytesOf} from '../../lib/byte_order.js'
+import {selectByteComparator} from '../../lib/byte_order.js'
 import type {Row} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import {at, type Columns, chosenColumns, column, toRow} from '../../output/columns.js'
@@ -198,7 +198,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   private sorted(items: readonly R[]): R[] {
     const place = (item: R) => (this.isEverywhere ? `${(item as {vhost?: string}).vhost}\0` : '')
     const keys = items.map((item) => place(item) + this.sortKey(item))
-    const compare = byBytesOf(keys)
+    const compare = selectByteComparator(keys)
     const order = items.map((_, index) => index)
     order.sort((one, other) => compare(keys[one] as string, keys[other] as string))
     return order.map((index) => items[index] as R)

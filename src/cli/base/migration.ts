@@ -4,7 +4,7 @@ import type {InferredFlags} from '@oclif/core/interfaces'
 import {resolveCluster} from '../../config/clusters.js'
 import type {Settings} from '../../config/resolve.js'
 import {UsageError} from '../../lib/errors.js'
-import {listed} from '../../lib/text.js'
+import {formatList} from '../../lib/text.js'
 import {vhost as vhosts} from '../../operations/definitions/kinds/index.js'
 import {describeItemWithVhost} from '../../operations/definitions/load/naming.js'
 import {toDesiredState} from '../../operations/definitions/load/reader.js'
@@ -104,4 +104,4 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
 }
 
 const stayingNote = (change: Change): string =>
-  `${describeItemWithVhost(change)} has another ${listed(change.differences.map(({path}) => path))} on the new cluster, and stays as it is`
+  `${describeItemWithVhost(change)} has another ${formatList(change.differences.map(({path}) => path))} on the new cluster, and stays as it is`

@@ -30,7 +30,7 @@ export class NodeFallback {
 
   /** What to tell the tool, or nothing when it cannot run the command, or when the command has already changed something. */
   async plan(reason: string, client?: HttpClient): Promise<NodeCall | undefined> {
-    if (!this.isAvailable || client?.changes.haveBegun) return undefined
+    if (!this.isAvailable || client?.changes.hasStarted) return undefined
     try {
       return await this.#planCall(reason)
     } catch (error) {
@@ -44,7 +44,7 @@ export class NodeFallback {
   /** The same for a command that has failed: nothing when the tool would not help. */
   async planAfter(error: unknown, client?: HttpClient): Promise<NodeCall | undefined> {
     const isMissing = error instanceof MissingFromApi
-    const reason = isMissing ? error.gap : this.#outage
+    const reason = isMissing ? error.limitation : this.#outage
     const planned = reason === undefined ? undefined : await this.plan(reason, client)
     if (!planned) return undefined
     // The tool prints a banner of its own.

@@ -3,7 +3,7 @@ import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import * as session from '../../client/api/session.js'
 import {BrokerError, isAccessDenied, ToolError} from '../../lib/errors.js'
-import {parallel} from '../../lib/parallel.js'
+import {concurrency} from '../../lib/parallel.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
 import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
@@ -72,7 +72,7 @@ export class PlanRunner {
     const done = changes.filter(({result}) => result !== undefined).length
     const [first, ...others] = changes.filter(({isInFlight}) => isInFlight)
     const current =
-      first && (others.length < parallel ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`)
+      first && (others.length < concurrency ? describeItem(first) : `${others.length + 1} ${first.kind.plural}`)
     return `${done} of ${changes.length} changes done${current ? `, now ${current}` : ''}`
   }
 

@@ -1,6 +1,6 @@
 import type {Command} from '@oclif/core/command'
 
-import {fullName} from '../../config/node_name.js'
+import {qualifyNodeName} from '../../config/node_name.js'
 import {type Row, type Term, Tuple, termMap} from '../../lib/erlang/term.js'
 import {lastValue} from '../parser/invocation.js'
 import type {BaseCommand} from './base.js'
@@ -37,5 +37,5 @@ export async function printSummary(printer: Printer, rows: Row[]): Promise<void>
 export async function printLocalResult(printer: Printer, value: Term): Promise<void> {
   if (!printer.isObjectFormat) return printer.printValue(value)
   const node = lastValue(printer.invocation.options, 'node') ?? (printer.context.env.RABBITMQ_NODENAME || 'rabbit')
-  await printer.printValue(termMap({node: fullName(node), result: 'ok', value}))
+  await printer.printValue(termMap({node: qualifyNodeName(node), result: 'ok', value}))
 }

@@ -2,7 +2,7 @@ import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {type Row, type Term, TermMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
-import {count} from '../../lib/numbers.js'
+import {formatCount} from '../../lib/numbers.js'
 import {type Columns, toRow} from '../../output/columns.js'
 import type {Selection} from '../views/conditions.js'
 import {type Fate, type Look, removeInRounds} from './bulk_delete.js'
@@ -72,7 +72,7 @@ export class Selected<R> {
       if (items.length > 0) throw await this.refusal(items, objection, isAllowed)
       return
     }
-    client.changes.expected = items.length
+    client.changes.expectedCount = items.length
     const fates = await removeInRounds(first, {
       look: () => this.look([]),
       remove: (item) => targets.remove(item),
@@ -88,7 +88,7 @@ export class Selected<R> {
     const {many, verb, done} = words
     const sentences = [
       // The first line of a long list is out of sight.
-      items.length > 20 && `${count(items.length)} ${many} match.`,
+      items.length > 20 && `${formatCount(items.length)} ${many} match.`,
       await targets.describeLoss?.(items),
       `Nothing was ${done}.`,
       objection,
@@ -134,12 +134,12 @@ export class Selected<R> {
       .sort(([one], [other]) => (one < other ? -1 : 1))
       .map(([, item]) => toRow(columns, names, item as never))
     const {one, many} = words
-    const number = selected.size === 0 ? 'No' : count(selected.size)
+    const number = selected.size === 0 ? 'No' : formatCount(selected.size)
     const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}\n`
     const table = rows.length > 0 ? await this.context.layOut(rows) : ''
     const note =
       spared > 0
-        ? `Left out: ${count(spared)} that no pattern selects, since they belong to RabbitMQ, to rmqctl, to your login or to one connection.\n`
+        ? `Left out: ${formatCount(spared)} that no pattern selects, since they belong to RabbitMQ, to rmqctl, to your login or to one connection.\n`
         : ''
     await this.print(heading + table + note, rows)
   }
@@ -147,7 +147,9 @@ export class Selected<R> {
   private async printFates(fates: readonly Fate[]): Promise<void> {
     const {one, many, done} = this.context.words
     const removed = fates.filter(({result}) => result === 'done').length
-    const lines = [`${removed === 0 ? 'No' : count(removed)} ${removed === 1 ? `${one} was` : `${many} were`} ${done}.`]
+    const lines = [
+      `${removed === 0 ? 'No' : formatCount(removed)} ${removed === 1 ? `${one} was` : `${many} were`} ${done}.`,
+    ]
     const reasons = new Set(fates.flatMap(({result, reason}) => (result === 'done' ? [] : [reason])))
     for (const reason of reasons) {
       const left = fates.filter((fate) => fate.reason === reason)
@@ -169,7 +171,7 @@ function failureOf(failed: readonly Fate[], all: number, {many, done}: Words): T
   const [reason, ...more] = new Set(failed.map((fate) => fate.reason))
   const why = more.length === 0 ? `: ${reason}` : ', for the reasons above'
   return new ToolError(
-    `${count(failed.length)} of ${count(all)} ${many} were not ${done}${why}.`,
+    `${formatCount(failed.length)} of ${formatCount(all)} ${many} were not ${done}${why}.`,
     exit && others.length === 0 && failed.length === all ? exit : 'partial',
   )
 }

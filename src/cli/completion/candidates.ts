@@ -1,4 +1,4 @@
-import {isOption} from '../../lib/redact.js'
+import {isFlag} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {cellForTerminal} from '../../output/terminal.js'
 import {findCommand} from '../parser/find_command.js'
@@ -49,7 +49,7 @@ async function offerAt({found, Class, options, before, start, context}: Cursor):
   const place = {id: found.command?.id ?? '', Class, flags, context}
   const hasEnded = before.includes('--')
   const last = before.at(-1) ?? ''
-  const open = !hasEnded && isOption(last) ? optionTyped(last, options) : undefined
+  const open = !hasEnded && isFlag(last) ? optionTyped(last, options) : undefined
   if (open !== undefined && options[open]?.type === 'option')
     return withoutOptions(await offerValues(open, options, place, start))
   if (!hasEnded && start.startsWith('-')) return offerOptions(start, options, given.options, place)
@@ -76,7 +76,7 @@ const offerValues = (name: string, options: Switches, place: Place, start: strin
 /** A name that begins with a dash would be taken for an option. */
 const withoutOptions = (offer: Offer): Offer => ({
   ...offer,
-  candidates: offer.candidates.filter(({value}) => !isOption(value)),
+  candidates: offer.candidates.filter(({value}) => !isFlag(value)),
 })
 
 function offerCommands({manifest, tool, topic, name}: Invocation): Offer {

@@ -43,8 +43,8 @@ export async function liveNames(kind: NameKind, {start, flags, context}: Place):
 /** What the names depend on. Different users see different names. */
 async function describe({targets, vhost}: Settings, kind: NameKind): Promise<string> {
   const logins = await Promise.all(
-    targets.map(async ({url, login}) => {
-      const found = await login()
+    targets.map(async ({url, getCredentials}) => {
+      const found = await getCredentials()
       return [url.href, 'token' in found ? found.token : found.username]
     }),
   )

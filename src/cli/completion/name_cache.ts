@@ -2,7 +2,7 @@ import {createHash} from 'node:crypto'
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises'
 import {homedir} from 'node:os'
 import {dirname, isAbsolute, join} from 'node:path'
-import {doubtOf} from '../../lib/file_owners.js'
+import {findTrustProblem} from '../../lib/file_owners.js'
 import {readTextFile} from '../../output/input.js'
 
 const freshMs = 30_000
@@ -39,7 +39,7 @@ export class NameCache {
     const file = join(caches, 'rmqctl', 'names', createHash('sha256').update(question).digest('hex'))
     const unknown = {answers: {}, failedAt: 0}
     // Root may have the home of another user, who must not lead it to other files.
-    if (await doubtOf(file)) return new NameCache(undefined, unknown)
+    if (await findTrustProblem(file)) return new NameCache(undefined, unknown)
     const text = await readTextFile(file).catch(() => '')
     return new NameCache(file, parse(text) ?? unknown)
   }

@@ -1,7 +1,7 @@
 import type {NameKind} from '../../client/api/names.js'
-import {keys} from '../../config/layers.js'
+import {settingKeys} from '../../config/layers.js'
 import {readProfiles} from '../../config/profiles.js'
-import {findGivenConfig} from '../../config/sources.js'
+import {findExplicitConfig} from '../../config/sources.js'
 import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
 import type {Context} from '../../output/context.js'
 import {formatterNames} from '../../output/formatters/index.js'
@@ -92,7 +92,7 @@ export async function valuesAt(wanted: Wanted): Promise<Offer> {
   if (kind === 'condition' || kind === 'column=number')
     return {...offer(columns.map((column) => `${column}=`)), isOpen: true}
   if (name === 'profile') return offer(await listProfiles(wanted))
-  if (name === 'setting') return {...offer(keys.map((key) => `${key}=`)), isOpen: true}
+  if (name === 'setting') return {...offer(settingKeys.map((key) => `${key}=`)), isOpen: true}
   if (/^(file|file_path|directory|pidfile)$/.test(kind)) return {candidates: [], isFile: true}
   const objects =
     isArgument && name === 'name' ? namedBy[id] : (differently[`${id} ${name}`] ?? live[name] ?? live[kind])
@@ -101,6 +101,6 @@ export async function valuesAt(wanted: Wanted): Promise<Offer> {
 }
 
 async function listProfiles({flags, context}: Place): Promise<string[]> {
-  const profiles = await readProfiles(findGivenConfig(flags, context.env), context)
-  return [...new Set([...profiles.tables.keys(), ...((await profiles.others())?.names ?? [])])]
+  const profiles = await readProfiles(findExplicitConfig(flags, context.env), context)
+  return [...new Set([...profiles.tables.keys(), ...((await profiles.loadRabbitmqadminConfig())?.names ?? [])])]
 }

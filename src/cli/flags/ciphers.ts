@@ -1,6 +1,6 @@
 import {createCipheriv, createDecipheriv, getCipherInfo, getCiphers, getHashes, pbkdf2, randomBytes} from 'node:crypto'
 import {promisify} from 'node:util'
-import {textOf} from '../../lib/erlang/parse.js'
+import {termToString} from '../../lib/erlang/parse.js'
 import {Atom, type Term, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {isBase64} from '../../output/prompt.js'
@@ -153,7 +153,7 @@ function decodeBase64(text: string): Buffer {
  */
 export function getEncryptedPart(term: Term): string {
   const [tag, inner] = term instanceof Tuple && term.elements.length === 2 ? term.elements : []
-  const text = textOf(tag instanceof Atom && tag.name === 'encrypted' ? inner : term)
+  const text = termToString(tag instanceof Atom && tag.name === 'encrypted' ? inner : term)
   if (text === undefined) throw new SyntaxError('not an encrypted value')
   return text
 }

@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 
 import * as Flags from '@oclif/core/flags'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
-import {findMistake, isTooDeep, type JsonObject, parseGiven} from '../../lib/json.js'
+import {findSyntaxError, isTooDeep, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Context} from '../../output/context.js'
 import {replaceFile} from '../../output/files.js'
 import {NotText, readTextFile} from '../../output/input.js'
@@ -51,7 +51,7 @@ export async function readText(io: Io, path: string | undefined): Promise<string
 
 /** The error does not quote the text, which may hold secrets. @throws ToolError (65) */
 export async function parseDefinitions(text: string): Promise<JsonObject> {
-  const value = await parseGiven(text).catch(async () => {
+  const value = await parseUserJson(text).catch(async () => {
     throw dataError(`Failed to deserialise input (format: JSON) (error: ${await reasonIn(text)})`)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
@@ -60,8 +60,8 @@ export async function parseDefinitions(text: string): Promise<JsonObject> {
 
 async function reasonIn(text: string): Promise<string> {
   if (isTooDeep(text)) return 'it is nested too deeply'
-  const {place, reason} = await findMistake(text)
-  return `${place}: ${reason}`
+  const {position, reason} = await findSyntaxError(text)
+  return `${position}: ${reason}`
 }
 
 function fileError(error: unknown, path: string, doing: 'write to' | 'read from'): ToolError {

@@ -1,9 +1,9 @@
 import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {prettyAfter} from '../../lib/erlang/print.js'
+import {prettyPrintAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
-import {isTooDeep, type Json, type JsonObject, parseGiven} from '../../lib/json.js'
+import {isTooDeep, type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Io} from '../../output/io.js'
 
 const jsonError = (message: string) => new ToolError(message, 'unavailable', {layout: 'block'})
@@ -15,7 +15,7 @@ const decodingError = () => jsonError('JSON decoding error. Reason: badarg')
  */
 export async function parseJsonArgument(io: Io, text: string): Promise<Json> {
   try {
-    return (await parseGiven(text)) as Json
+    return (await parseUserJson(text)) as Json
   } catch {
     throw io.options.isCompatibilityMode ? decodingError() : await explainedError(text)
   }
@@ -57,5 +57,5 @@ async function findFault(text: string): Promise<string> {
 function quotingError(text: string): ToolError {
   const start = 'Could not parse JSON document: '
   const reason = new Tuple([atom('error'), new Tuple([atom('failed_to_decode_json'), text])])
-  return jsonError(start + prettyAfter(start, reason))
+  return jsonError(start + prettyPrintAfter(start, reason))
 }

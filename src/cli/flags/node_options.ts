@@ -17,7 +17,7 @@ export function expectOneMode({online, offline}: PluginModes): void {
 }
 
 export function expectPlugins(plugins: readonly string[] | undefined, flags: PluginModes & {all: boolean}): void {
-  if (!plugins && !flags.all) throw UsageError.notEnough()
+  if (!plugins && !flags.all) throw UsageError.notEnoughArguments()
   if (plugins && flags.all) throw UsageError.badArgument('Cannot set both --all and a list of plugins')
   expectOneMode(flags)
 }
@@ -43,5 +43,5 @@ export const streamReference = {
 
 /** The original requires both options. */
 export function expectReference({stream, reference}: {stream?: string | undefined; reference?: string | undefined}) {
-  if (stream === undefined || reference === undefined) throw UsageError.notEnough()
+  if (stream === undefined || reference === undefined) throw UsageError.notEnoughArguments()
 }

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {UsageError} from '../../lib/errors.js'
-import {type Json, parseGiven} from '../../lib/json.js'
+import {type Json, parseUserJson} from '../../lib/json.js'
 
 /** An option that takes `name=value` and may be given again. */
 export const pairsFlag = (summary: string) =>
@@ -25,7 +25,7 @@ export async function parsePairs(option: string, words: readonly string[] = []):
     const text = word.slice(at + 1)
     pairs.push([
       word.slice(0, at),
-      await parseGiven(text).then(
+      await parseUserJson(text).then(
         (value) => value as Json,
         () => text,
       ),

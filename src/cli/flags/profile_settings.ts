@@ -2,11 +2,11 @@
 
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {expectKey, readAssignments} from '../../config/assignments.js'
+import {parseProfileChanges, parseSettingKey} from '../../config/assignments.js'
 import {checkProfile} from '../../config/check.js'
-import type {Changes} from '../../config/file/edits.js'
-import {secretKeys} from '../../config/layers.js'
-import type {ConnectionOptions} from '../../config/options.js'
+import type {ProfileChanges} from '../../config/file/edits.js'
+import {listSecretKeys} from '../../config/layers.js'
+import type {ConnectionFlags} from '../../config/options.js'
 import {UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import {readPassword} from '../../output/prompt.js'
@@ -30,7 +30,7 @@ export const settingFlags = {
   }),
 }
 
-type SettingFlags = ConnectionOptions & {ask?: string | undefined}
+type SettingFlags = ConnectionFlags & {ask?: string | undefined}
 
 /**
  * @param words such as `username=alice`
@@ -41,18 +41,23 @@ export function readSettings(
   words: readonly string[] = [],
   flags: SettingFlags,
   unset: readonly string[] = [],
-): Changes {
+): ProfileChanges {
   const {ask} = flags
-  const changes = readAssignments(words, flags, unset)
-  if (ask !== undefined && !secretKeys().includes(expectKey(ask)))
-    throw new UsageError(`--ask reads one of ${secretKeys().join(', ')}.`)
+  const changes = parseProfileChanges(words, flags, unset)
+  if (ask !== undefined && !listSecretKeys().includes(parseSettingKey(ask)))
+    throw new UsageError(`--ask reads one of ${listSecretKeys().join(', ')}.`)
   if (ask !== undefined && changes.has(ask)) throw new UsageError(`${ask} is given twice.`)
-  if (changes.size === 0 && ask === undefined) throw UsageError.notEnough()
+  if (changes.size === 0 && ask === undefined) throw UsageError.notEnoughArguments()
   return changes
 }
 
 /** Adds the secret that --ask names, from standard input or a terminal. */
-export async function addSecret(context: Context, changes: Changes, key: string, profile: string): Promise<Changes> {
+export async function addSecret(
+  context: Context,
+  changes: ProfileChanges,
+  key: string,
+  profile: string,
+): Promise<ProfileChanges> {
   const secret = await readPassword(context, `${key} of the profile ${JSON.stringify(profile)}: `, true)
   if (!secret) throw new UsageError(`standard input has no ${key}.`)
   return new Map([...changes, [key, secret]])
@@ -65,7 +70,7 @@ export async function addSecret(context: Context, changes: Changes, key: string,
  */
 export async function checkSettings(
   context: Context,
-  changes: Changes,
+  changes: ProfileChanges,
   current: Readonly<Record<string, unknown>>,
   profile: string,
   file: string,

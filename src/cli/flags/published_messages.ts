@@ -10,7 +10,7 @@ import {
   type ReceivedMessage,
 } from '../../client/api/messages.js'
 import {ToolError} from '../../lib/errors.js'
-import {isObject, type JsonObject, parseGiven} from '../../lib/json.js'
+import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {NotText} from '../../output/input.js'
 import {openInput, readBytes, readTextLines, splitLines} from '../../output/input_streams.js'
 import type {Io} from '../../output/io.js'
@@ -93,7 +93,7 @@ async function* recorded(io: Io, file: string, options: Options): AsyncGenerator
 /** A message as `get_messages` has printed it. @throws ToolError (65) that names the line */
 async function readRecord(text: string, line: number, options: Options): Promise<Given> {
   const fail = (why: string) => new ToolError(`line ${line} of --from ${why}.`, 'dataError')
-  const value = await parseGiven(text).catch(() => undefined)
+  const value = await parseUserJson(text).catch(() => undefined)
   if (!isObject(value) || typeof value.payload !== 'string')
     throw fail(
       /^{.*[^}]$/.test(text)

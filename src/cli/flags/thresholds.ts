@@ -9,11 +9,11 @@ const isNumber = (text: string) => /^[-+]?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text)
 /** Accepts `1000`, `2GB` or `mem_relative` with a fraction. @throws UsageError */
 export function expectDiskLimit(limit: string, fraction: string | undefined): void {
   if (limit === 'mem_relative') {
-    if (fraction === undefined) throw UsageError.notEnough()
+    if (fraction === undefined) throw UsageError.notEnoughArguments()
     if (!isNumber(fraction) || Number(fraction) < 0) throw badArgument()
     return
   }
-  if (fraction !== undefined) throw UsageError.tooMany()
+  if (fraction !== undefined) throw UsageError.tooManyArguments()
   const [, number, unit = ''] = /^([-+]?\d+)(.*)$/s.exec(limit) ?? []
   if (number === undefined || !units.includes(unit) || (unit !== '' && Number(number) < 0)) throw badArgument()
 }
@@ -21,14 +21,14 @@ export function expectDiskLimit(limit: string, fraction: string | undefined): vo
 /** Accepts a fraction between 0 and 1, or `absolute` with a size such as `2GB`. @throws UsageError */
 export function expectWatermark(fraction: string, value: string | undefined): void {
   if (fraction === 'absolute') {
-    if (value === undefined) throw UsageError.notEnough()
+    if (value === undefined) throw UsageError.notEnoughArguments()
     const [, number, unit = ''] = /^([-+]?\d+)(.*)$/s.exec(value) ?? []
     if (number === undefined) throw badArgument()
     if (unit.startsWith('.')) throw UsageError.badArgument('The threshold should be an integer.')
     if (!units.includes(unit)) throw UsageError.badArgument('Invalid units.')
     return
   }
-  if (value !== undefined) throw UsageError.tooMany()
+  if (value !== undefined) throw UsageError.tooManyArguments()
   if (!isNumber(fraction)) throw badArgument()
   if (Number(fraction) < 0 || Number(fraction) > 1)
     throw UsageError.badArgument('The threshold should be a fraction between 0.0 and 1.0')

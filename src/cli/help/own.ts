@@ -1,6 +1,6 @@
-import {effectiveSettings} from '../../config/effective.js'
+import {listEffectiveSettings} from '../../config/effective.js'
 import {findUrls, readLayers} from '../../config/sources.js'
-import {type Exit, exitCodes, ToolError} from '../../lib/errors.js'
+import {type ExitName, exitCodes, ToolError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import {columnOf, type Entry, entries, paragraph, widthOf} from '../../output/entries.js'
 import type {Output} from '../../output/io.js'
@@ -87,7 +87,7 @@ export const own: Pages = {
     const args = Object.values(entry.args).map((arg) => [`<${arg.name}>`, describeArgument(arg, entry)] as const)
     const options = visibleOptions(entry.flags).map((flag) => [optionText(flag), describeOption(flag, entry)] as const)
     const exits = Object.entries(entry.exits ?? {}).map(
-      ([exit, meaning]) => [`${exitCodes[exit as Exit]}`, meaning] as const,
+      ([exit, meaning]) => [`${exitCodes[exit as ExitName]}`, meaning] as const,
     )
     const part = (heading: string, text: string) => (text === '' ? [] : [`${bold(stream)(heading)}\n${text}`])
     const sentences = [
@@ -143,7 +143,7 @@ const shortSummary = (summary = '') => summary.split(':')[0] ?? ''
 async function describeConnection(context: Context, {options}: Invocation): Promise<string> {
   try {
     const {flags} = await readValues({args: [], options}, {args: {}, flags: globals})
-    const settings = await effectiveSettings(flags, context)
+    const settings = await listEffectiveSettings(flags, context)
     const valueIn = (setting: string) => settings.find((each) => each.setting === setting)?.value
     const [url, ...others] = settings.filter(({setting}) => setting === 'url').map(({value}) => value)
     const more = others.length > 0 ? ` (and ${others.length} more)` : ''

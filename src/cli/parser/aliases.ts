@@ -1,5 +1,5 @@
 import {ConfigError} from '../../lib/errors.js'
-import {expectTrusted} from '../../lib/file_owners.js'
+import {assertTrusted} from '../../lib/file_owners.js'
 import {readTextFileSync} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
 import {optionsOf} from './flags.js'
@@ -33,7 +33,7 @@ export async function expandAlias(
   if (consent)
     throw new ConfigError(`The alias ${name} in ${file} contains ${consent}, which must be on the command line.`)
   if (meaning.some((word) => /^--via(?:=|$)/.test(word)))
-    await expectTrusted(file, `The program of the alias ${name} is not run`)
+    await assertTrusted(file, `The program of the alias ${name} is not run`)
   const topic = invocation.topic === tool.topic ? [] : [invocation.topic]
   const {rest: _, ...named} = lookUp(manifest, tool, [...topic, ...meaning.slice(0, 1)])
   if (!named.command) return undefined

@@ -1,4 +1,4 @@
-import {withoutUserinfo} from '../../lib/redact.js'
+import {stripUserinfo} from '../../lib/redact.js'
 import type {Options} from './tokenize.js'
 
 /** The options that say where to connect and as whom, except for passwords and tokens. */
@@ -20,5 +20,5 @@ export const connectionWords = (options: Options): string[] =>
   names.flatMap((name) => {
     const given = options.get(name) ?? []
     if (typeof given === 'boolean') return [given ? `--${name}` : `--no-${name}`]
-    return given.flatMap((value) => [`--${name}`, value.includes('://') ? withoutUserinfo(value) : value])
+    return given.flatMap((value) => [`--${name}`, value.includes('://') ? stripUserinfo(value) : value])
   })

@@ -1,4 +1,4 @@
-import type {Exit} from '../../lib/errors.js'
+import type {ExitName} from '../../lib/errors.js'
 import type {Tool} from './tools.js'
 
 /** A command in the manifest. It is enough to find the command and to print its help, without loading its file. */
@@ -16,7 +16,7 @@ export interface Entry {
   /** Why the management API cannot do it; missing if it can. */
   viaReason?: string
   /** The meanings of exit codes that are particular to it, by their names in `exitCodes`. */
-  exits?: Partial<Record<Exit, string>>
+  exits?: Partial<Record<ExitName, string>>
   /** Whether only rmqctl has the command, and none of RabbitMQ's tools. */
   isExtension?: true
   args: Record<

@@ -1,10 +1,10 @@
-import {isOption, isSecretName, withoutSecrets, wordsWithoutSecrets} from '../../lib/redact.js'
+import {isFlag, isSecretName, redactArgv, redactSecrets} from '../../lib/redact.js'
 import {globals} from './flags.js'
 import type {Command} from './manifest.js'
 
 /** Masks the name of a command that does not exist: it may be the password that follows a misspelt option. */
 export const nameWithoutSecrets = (name: string, typed: readonly string[]): string =>
-  wordsWithoutSecrets(typed)[typed.indexOf(name)] ?? name
+  redactArgv(typed)[typed.indexOf(name)] ?? name
 
 /** Marks an argument as a secret, or, with `value`, only the text after its equals sign. */
 export const secret = <A extends object>(arg: A, part: 'all' | 'value' = 'all') => ({...arg, secret: part})
@@ -30,16 +30,16 @@ export function mask(typed: readonly string[], command: Command | undefined, nam
   return typed.map((word, at) => {
     const previous = typed[at - 1] ?? ''
     const before = flags.get(previous)
-    if (before?.type === 'option') return withoutSecrets(word, before.name)
-    if (isOption(word) && at <= end) {
+    if (before?.type === 'option') return redactSecrets(word, before.name)
+    if (isFlag(word) && at <= end) {
       const [option = ''] = word.split('=', 1)
       if (index !== -1 && !flags.has(option) && word.length > 2) return '****'
       return word === option
         ? word
-        : `${option}=${withoutSecrets(word.slice(option.length + 1), flags.get(option)?.name ?? option)}`
+        : `${option}=${redactSecrets(word.slice(option.length + 1), flags.get(option)?.name ?? option)}`
     }
-    const isGuess = !before && isOption(previous) && at <= end && !previous.includes('=') && isSecretName(previous)
-    if (position++ < first && !isGuess) return withoutSecrets(word)
+    const isGuess = !before && isFlag(previous) && at <= end && !previous.includes('=') && isSecretName(previous)
+    if (position++ < first && !isGuess) return redactSecrets(word)
     return args[index]?.secret === 'value' ? word.replace(/(?<==).*|^[^=]*$/s, '****') : '****'
   })
 }

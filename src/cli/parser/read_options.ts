@@ -1,5 +1,5 @@
 import {UsageError} from '../../lib/errors.js'
-import {withoutSecrets} from '../../lib/redact.js'
+import {redactSecrets} from '../../lib/redact.js'
 import {type FormatterName, formatterNames} from '../../output/formatters/index.js'
 import {expectNode, expectOneMatch, withOwnOptions} from './flag_aliases.js'
 import {argumentsOf, globals, optionsOf, originalOptionsOf} from './flags.js'
@@ -61,7 +61,7 @@ function invalidOptions(invocation: Invocation, invalid: Words['invalid']): Usag
   const {command, typed, words, nameLength, aliasArguments} = invocation
   const shown = [...mask(words, command, nameLength), ...mask(typed, command, nameLength - aliasArguments)]
   const lines = invalid.map(([option, value]) =>
-    isShown(option, shown) ? `${option} : ${value && withoutSecrets(value, option)}` : '****',
+    isShown(option, shown) ? `${option} : ${value && redactSecrets(value, option)}` : '****',
   )
   return new UsageError(['Invalid options for this command:', ...lines].join('\n'))
 }
@@ -69,10 +69,8 @@ function invalidOptions(invocation: Invocation, invalid: Words['invalid']): Usag
 function checkCount(Class: CommandClass, given: readonly string[], options: Options): void {
   const args = Object.values(argumentsOf(Class, options))
   if (given.length === args.length + 1 && args.length < Object.keys(Class.args).length)
-    throw new UsageError(
-      `--match and --where stand in place of the name: leave out '${withoutSecrets(given[0] ?? '')}'`,
-    )
-  if (given.length < args.filter(({required}) => required).length) throw UsageError.notEnough()
+    throw new UsageError(`--match and --where stand in place of the name: leave out '${redactSecrets(given[0] ?? '')}'`)
+  if (given.length < args.filter(({required}) => required).length) throw UsageError.notEnoughArguments()
   if (given.length > args.length && !Class.ignoresExtraArgs && !args.some(({multiple}) => multiple))
-    throw UsageError.tooMany()
+    throw UsageError.tooManyArguments()
 }

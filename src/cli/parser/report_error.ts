@@ -1,5 +1,5 @@
 import {exitCodes, ToolError, UnexpectedResponse, UsageError} from '../../lib/errors.js'
-import {withoutSecrets} from '../../lib/redact.js'
+import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
@@ -30,12 +30,12 @@ export async function reportError(
     const {command, nameLength, aliasArguments} = invocation
     const given = mask(typed, command, nameLength - aliasArguments).join(' ')
     const usage = usageOf(tool, command, bold(io.stderr))
-    io.error(`${error.heading}: ${withoutSecrets(error.message)}\nArguments given:\n\t${given}\n`, usage)
+    io.error(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${given}\n`, usage)
     return error.exitCode
   }
   if (error instanceof ToolError) {
     // The broker repeats values that it refuses, such as a URI with its password.
-    if (error.report !== '') io.error(withoutSecrets(error.report))
+    if (error.report !== '') io.error(redactSecrets(error.report))
     if (!tool.isCompatibilityMode && isAlone) {
       const options = 'options' in invocation ? invocation.options : undefined
       const advice = (await import('./usage_errors.js')).connectionAdvice(error, env, options)
@@ -45,7 +45,7 @@ export async function reportError(
       printStack(io, error.cause)
     return error.exitCode
   }
-  const message = withoutSecrets(error instanceof Error ? error.message : `${error}`)
+  const message = redactSecrets(error instanceof Error ? error.message : `${error}`)
   io.error(`Error: this is a bug in ${tool.name}: ${message}`)
   if (typed.includes('--print-stacktrace')) printStack(io, error)
   else io.error('Add --print-stacktrace to see where it happened.')
@@ -60,4 +60,4 @@ export const runNested = ({context, invocation}: CommandConfig, start: () => Pro
   )
 
 const printStack = (io: Io, error: unknown) =>
-  io.print(`Stack trace: \n\n${withoutSecrets((error instanceof Error && error.stack) || String(error))}\n`)
+  io.print(`Stack trace: \n\n${redactSecrets((error instanceof Error && error.stack) || String(error))}\n`)

@@ -1,5 +1,5 @@
 import type {FlagInput, OptionFlag} from '@oclif/core/interfaces'
-import {isOption} from '../../lib/redact.js'
+import {isFlag} from '../../lib/redact.js'
 
 /** Definitions of options by their names, as oclif has them. */
 export type Switches = FlagInput
@@ -48,7 +48,7 @@ export function tokenize(argv: readonly string[]): Token[] {
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
   const toTokens = (text: string, index: number, isInGroup = false): Token[] => {
     if (index === end) return []
-    if (index > end || !isOption(text)) return [{type: 'value', text, index, isLiteral: index > end}]
+    if (index > end || !isFlag(text)) return [{type: 'value', text, index, isLiteral: index > end}]
     const [name, inlineValue] = splitAtEquals(text)
     const isGroup = !name.startsWith('--') && lengthOf(name) > 2 && !/[-_]/.test(name.slice(1))
     if (!isGroup) return [{type: 'flag', name, inlineValue, isInGroup}]

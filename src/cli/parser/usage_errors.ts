@@ -1,6 +1,6 @@
 import {ConnectionRefused, type ToolError, UnknownColumns, type UsageError} from '../../lib/errors.js'
-import {withoutSecrets} from '../../lib/redact.js'
-import {shellWords} from '../../lib/shell_quote.js'
+import {redactSecrets} from '../../lib/redact.js'
+import {shellJoin} from '../../lib/shell_quote.js'
 import {paragraph, widthOf} from '../../output/entries.js'
 import type {Output} from '../../output/io.js'
 import {connectionWords} from './connection_args.js'
@@ -21,11 +21,11 @@ export async function describeUnknown(
   name: string,
   shown: string,
 ): Promise<string> {
-  const {suggestion} = await import('../../lib/suggestion.js')
+  const {findClosestMatch} = await import('../../lib/suggestion.js')
   const before = typed[typed.indexOf(name) - 1] ?? ''
   if (/^--[\w-]+$/.test(before) && optionTyped(before, globals) === undefined) {
     const options = Object.keys(globals).map((option) => `--${option}`)
-    const meant = suggestion(before, options, 0.9)
+    const meant = findClosestMatch(before, options, 0.9)
     return meant
       ? `There is no option ${before}. Did you mean ${meant}?`
       : `Write ${before} after the command. Only the options of '${tool.name} help options' can stand before it.`
@@ -38,8 +38,8 @@ export async function describeUnknown(
     // People write `list queues` for list_queues. Single words, such as `set`, mean something else in other topics.
     names.find((each) => `${joined}_`.startsWith(`${each}_`) || each === `list_${name}`) ??
     // For describe_policy there is list_policies.
-    (object === undefined ? undefined : suggestion(`list_${object}`, names, 0.88)) ??
-    suggestion(name, names)
+    (object === undefined ? undefined : findClosestMatch(`list_${object}`, names, 0.88)) ??
+    findClosestMatch(name, names)
   const topics = name.includes('_') ? ['', ...tool.subtopics] : []
   const other = topics.find((each) => each !== topic && commandsOf(manifest, each).has(name))
   const call = (where: string, command: string) => [tool.name, where, command].filter(Boolean).join(' ')
@@ -55,7 +55,7 @@ export async function describeUsageError(stream: Output, error: UsageError, invo
   const {tool, command} = invocation
   const advice = await adviceFor(error, invocation)
   return [
-    `Error: ${withoutSecrets(inOneLine(error.message))}`,
+    `Error: ${redactSecrets(inOneLine(error.message))}`,
     ...(advice ? [advice] : []),
     ...(command ? [paragraph(`Usage: ${callOf(tool, command)}`, widthOf(stream), 2)] : []),
   ].join('\n')
@@ -72,8 +72,8 @@ function inOneLine(message: string): string {
 async function adviceFor(error: UsageError, {command, args}: Invocation): Promise<string | undefined> {
   const unknown = error instanceof UnknownColumns ? error.names.join(',') : undefined
   if (!command || unknown === undefined) return undefined
-  const {suggestion} = await import('../../lib/suggestion.js')
-  const near = suggestion(unknown, command.entry.columns ?? [])
+  const {findClosestMatch} = await import('../../lib/suggestion.js')
+  const near = findClosestMatch(unknown, command.entry.columns ?? [])
   if (near) return `Did you mean ${near}?`
   const takesVhost = 'vhost' in command.entry.flags && args.length === 1
   return takesVhost ? `For a virtual host, use -p ${unknown}.` : undefined
@@ -86,7 +86,7 @@ export function connectionAdvice(
   options: Options = new Map(),
 ): string | undefined {
   if (!(error instanceof ConnectionRefused)) return undefined
-  const doctor = `'rmqctl ${shellWords([...connectionWords(options), 'doctor'])}' checks a connection step by step.`
+  const doctor = `'rmqctl ${shellJoin([...connectionWords(options), 'doctor'])}' checks a connection step by step.`
   const isUnset = error.url === 'http://localhost:15672' && !env.RMQCTL_URL
   return isUnset
     ? `Is the broker elsewhere? Name it with --url, or for all commands:

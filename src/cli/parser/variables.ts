@@ -1,4 +1,4 @@
-import {parseSwitch} from '../../config/layers.js'
+import {parseBoolean} from '../../config/layers.js'
 import {ConfigError} from '../../lib/errors.js'
 import type {CommandClass} from './load.js'
 
@@ -21,9 +21,9 @@ const variableOf = (option: string) => `RMQCTL_${option.toUpperCase().replaceAll
  * @throws ConfigError (78) for an invalid value, and for RMQCTL_PRINT_CURL, whose user also expects that nothing changes
  */
 export function isDryRunSet(env: NodeJS.ProcessEnv): boolean {
-  if (parseSwitch('RMQCTL_PRINT_CURL', env.RMQCTL_PRINT_CURL ?? ''))
+  if (parseBoolean('RMQCTL_PRINT_CURL', env.RMQCTL_PRINT_CURL ?? ''))
     throw new ConfigError('RMQCTL_PRINT_CURL is not supported: unset it, and use --print-curl.')
-  return parseSwitch('RMQCTL_DRY_RUN', env.RMQCTL_DRY_RUN ?? '')
+  return parseBoolean('RMQCTL_DRY_RUN', env.RMQCTL_DRY_RUN ?? '')
 }
 
 /**

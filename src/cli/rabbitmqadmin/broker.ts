@@ -84,7 +84,7 @@ export class Broker {
   #watch(): () => void {
     const {changes} = this.client
     let stopWatching = () => {}
-    changes.onFirst = async () => {
+    changes.beforeFirstChange = async () => {
       const {summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
       stopWatching = this.context.shutdown.addHook(() => this.context.io.error(summarizeChanges(changes)))
     }

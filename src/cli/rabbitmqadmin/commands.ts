@@ -85,7 +85,7 @@ async function readObject(
 async function declare(broker: Broker, words: readonly string[]): Promise<void> {
   const {noun, body, path} = await readObject(broker, words, declarable)
   await broker.send(path, async (client) => {
-    if (noun === 'binding') await client.post(path, body, {ifLost: 'undone'})
+    if (noun === 'binding') await client.post(path, body, {outcomeIfLost: 'undone'})
     else if (noun === 'vhost') await declareVhost(client, path, body)
     else if (noun === 'exchange')
       await exchanges.declareWith(client, String(body.vhost), String(body.name), () => client.put(path, body))
@@ -125,7 +125,7 @@ async function remove(
 ): Promise<void> {
   const {noun, body, path} = await readObject(broker, words, known)
   await broker.send(path, (client) =>
-    client.delete(path, {ifLost: noun === 'queue' ? fateOfQueue(client, body, done) : 'undone'}),
+    client.delete(path, {outcomeIfLost: noun === 'queue' ? fateOfQueue(client, body, done) : 'undone'}),
   )
   broker.say(`${noun} ${done}`)
 }

@@ -1,6 +1,11 @@
 import {statSync} from 'node:fs'
 import {join} from 'node:path'
-import {type Ini, IniError, readSection as interpolateSection, parseIni} from '../../config/rabbitmqadmin/ini.js'
+import {
+  type IniDocument,
+  IniError,
+  readSection as interpolateSection,
+  parseIni,
+} from '../../config/rabbitmqadmin/ini.js'
 import {readTextFileSync} from '../../output/input.js'
 import {Failure, Refusal} from './failures.js'
 import {type Key, options, type Values} from './options.js'
@@ -51,7 +56,7 @@ function readSection(file: string, node: string): Values {
   return Object.fromEntries(section)
 }
 
-function readIni(file: string): Ini {
+function readIni(file: string): IniDocument {
   try {
     return parseIni(readTextFileSync(file))
   } catch (error) {
@@ -60,7 +65,7 @@ function readIni(file: string): Ini {
   }
 }
 
-function interpolate(ini: Ini, node: string, file: string): ReadonlyMap<string, string> {
+function interpolate(ini: IniDocument, node: string, file: string): ReadonlyMap<string, string> {
   try {
     return interpolateSection(ini, node)
   } catch (error) {

@@ -2,8 +2,8 @@ import {existsSync} from 'node:fs'
 import {devNull} from 'node:os'
 import type {HttpClient} from '../../client/http/client.js'
 import {connect} from '../../config/connect.js'
-import type {ConnectionOptions} from '../../config/options.js'
-import {profileV1} from '../../config/rabbitmqadmin/v1.js'
+import type {ConnectionFlags} from '../../config/options.js'
+import {convertV1Profile} from '../../config/rabbitmqadmin/v1.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
@@ -52,14 +52,14 @@ function parseTimeout({request_timeout: text = '120'}: Values): number {
 }
 
 /** Converts the options and the file to options of rmqctl. */
-function convert(io: Io, {file = '', node, values}: Configuration): {flags: ConnectionOptions; ignoresNames: boolean} {
+function convert(io: Io, {file = '', node, values}: Configuration): {flags: ConnectionFlags; ignoresNames: boolean} {
   const {vhost: _, declare_vhost: __, request_timeout: ___, ...connection} = values
   if (!/\d/.test(values.port ?? '0')) throw new Failure(`The port must be a number, not '${values.port}'.`)
   const section = new Map(Object.entries({username: 'guest', password: 'guest', ...connection}))
   if (values.base_uri !== undefined) section.set('base_uri', withoutPath(io, values.base_uri))
-  const {layer, warnings} = profileV1(section, {profile: node, file})
+  const {layer, warnings} = convertV1Profile(section, {profile: node, file})
   for (const warning of warnings) io.warn(`Warning: ${warning}`)
-  return {flags: layer.values as ConnectionOptions, ignoresNames: layer.ignoresNames === true}
+  return {flags: layer.values as ConnectionFlags, ignoresNames: layer.skipsHostnameCheck === true}
 }
 
 function withoutPath(io: Io, uri: string): string {
@@ -72,7 +72,7 @@ function withoutPath(io: Io, uri: string): string {
 
 /** Resolves the settings of rmqctl, with user, password and TLS of our options. Returns nothing if they have no URL. */
 async function resolveShared(
-  {url: _, username: __, password: ___, ...tls}: ConnectionOptions,
+  {url: _, username: __, password: ___, ...tls}: ConnectionFlags,
   {username, password}: Values,
   context: Context,
 ): Promise<Settings | undefined> {
@@ -82,7 +82,7 @@ async function resolveShared(
 }
 
 /** The variables and profiles of rmqctl have no say here, and neither have proxies, which the original does not know. */
-function resolveOwn(flags: ConnectionOptions, context: Context): Promise<Settings> {
+function resolveOwn(flags: ConnectionFlags, context: Context): Promise<Settings> {
   const {env} = context
   const {HOME, RMQCTL_TRACE_HTTP, RMQCTL_RETRIES} = env
   const isTls = flags.url?.some((url) => url.startsWith('https:'))

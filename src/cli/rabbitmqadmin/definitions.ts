@@ -1,7 +1,7 @@
 import {getItems} from '../../client/api/definitions.js'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import {path} from '../../client/http/client.js'
-import {isObject, type JsonObject, parseGiven, stringify} from '../../lib/json.js'
+import {isObject, type JsonObject, parseUserJson, stringify} from '../../lib/json.js'
 import {replaceFile} from '../../output/files.js'
 import {readTextFile} from '../../output/input.js'
 import type {Broker} from './broker.js'
@@ -49,7 +49,7 @@ async function readDefinitions(file: string): Promise<unknown> {
     throw new Failure(`The file ${file} cannot be read (${code}).`)
   })
   try {
-    return await parseGiven(text)
+    return await parseUserJson(text)
   } catch {
     // The message of the parser may quote a password.
     throw new Failure(`The file ${file} is not valid JSON.`)

@@ -1,4 +1,4 @@
-import {retryAdvice} from '../../client/http/unknown_outcomes.js'
+import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {HttpError, TimedOut, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {Failure} from './failures.js'
 
@@ -10,7 +10,7 @@ export function explainFailure(error: unknown, address: string, requestTimeout: 
   if (!(error instanceof ToolError)) return error
   if (error instanceof UnknownOutcome) {
     const cause = explainFailure(error.cause, address, requestTimeout) as Error
-    return new Failure(`${cause.message}\n${error.sentence} ${retryAdvice()}`)
+    return new Failure(`${cause.message}\n${error.description} ${formatRetryAdvice()}`)
   }
   if (HttpError.is(error, 401)) return new Failure(`Access refused: ${address}`)
   if (HttpError.is(error, 404)) return new Failure(`Not found: ${address}`)

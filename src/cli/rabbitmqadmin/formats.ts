@@ -1,4 +1,4 @@
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {isObject, type Json, type JsonObject, stringify} from '../../lib/json.js'
 import {Refusal} from './failures.js'
 import {dumps, dumpsPretty, str} from './python.js'
@@ -54,7 +54,7 @@ function printCell(value: Json): string | null {
 
 function compareColumns(one: string, other: string): number {
   const [first, second] = [one, other].map((column) => leadingColumns.indexOf(column)) as [number, number]
-  if (first === -1 && second === -1) return byBytes(one, other)
+  if (first === -1 && second === -1) return compareBytes(one, other)
   return first === -1 ? 1 : second === -1 ? -1 : first - second
 }
 

@@ -1,5 +1,5 @@
 import {exitCodes, rabbitmqadminExitCodes, ToolError} from '../../lib/errors.js'
-import {withoutSecrets} from '../../lib/redact.js'
+import {redactSecrets} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import {isDryRunSet} from '../parser/variables.js'
@@ -59,13 +59,13 @@ function withoutScriptName(argv: readonly string[]): string[] {
 
 function reportFailure(io: Io, error: unknown): number {
   if (error instanceof Refusal || error instanceof Failure) {
-    io.error(withoutSecrets(error.report))
+    io.error(redactSecrets(error.report))
     return error.exitCode
   }
   const message = error instanceof Error ? error.message : String(error)
   const isOurs = !(error instanceof ToolError)
   io.error(
-    withoutSecrets(new Failure(isOurs ? `This is a fault of rmqctl: ${message}` : withOwnOptions(message)).report),
+    redactSecrets(new Failure(isOurs ? `This is a fault of rmqctl: ${message}` : withOwnOptions(message)).report),
   )
   return rabbitmqadminExitCodes.failure
 }

@@ -1,8 +1,8 @@
 import {open, rm} from 'node:fs/promises'
 import type {ReceivedMessage} from '../../client/api/messages.js'
-import {expectList, expectObject} from '../../client/http/validate.js'
+import {validateList, validateObject} from '../../client/http/validate.js'
 import type {JsonObject} from '../../lib/json.js'
-import {counted} from '../../lib/text.js'
+import {pluralize} from '../../lib/text.js'
 import {RecoveryBuffer} from '../../operations/messages/backup/recovery_buffer.js'
 import type {Context} from '../../output/context.js'
 import {flushDurably} from '../../output/delivery.js'
@@ -20,8 +20,8 @@ export async function publishMessage(broker: Broker, words: readonly string[]): 
   const path = fillIn(objects.publish.path, body)
   const message =
     'payload' in body ? body : {...body, payload: await readBase64(broker.context.io), payload_encoding: 'base64'}
-  const {value, source} = await broker.send(path, (client) => client.submit(path, message))
-  const {routed} = expectObject<{routed: boolean}>(value, {routed: 'boolean'}, source)
+  const {value, source} = await broker.send(path, (client) => client.postAndRead(path, message))
+  const {routed} = validateObject<{routed: boolean}>(value, {routed: 'boolean'}, source)
   broker.say(routed ? 'Message published' : 'Message published but NOT routed')
 }
 
@@ -41,8 +41,8 @@ export async function getMessages(broker: Broker, words: readonly string[]): Pro
     throw new Failure(`Invalid ackmode value: ${ackmode}. Valid values are: ${ackModes.join(', ')}`)
   if (file && count !== '1') throw new Refusal('Cannot get multiple messages using payload_file')
   const get = async () => {
-    const {value, source} = await broker.send(path, (client) => client.submit(path, body))
-    return expectList<JsonObject>(value, {}, source)
+    const {value, source} = await broker.send(path, (client) => client.postAndRead(path, body))
+    return validateList<JsonObject>(value, {}, source)
   }
   const output = async (request: Get) => {
     const messages = file ? await writePayload(String(file), request) : await request()
@@ -93,7 +93,7 @@ async function saveRemoved(io: Io, queue: string, removal: Promise<JsonObject[]>
     file === undefined
       ? `No copy can be saved, so here it is:\n${lines}`
       : `A copy is in ${file}, which rmqctl publish_message --from restores.`
-  io.error(`The output may lack ${counted(count, 'message')} removed from '${queue}'. ${copy}`)
+  io.error(`The output may lack ${pluralize(count, 'message')} removed from '${queue}'. ${copy}`)
 }
 
 /** Opens the file first, so that no message is taken from its queue that then cannot be written. */

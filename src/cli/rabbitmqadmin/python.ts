@@ -1,4 +1,4 @@
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {Float} from '../../lib/float.js'
 import {isObject, type Json} from '../../lib/json.js'
 
@@ -51,7 +51,7 @@ function print(value: Json, quote: (text: string) => string, lineFeed = ''): str
     )
   if (!isObject(value)) return String(value)
   const members = Object.entries(value)
-  if (inner) members.sort(([one], [other]) => byBytes(one, other))
+  if (inner) members.sort(([one], [other]) => compareBytes(one, other))
   return enclose(
     ['{', '}'],
     members.map(([name, item]) => `${quote(name)}: ${print(item, quote, inner)}`),

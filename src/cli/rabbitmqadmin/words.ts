@@ -1,7 +1,7 @@
 import {assertNoNewline} from '../../client/api/session.js'
 import {path} from '../../client/http/client.js'
-import {isObject, type Json, parseGiven} from '../../lib/json.js'
-import {withoutSecrets} from '../../lib/redact.js'
+import {isObject, type Json, parseUserJson} from '../../lib/json.js'
+import {redactSecrets} from '../../lib/redact.js'
 import {Refusal} from './failures.js'
 import type {Syntax} from './objects.js'
 
@@ -47,13 +47,13 @@ export async function parseWords(
 }
 
 /** A word without an equals sign may be a password, as in `password= hunter2` or `password hunter2`. */
-const hideSecret = (word: string, previous = '') => withoutSecrets(word, previous.replace(/=.*$/s, ''))
+const hideSecret = (word: string, previous = '') => redactSecrets(word, previous.replace(/=.*$/s, ''))
 
 async function parseJson(text: string): Promise<Json> {
   try {
-    return (await parseGiven(text)) as Json
+    return (await parseUserJson(text)) as Json
   } catch {
-    throw new InvalidJson(withoutSecrets(text))
+    throw new InvalidJson(redactSecrets(text))
   }
 }
 

@@ -1,5 +1,5 @@
 import type {MetricDetails, MonitoredQueue} from '../../client/api/monitor.js'
-import {count, numberOf, rate, size} from '../../lib/numbers.js'
+import {formatCount, formatPerSecond, formatSize, toPlainNumber} from '../../lib/numbers.js'
 import type {Line} from '../../output/screen/lines.js'
 import {chart, sparkline} from '../../output/screen/sparkline.js'
 import {type Choice, isDescending} from './state.js'
@@ -17,7 +17,7 @@ export const historyOf = ({messages_details: details}: Pick<MonitoredQueue, 'mes
   samplesOf(details)
 
 export const samplesOf = (details: MetricDetails | undefined): number[] =>
-  (details?.samples ?? []).map(({sample}) => numberOf(sample)).reverse()
+  (details?.samples ?? []).map(({sample}) => toPlainNumber(sample)).reverse()
 
 export const publishRate = ({message_stats: stats}: MonitoredQueue) => stats?.publish_details?.rate
 export const deliverRate = ({message_stats: stats}: MonitoredQueue) => stats?.deliver_get_details?.rate
@@ -29,21 +29,21 @@ const columnsOf = ({isAscii}: Look): (Column<MonitoredQueue> & {sort?: Choice['s
   {head: 'VHOST', width: 10, from: 80, text: ({vhost}) => vhost, sort: 'vhost'},
   {head: 'QUEUE', width: 14, isWide: true, text: ({name}) => name, sort: 'name'},
   {head: 'TYPE', width: 8, from: 90, text: ({type}) => type},
-  {head: 'READY', width: 10, isRight: true, text: (queue) => count(queue.messages_ready), sort: 'messages_ready'},
+  {head: 'READY', width: 10, isRight: true, text: (queue) => formatCount(queue.messages_ready), sort: 'messages_ready'},
   {
     head: 'UNACKED',
     width: 8,
     isRight: true,
-    text: (queue) => count(queue.messages_unacknowledged),
+    text: (queue) => formatCount(queue.messages_unacknowledged),
     sort: 'messages_unacknowledged',
   },
-  {head: 'IN/S', width: 7, isRight: true, text: (queue) => rate(publishRate(queue))},
-  {head: 'OUT/S', width: 7, isRight: true, text: (queue) => rate(deliverRate(queue))},
+  {head: 'IN/S', width: 7, isRight: true, text: (queue) => formatPerSecond(publishRate(queue))},
+  {head: 'OUT/S', width: 7, isRight: true, text: (queue) => formatPerSecond(deliverRate(queue))},
   {
     head: 'CONS',
     width: 5,
     isRight: true,
-    text: (queue) => (isAbandoned(queue) ? 'none' : count(queue.consumers)),
+    text: (queue) => (isAbandoned(queue) ? 'none' : formatCount(queue.consumers)),
     style: (queue) => (isAbandoned(queue) ? 'yellow' : undefined),
   },
   {
@@ -78,10 +78,13 @@ export function queueDetails(queue: MonitoredQueue, {columns, rows, isAscii}: Lo
     ['leader', leader ?? node ?? ''],
     ['members', members?.join(', ') ?? ''],
     ['policy', policy ?? ''],
-    ['memory', size(memory)],
-    ['consumers', count(consumers)],
-    ['messages', `${count(queue.messages_ready)} ready, ${count(queue.messages_unacknowledged)} unacknowledged`],
-    ['a second', `${rate(publishRate(queue)) || '-'} in, ${rate(deliverRate(queue)) || '-'} out`],
+    ['memory', formatSize(memory)],
+    ['consumers', formatCount(consumers)],
+    [
+      'messages',
+      `${formatCount(queue.messages_ready)} ready, ${formatCount(queue.messages_unacknowledged)} unacknowledged`,
+    ],
+    ['a second', `${formatPerSecond(publishRate(queue)) || '-'} in, ${formatPerSecond(deliverRate(queue)) || '-'} out`],
   ]
   const shown = facts.filter(([, text]) => text !== '').map(([label, text]): Line => [` ${label.padEnd(13)}`, text])
   const height = Math.min(10, rows - shown.length - 3)
@@ -94,7 +97,7 @@ export function queueDetails(queue: MonitoredQueue, {columns, rows, isAscii}: Lo
     [{text: ` ${name}`, style: 'bold'}],
     ...shown,
     [],
-    [` messages in the last 5 minutes, at most ${count(Math.max(...values))}`],
+    [` messages in the last 5 minutes, at most ${formatCount(Math.max(...values))}`],
     ...chart(wide, columns - 2, height, isAscii).map((text): Line => [{text: ` ${text}`, style: 'cyan'}]),
   ]
 }

@@ -1,5 +1,5 @@
 import type {MonitoredConnection, MonitoredNode} from '../../client/api/monitor.js'
-import {count, rate, size, time} from '../../lib/numbers.js'
+import {formatCount, formatPerSecond, formatSize, formatTime} from '../../lib/numbers.js'
 import type {Line, Span} from '../../output/screen/lines.js'
 import {sparkline} from '../../output/screen/sparkline.js'
 import {measureWidth} from '../../output/width.js'
@@ -23,7 +23,7 @@ const alarm = ({running, mem_alarm, disk_free_alarm, disk_free_limit: limit, par
   [
     running === false && 'DOWN',
     mem_alarm && 'MEMORY ALARM',
-    disk_free_alarm && `DISK ALARM${limit ? ` BELOW ${size(limit)}` : ''}`,
+    disk_free_alarm && `DISK ALARM${limit ? ` BELOW ${formatSize(limit)}` : ''}`,
     partitions.length > 0 && 'PARTITIONED',
   ]
     .filter(Boolean)
@@ -47,7 +47,7 @@ function header({totals, nodes, count: all, tookMs, at}: Snapshot, choice: Choic
   const running = nodes.filter(({running}) => running).length
   const members = nodes.length > 0 ? ` ${dot} ${running} of ${nodes.length} nodes` : ''
   const title = ` ${totals.cluster_name} ${dot} RabbitMQ ${totals.rabbitmq_version}${members}`
-  const took = `every ${pace.seconds} s (takes ${(tookMs / 1000).toFixed(1)} s) ${dot} ${time(at)} `
+  const took = `every ${pace.seconds} s (takes ${(tookMs / 1000).toFixed(1)} s) ${dot} ${formatTime(at)} `
   const history = (values: readonly number[], minutes: number): Span[] => [
     {text: sparkline(values, 15, look.isAscii), style: 'cyan'},
     `  ${minutes} min `,
@@ -58,8 +58,8 @@ function header({totals, nodes, count: all, tookMs, at}: Snapshot, choice: Choic
     ...outageOf(pace),
     ends(
       figures('messages', look, [
-        [count(queues.messages_ready), 'ready'],
-        [count(queues.messages_unacknowledged), 'unacked'],
+        [formatCount(queues.messages_ready), 'ready'],
+        [formatCount(queues.messages_unacknowledged), 'unacked'],
       ]),
       history(historyOf(queues), 5),
       look.columns,
@@ -67,10 +67,10 @@ function header({totals, nodes, count: all, tookMs, at}: Snapshot, choice: Choic
     stats
       ? ends(
           figures('a second', look, [
-            [rate(stats.publish_details?.rate), 'in'],
-            [rate(stats.deliver_get_details?.rate), 'out'],
-            [rate(stats.ack_details?.rate), 'acked'],
-            [rate(stats.redeliver_details?.rate), 'redelivered'],
+            [formatPerSecond(stats.publish_details?.rate), 'in'],
+            [formatPerSecond(stats.deliver_get_details?.rate), 'out'],
+            [formatPerSecond(stats.ack_details?.rate), 'acked'],
+            [formatPerSecond(stats.redeliver_details?.rate), 'redelivered'],
           ]),
           history(growth(samplesOf(stats.publish_details)), 1),
           look.columns,
@@ -78,12 +78,12 @@ function header({totals, nodes, count: all, tookMs, at}: Snapshot, choice: Choic
       : [' no rates: the broker has no statistics of messages'],
     ...(nodes.length > 0 ? [nodeLine(nodes, look)] : []),
     [
-      ` ${count(objects.queues ?? all)} queues ${dot} ${count(objects.connections)} connections ${dot} ${count(objects.channels)} channels ${dot} ${count(objects.consumers)} consumers`,
+      ` ${formatCount(objects.queues ?? all)} queues ${dot} ${formatCount(objects.connections)} connections ${dot} ${formatCount(objects.channels)} channels ${dot} ${formatCount(objects.consumers)} consumers`,
     ],
     choice.isTyping || choice.filter !== '' || choice.vhost !== undefined
       ? [
           {
-            text: ` ${count(all)} ${all === 1 ? 'queue' : 'queues'}${shown}${choice.filter || choice.isTyping ? ` with: ${choice.filter}` : ''}${choice.isTyping ? '_' : ''}`,
+            text: ` ${formatCount(all)} ${all === 1 ? 'queue' : 'queues'}${shown}${choice.filter || choice.isTyping ? ` with: ${choice.filter}` : ''}${choice.isTyping ? '_' : ''}`,
             style: 'yellow',
           },
         ]
@@ -103,8 +103,10 @@ const growth = (samples: readonly number[]): number[] =>
   samples.slice(1).map((sample, index) => Math.max(0, sample - (samples[index] || sample)))
 
 function outageOf({outage, wasAway}: Pace): Line[] {
-  if (outage) return [[{text: ` no answer since ${time(outage.since)}: ${outage.reason}`, style: 'red'}]]
-  return wasAway ? [[{text: ` did not answer from ${time(wasAway.from)} to ${time(wasAway.to)}`, style: 'yellow'}]] : []
+  if (outage) return [[{text: ` no answer since ${formatTime(outage.since)}: ${outage.reason}`, style: 'red'}]]
+  return wasAway
+    ? [[{text: ` did not answer from ${formatTime(wasAway.from)} to ${formatTime(wasAway.to)}`, style: 'yellow'}]]
+    : []
 }
 
 /** Text at both ends of a line; the right one is left out if there is no room. */
@@ -123,7 +125,7 @@ function nodeLine(nodes: readonly MonitoredNode[], {isAscii}: Look): Line {
       index > 0 ? (isAscii ? ' | ' : ' │ ') : ' nodes    ',
       `${node.name.replace(/^rabbit@/, '')} `,
       ...(trouble ? [{text: `${trouble} `, style: 'red'} as const] : []),
-      `memory ${percent(node)} disk ${size(node.disk_free)}`,
+      `memory ${percent(node)} disk ${formatSize(node.disk_free)}`,
     ]
   })
   return parts
@@ -144,9 +146,9 @@ function bodyOf(snapshot: Snapshot, choice: Choice, look: Look): Line[] {
       return table<MonitoredNode>(
         [
           {head: 'NODE', width: 20, isWide: true, text: ({name}) => name},
-          {head: 'MEMORY', width: 8, isRight: true, text: (node) => size(node.mem_used)},
+          {head: 'MEMORY', width: 8, isRight: true, text: (node) => formatSize(node.mem_used)},
           {head: 'OF LIMIT', width: 8, isRight: true, text: percent},
-          {head: 'DISK FREE', width: 9, isRight: true, text: (node) => size(node.disk_free)},
+          {head: 'DISK FREE', width: 9, isRight: true, text: (node) => formatSize(node.disk_free)},
           {
             head: 'STATE',
             width: 12,
@@ -171,9 +173,9 @@ function bodyOf(snapshot: Snapshot, choice: Choice, look: Look): Line[] {
             text: ({state = ''}) => state,
             style: ({state = ''}) => (/^block/.test(state) ? 'red' : state === 'flow' ? 'yellow' : undefined),
           },
-          {head: 'CHANNELS', width: 8, from: 100, isRight: true, text: ({channels}) => count(channels)},
-          {head: 'IN/S', width: 8, isRight: true, text: (each) => size(each.recv_oct_details?.rate)},
-          {head: 'OUT/S', width: 8, isRight: true, text: (each) => size(each.send_oct_details?.rate)},
+          {head: 'CHANNELS', width: 8, from: 100, isRight: true, text: ({channels}) => formatCount(channels)},
+          {head: 'IN/S', width: 8, isRight: true, text: (each) => formatSize(each.recv_oct_details?.rate)},
+          {head: 'OUT/S', width: 8, isRight: true, text: (each) => formatSize(each.send_oct_details?.rate)},
         ],
         snapshot.connections,
         look,

@@ -1,6 +1,6 @@
-import type {Via} from '../../config/via.js'
+import type {ViaSettings} from '../../config/via.js'
 import {ToolError} from '../../lib/errors.js'
-import {isOption, withoutSecrets} from '../../lib/redact.js'
+import {isFlag, redactSecrets} from '../../lib/redact.js'
 import {connection, consent} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
 import {originalOf} from '../parser/tools.js'
@@ -39,21 +39,23 @@ interface Word {
 export function writeWords(
   {topic, name, args: given, options: typed}: Invocation,
   secretAt: number,
-  {settled, showsSecrets}: Pick<Via, 'settled' | 'showsSecrets'>,
+  {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
 ): ToolWords {
   const tool = originalOf(topic)
   const options = [
-    ...Object.entries(settled).flatMap(([option, value]) => (value === undefined ? [] : asWords(option, `${value}`))),
+    ...Object.entries(forwardedFlags).flatMap(([option, value]) =>
+      value === undefined ? [] : asWords(option, `${value}`),
+    ),
     ...[...typed].flatMap(([option, value]) => (dropped.has(option) ? [] : optionWords(option, value))),
   ]
   const args = given.map(
-    (text, at): Word => ({text, shown: at === secretAt && text !== '' ? '****' : withoutSecrets(text)}),
+    (text, at): Word => ({text, shown: at === secretAt && text !== '' ? '****' : redactSecrets(text)}),
   )
   const password = args[secretAt]
-  const stdin = password?.text && !showsSecrets ? `${password.text}\n` : undefined
+  const stdin = password?.text && !allowsSecretsInArgv ? `${password.text}\n` : undefined
   if (stdin !== undefined) args.splice(secretAt, 1)
   const secret = [...options, ...args].find(({text, shown}) => text !== shown)
-  if (secret && !showsSecrets) {
+  if (secret && !allowsSecretsInArgv) {
     const place = secret.option === undefined ? 'an argument' : `--${secret.option}`
     throw new ToolError(
       `${place} holds a secret, which ${tool} cannot read from its stdin. On its command line, every user of the machine could see it: add --via-secrets-in-argv to allow that.`,
@@ -63,7 +65,7 @@ export function writeWords(
   const words = [
     ...[tool, name].map(plain),
     ...options,
-    ...(args.some(({text}) => isOption(text)) ? [plain('--')] : []),
+    ...(args.some(({text}) => isFlag(text)) ? [plain('--')] : []),
     ...args,
   ]
   const line = {words: words.map(({text}) => text), shown: words.map(({shown}) => shown)}
@@ -79,7 +81,7 @@ const plain = (text: string): Word => ({text, shown: text})
 
 /** A value that looks like an option must follow an equals sign. */
 function asWords(option: string, value: string): Word[] {
-  const shown = withoutSecrets(value, option)
-  if (isOption(value)) return [{text: `--${option}=${value}`, shown: `--${option}=${shown}`, option}]
+  const shown = redactSecrets(value, option)
+  if (isFlag(value)) return [{text: `--${option}=${value}`, shown: `--${option}=${shown}`, option}]
   return [plain(`--${option}`), {text: value, shown, option}]
 }

@@ -1,8 +1,8 @@
-import type {ConnectionOptions} from '../../config/options.js'
-import {readVia} from '../../config/via.js'
+import type {ConnectionFlags} from '../../config/options.js'
+import {resolveViaSettings} from '../../config/via.js'
 import {fillTemplate} from '../../config/via_template.js'
 import {ConfigError, ToolError} from '../../lib/errors.js'
-import {wordsWithoutSecrets} from '../../lib/redact.js'
+import {redactArgv} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Invocation} from '../parser/invocation.js'
 import {originalOf} from '../parser/tools.js'
@@ -18,7 +18,7 @@ export interface NodeCall extends ToolWords {
 
 interface Options {
   invocation: Invocation
-  flags: ConnectionOptions & {formatter?: string | undefined}
+  flags: ConnectionFlags & {formatter?: string | undefined}
   /** Index of the argument that is a secret, or -1. */
   secretAt: number
   /** Why the management API cannot do it, as the end of a sentence; missing if it can. */
@@ -29,7 +29,7 @@ interface Options {
 export async function planCall(context: Context, {invocation, flags, secretAt, reason}: Options): Promise<NodeCall> {
   const {topic, name} = invocation
   const tool = originalOf(topic)
-  const via = await readVia(flags, context)
+  const via = await resolveViaSettings(flags, context)
   if (!via) {
     if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or via of a profile.')
     throw new ToolError(
@@ -42,8 +42,8 @@ export async function planCall(context: Context, {invocation, flags, secretAt, r
     throw new ToolError(`${tool} has no formatter '${formatter}'.`, 'usage')
   const {words, shown, stdin} = writeWords(invocation, secretAt, via)
   const filled = {
-    words: fillTemplate(via.template, via.places, words),
-    shown: fillTemplate(wordsWithoutSecrets(via.template), via.places, shown),
+    words: fillTemplate(via.template, via.placeholders, words),
+    shown: fillTemplate(redactArgv(via.template), via.placeholders, shown),
     source: via.source,
     why: reason === undefined ? 'as --via-always asks' : `since ${reason}`,
   }

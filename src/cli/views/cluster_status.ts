@@ -1,8 +1,8 @@
 import type {ClusterStatus} from '../../client/api/cluster.js'
 import {type ClusterNode, toAlarms} from '../../client/api/nodes.js'
 import {isAtLeast} from '../../client/api/versions.js'
-import {byBytes} from '../../lib/byte_order.js'
-import {addressTerm} from '../../lib/erlang/address.js'
+import {compareBytes} from '../../lib/byte_order.js'
+import {parseAddress} from '../../lib/erlang/address.js'
 import {atom, atoms, type Term, TermMap, Tuple} from '../../lib/erlang/term.js'
 import {fromJson} from '../../output/columns.js'
 import {orNone, type Section, section} from '../../output/sections.js'
@@ -17,7 +17,7 @@ export class ClusterReport {
 
   constructor(status: ClusterStatus) {
     this.#status = status
-    this.#nodes = status.nodes.toSorted((one, other) => byBytes(one.name, other.name))
+    this.#nodes = status.nodes.toSorted((one, other) => compareBytes(one.name, other.name))
     this.#running = this.#nodes.filter(({running}) => running)
   }
 
@@ -149,7 +149,7 @@ export class ClusterReport {
             name,
             own.map(
               ({node, protocol, ip_address, port}) =>
-                new Tuple([atom('listener'), atom(node), atom(protocol), [], addressTerm(ip_address), port, []]),
+                new Tuple([atom('listener'), atom(node), atom(protocol), [], parseAddress(ip_address), port, []]),
             ),
           ),
         ),
@@ -215,7 +215,7 @@ export class ClusterReport {
 
   get #partitions(): [string, string[]][] {
     return this.#running.flatMap(({name, partitions = []}): [string, string[]][] =>
-      partitions.length > 0 ? [[name, partitions.toSorted(byBytes)]] : [],
+      partitions.length > 0 ? [[name, partitions.toSorted(compareBytes)]] : [],
     )
   }
 
@@ -239,7 +239,7 @@ function flagTerm(key: string, value: unknown): Term {
 const sortedMap = (object: Readonly<Record<string, unknown>>) =>
   new TermMap(
     Object.entries(object)
-      .sort(([one], [other]) => byBytes(one, other))
+      .sort(([one], [other]) => compareBytes(one, other))
       .map(([key, value]) => [key, isTerm(value) ? value : fromJson(value)]),
   )
 

@@ -1,5 +1,5 @@
 import type {Connection} from '../../client/api/connections.js'
-import {fromAddress} from '../../lib/erlang/address.js'
+import {toAddressTerm} from '../../lib/erlang/address.js'
 import {amqpTable, type Term, Tuple} from '../../lib/erlang/term.js'
 import {
   type Column,
@@ -26,7 +26,7 @@ export const connectionColumns = {
   ...shownAs('exact', fields<Connection>()('port', 'peer_port')),
   ...fields<Connection>()('user', 'vhost', 'ssl', 'frame_max'),
   ...fields<Connection>(fromAtoms)('node', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
-  ...fields<Connection>(fromAddress)('host', 'peer_host'),
+  ...fields<Connection>(toAddressTerm)('host', 'peer_host'),
   conn_name: column<Connection>(['name'], ({name}) => name),
   connection_state: column<Connection>(['state'], ({state}) => fromAtoms(state)),
   client_properties: column<Connection>(['client_properties'], ({client_properties: table}) =>
@@ -62,7 +62,7 @@ export const amqpColumns = {
   ...fields<Connection>()('peer_cert_subject', 'peer_cert_issuer', 'peer_cert_validity', 'peer_cert_serial_number'),
   ...fields<Connection>(fromAtoms)('state', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
   ...own(fields<Connection>(fromAtoms)('node')),
-  ...fields<Connection>(fromAddress)('host', 'peer_host'),
+  ...fields<Connection>(toAddressTerm)('host', 'peer_host'),
   ...fields<Connection>(fromProtocol)('protocol'),
   ...own(shownAs('size', paths('recv_oct_details.rate', 'send_oct_details.rate'))),
   pid,

@@ -1,6 +1,6 @@
 import type * as federation from '../../client/api/federation.js'
 import type * as shovels from '../../client/api/shovels.js'
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {atom, MapRow, type Row, type Term} from '../../lib/erlang/term.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
@@ -11,9 +11,9 @@ type Entry = Record<string, Term>
 
 /** The rows of links, each with the columns of its own. Formats for people need the same columns in all rows. */
 export function linkRows(links: readonly Entry[], format: FormatterName): Row[] {
-  const rows = links.map((link) => MapRow.from(Object.entries(link).sort(([one], [other]) => byBytes(one, other))))
+  const rows = links.map((link) => MapRow.from(Object.entries(link).sort(([one], [other]) => compareBytes(one, other))))
   if (format !== 'aligned' && format !== 'pretty_table') return rows
-  const names = [...new Set(links.flatMap((link) => Object.keys(link)))].sort(byBytes)
+  const names = [...new Set(links.flatMap((link) => Object.keys(link)))].sort(compareBytes)
   return links.map((link) => names.map((name) => [name, link[name] ?? null]))
 }
 

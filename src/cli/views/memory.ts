@@ -1,12 +1,12 @@
 import type {MemoryBreakdown} from '../../client/api/nodes.js'
-import {byBytes} from '../../lib/byte_order.js'
-import {numberText} from '../../lib/erlang/print.js'
+import {compareBytes} from '../../lib/byte_order.js'
+import {formatNumberTerm} from '../../lib/erlang/print.js'
 import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, Tuple, termMap} from '../../lib/erlang/term.js'
 import {convertBytes, formatBytes} from './units.js'
 
 const percent = (part: number, whole: number) => new Float(Number(((part / whole) * 100).toFixed(2)))
 
-const formatSize = (bytes: number, unit: string) => numberText(convertBytes(bytes, unit))
+const formatSize = (bytes: number, unit: string) => formatNumberTerm(convertBytes(bytes, unit))
 
 /** The output of memory_breakdown. The largest category comes first. Percentages are of the largest total. */
 export class MemoryReport {
@@ -23,7 +23,7 @@ export class MemoryReport {
     return this.#parts
       .map(
         ({name, bytes, percentage}) =>
-          `${name}: ${formatSize(bytes, unit)} ${unit.toLowerCase()} (${numberText(percentage)}%)\n`,
+          `${name}: ${formatSize(bytes, unit)} ${unit.toLowerCase()} (${formatNumberTerm(percentage)}%)\n`,
       )
       .join('')
   }
@@ -43,7 +43,7 @@ export class MemoryReport {
         [`${name}.bytes`, bytes],
         [`${name}.percentage`, percentage],
       ])
-      .sort(([one], [other]) => byBytes(other, one))
+      .sort(([one], [other]) => compareBytes(other, one))
   }
 }
 
@@ -51,14 +51,14 @@ export class MemoryReport {
 const categories = (memory: MemoryBreakdown): [string, number][] =>
   Object.entries(memory)
     .flatMap(([name, value]): [string, number][] => (typeof value === 'number' ? [[name, value]] : []))
-    .sort(([one], [other]) => byBytes(one, other))
+    .sort(([one], [other]) => compareBytes(one, other))
 
 /** For `status`. The largest category comes first. */
 export function memoryLines(memory: MemoryBreakdown, unit: string): string[] {
   const all = Math.max(...Object.values(memory.total))
   return categories(memory)
     .sort(([, one], [, other]) => other - one)
-    .map(([name, bytes]) => `${name}: ${formatBytes(bytes, unit)} (${numberText(percent(bytes, all))} %)`)
+    .map(([name, bytes]) => `${name}: ${formatBytes(bytes, unit)} (${formatNumberTerm(percent(bytes, all))} %)`)
 }
 
 /** For JSON and YAML. */

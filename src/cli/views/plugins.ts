@@ -1,5 +1,5 @@
 import type {Plugin} from '../../client/api/plugins.js'
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {atom, atomMap, type Term} from '../../lib/erlang/term.js'
 
 /** A gap of the management API, for `preferNodeTool`. */
@@ -29,7 +29,7 @@ export const pluginTerm = (plugins: Plugin[], detail: Detail): Term =>
   map({status: atom('running'), format: atom(detail), plugins: plugins.map((plugin) => pluginMap(plugin, detail))})
 
 const map = (members: Record<string, Term>) =>
-  atomMap(Object.entries(members).sort(([one], [other]) => byBytes(one, other)))
+  atomMap(Object.entries(members).sort(([one], [other]) => compareBytes(one, other)))
 
 const formatMark = ({name, isExplicit, version}: Plugin) => `[${isExplicit ? 'E' : 'e'}${version ? '*' : ' '}] ${name}`
 

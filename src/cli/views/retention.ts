@@ -1,5 +1,5 @@
 import {toExactPattern} from '../../client/api/byte_pattern.js'
-import {shellWord} from '../../lib/shell_quote.js'
+import {shellQuote} from '../../lib/shell_quote.js'
 
 interface Wanted {
   vhost: string
@@ -13,6 +13,6 @@ export function retentionAdvice({vhost, name, age}: Wanted, inForce: string | un
   const reason = 'the management API can set the retention of a stream only with a policy'
   if (inForce)
     return `${reason}: set "max-age" to ${JSON.stringify(age)} in the policy '${inForce}', which applies to it.`
-  const words = [vhost, `${name}-retention`, toExactPattern(name), JSON.stringify({'max-age': age})].map(shellWord)
+  const words = [vhost, `${name}-retention`, toExactPattern(name), JSON.stringify({'max-age': age})].map(shellQuote)
   return `${reason}: set_policy --apply-to queues -p ${words.join(' ')}`
 }

@@ -1,5 +1,5 @@
 import type {StreamClient} from '../../client/api/streams.js'
-import {type Row, rowTerm, type Term} from '../../lib/erlang/term.js'
+import {type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
 import {column, fromAtoms, unavailable} from '../../output/columns.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
@@ -26,7 +26,7 @@ export function termsByConnection<T extends StreamClient>(
     const {name} = item.connection_details
     const rows = lists.get(name) ?? []
     lists.set(name, rows)
-    rows.push(rowTerm(rowOf(item)))
+    rows.push(rowToTerm(rowOf(item)))
   }
   const terms = [...lists.values()]
   return format === 'erlang' ? [terms] : terms

@@ -1,4 +1,4 @@
-import {numberText} from '../../lib/erlang/print.js'
+import {formatNumberTerm} from '../../lib/erlang/print.js'
 import {Float} from '../../lib/float.js'
 
 const powers = (base: number, names: readonly string[]) =>
@@ -44,4 +44,4 @@ export function convertBytes(bytes: number, name: string): number | Float {
 
 /** Adds the unit as the user wrote it. The API has a text instead of a number when it does not know the size. */
 export const formatBytes = (bytes: number | string | undefined, unit: string) =>
-  typeof bytes === 'number' ? `${numberText(convertBytes(bytes, unit))} ${unit}` : '(not available)'
+  typeof bytes === 'number' ? `${formatNumberTerm(convertBytes(bytes, unit))} ${unit}` : '(not available)'

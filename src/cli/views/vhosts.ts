@@ -1,5 +1,5 @@
 import type {Vhost} from '../../client/api/vhosts.js'
-import {atom, atoms, pairs} from '../../lib/erlang/term.js'
+import {atom, atoms, toAtomTuples} from '../../lib/erlang/term.js'
 import {type Columns, column, fields} from '../../output/columns.js'
 
 export const vhostColumns = {
@@ -8,5 +8,7 @@ export const vhostColumns = {
   default_queue_type: column<Vhost>(['default_queue_type'], ({default_queue_type: type}) =>
     type === 'undefined' ? atom(type) : (type ?? null),
   ),
-  cluster_state: column<Vhost>(['cluster_state'], ({cluster_state}) => (cluster_state ? pairs(cluster_state) : null)),
+  cluster_state: column<Vhost>(['cluster_state'], ({cluster_state}) =>
+    cluster_state ? toAtomTuples(cluster_state) : null,
+  ),
 } satisfies Columns<Vhost>

@@ -1,7 +1,7 @@
 import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
-import {canonical, type JsonObject} from '../../lib/json.js'
+import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import type {Shape} from '../http/validate.js'
+import type {ResponseShape} from '../http/validate.js'
 import * as exchanges from './exchanges.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
@@ -88,7 +88,7 @@ async function fetchSourceBindings<T extends Binding>(
     return await client.list<T>(requestPath, {columns: fields.join()}, {
       source: 'string',
       destination: 'string',
-    } as Shape<T>)
+    } as ResponseShape<T>)
   } catch (error) {
     if (HttpError.is(error, 404)) return []
     throw error
@@ -171,7 +171,7 @@ export async function assertSourceAndDestinationExist(
 export async function create(client: HttpClient, binding: BindingIdentity): Promise<void> {
   for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
   const body = {routing_key: binding.routing_key, arguments: binding.arguments}
-  await client.post(toBindingPath(binding), body, {ifLost: 'undone'})
+  await client.post(toBindingPath(binding), body, {outcomeIfLost: 'undone'})
 }
 
 /**
@@ -196,7 +196,7 @@ type BindingProperties = Pick<Binding, 'routing_key' | 'arguments'>
 
 /** Whether two bindings have equal arguments, regardless of key order. */
 export const hasSameArguments = (a: BindingProperties, b: BindingProperties) =>
-  canonical(a.arguments) === canonical(b.arguments)
+  toCanonicalJson(a.arguments) === toCanonicalJson(b.arguments)
 
 /** Whether two bindings with the same source and destination are identical. */
 export const isSame = (a: BindingProperties, b: BindingProperties) =>

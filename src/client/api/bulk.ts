@@ -23,7 +23,7 @@ export async function createAll(
   itemsByCategory: Record<string, readonly JsonObject[]>,
 ): Promise<void> {
   await deletionMarks.clearBeforeImport(client, itemsByCategory.exchanges ?? [])
-  await client.post('/definitions', itemsByCategory, {ifLost: 'undone'})
+  await client.post('/definitions', itemsByCategory, {outcomeIfLost: 'undone'})
 }
 
 class ImportSkippedError extends ToolError {}
@@ -45,7 +45,7 @@ export const isVhostPossiblyStarting = (error: unknown): boolean =>
  */
 export async function assertCreated(client: HttpClient, category: string, items: readonly JsonObject[]): Promise<void> {
   const [item] = items
-  if (!item || client.isRehearsal || (category !== 'queues' && category !== 'bindings')) return
+  if (!item || client.isRecording || (category !== 'queues' && category !== 'bindings')) return
   const isCreated =
     category === 'queues'
       ? await queueExists(client, item)

@@ -1,4 +1,4 @@
-import {fromPcre, UnsupportedPattern} from '../../lib/erlang/pcre.js'
+import {compilePcre, UnsupportedPattern} from '../../lib/erlang/pcre.js'
 import {ToolError} from '../../lib/errors.js'
 
 /**
@@ -9,7 +9,7 @@ import {ToolError} from '../../lib/errors.js'
  */
 export function compileBytePattern(pattern: string): (name: string) => boolean {
   try {
-    const regexp = fromPcre(toByteString(pattern))
+    const regexp = compilePcre(toByteString(pattern))
     return (name) => regexp.test(toByteString(name))
   } catch (cause) {
     throw new ToolError(`the pattern ${JSON.stringify(pattern)} cannot be used: ${getReason(cause)}.`, 'dataError', {
@@ -21,7 +21,7 @@ export function compileBytePattern(pattern: string): (name: string) => boolean {
 /** Whether the broker would accept a pattern. A pattern that has no JavaScript equivalent is assumed to be valid. */
 export function isValidBytePattern(pattern: string): boolean {
   try {
-    fromPcre(toByteString(pattern))
+    compilePcre(toByteString(pattern))
     return true
   } catch (error) {
     return error instanceof UnsupportedPattern

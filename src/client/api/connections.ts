@@ -177,7 +177,7 @@ export async function closeAll(
   closeReason: CloseReason,
   delayMs: number,
 ): Promise<void> {
-  client.changes.expected = names.length
+  client.changes.expectedCount = names.length
   const failures: ToolError[] = []
   for (const [i, name] of names.entries()) {
     if (i > 0 && delayMs > 0) await clock.sleep(delayMs)
@@ -210,7 +210,7 @@ export async function closeForUser(client: HttpClient, username: string, {header
     await client.delete(path`/connections/username/${username}`, {
       headers: {'x-reason': header},
       // A retry would also close clients that have since reconnected.
-      ifLost: 'unknown',
+      outcomeIfLost: 'unknown',
     })
   } catch (error) {
     if (HttpError.is(error, 404, 405))

@@ -1,7 +1,7 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
-import type {Outcome} from '../http/unknown_outcomes.js'
+import type {ChangeOutcome} from '../http/unknown_outcomes.js'
 import {type DefaultPermissions, getDefaultPermissions} from './default_users.js'
 import * as session from './session.js'
 import {noStatistics} from './statistics.js'
@@ -34,7 +34,7 @@ export class PermissionCleanupError extends ToolError {
 export async function withoutCreatorPermissions(
   client: HttpClient,
   vhosts: readonly string[],
-  create: (ifLost: () => Promise<Outcome>) => Promise<unknown>,
+  create: (outcomeIfLost: () => Promise<ChangeOutcome>) => Promise<unknown>,
 ): Promise<void> {
   const {name: caller} = await session.whoami(client)
   const defaults = await getDefaultPermissions(client, caller).catch(() => undefined)

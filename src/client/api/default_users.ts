@@ -1,4 +1,4 @@
-import {lookUp, parseTerm, textOf} from '../../lib/erlang/parse.js'
+import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.js'
 import {getPairs, isList, type Term} from '../../lib/erlang/term.js'
 import {HttpError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
@@ -15,11 +15,13 @@ export type DefaultPermissions = (vhost: string) => Record<'configure' | 'write'
  * @throws ToolError or SyntaxError if the configuration cannot be read
  */
 export async function getDefaultPermissions(client: HttpClient, username: string): Promise<DefaultPermissions> {
-  const text = await client.text('/config/effective').catch((error) => {
+  const text = await client.getText('/config/effective').catch((error) => {
     if (HttpError.is(error, 404)) return ''
     throw error
   })
-  const users = text.includes('default_users') ? lookUp(parseTerm(text), 'rabbit', 'default_users') : undefined
+  const users = text.includes('default_users')
+    ? getProplistValue(parseTerm(text), 'rabbit', 'default_users')
+    : undefined
   const settings = findValue(users, username)
   if (settings === undefined) return () => undefined
   const matches = compileBytePattern(readPattern(settings, 'vhost_pattern'))
@@ -32,12 +34,12 @@ export async function getDefaultPermissions(client: HttpClient, username: string
 }
 
 const findValue = (proplist: Term | undefined, key: string): Term | undefined =>
-  getPairs(proplist ?? [])?.find(([name]) => textOf(name) === key)?.[1]
+  getPairs(proplist ?? [])?.find(([name]) => termToString(name) === key)?.[1]
 
 /** A pattern that is not set matches everything (rabbit_db_vhost_defaults.erl). */
 function readPattern(settings: Term, key: string): string {
   const value = findValue(settings, key) ?? '.*'
-  const pattern = isList(value) && value.length === 0 ? '' : textOf(value)
+  const pattern = isList(value) && value.length === 0 ? '' : termToString(value)
   if (pattern === undefined) throw new SyntaxError(`${key} is not text`)
   return pattern
 }

@@ -1,6 +1,6 @@
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {canonical, isObject, type Json, type JsonObject} from '../../lib/json.js'
+import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
 import {VhostNotFound} from './broker_errors.js'
 import {PermissionCleanupError, withoutCreatorPermissions} from './creator_permissions.js'
@@ -124,7 +124,9 @@ export async function importAll(client: HttpClient, definitions: JsonObject): Pr
 async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
   const names = items.map(({name}) => String(name))
   try {
-    await withoutCreatorPermissions(client, names, (ifLost) => client.post('/definitions', {vhosts: items}, {ifLost}))
+    await withoutCreatorPermissions(client, names, (outcomeIfLost) =>
+      client.post('/definitions', {vhosts: items}, {outcomeIfLost}),
+    )
     return undefined
   } catch (error) {
     if (!(error instanceof PermissionCleanupError)) throw error
@@ -177,7 +179,7 @@ function matchesStored(category: string, item: JsonObject, stored: JsonObject): 
     ([name]) => !fields.some(([field]) => field === name) && (current[name] ?? 'undefined') !== 'undefined',
   )
   return [...fields, ...defaultedFields].every(
-    ([name, value]) => name in current && canonical(value) === canonical(current[name]),
+    ([name, value]) => name in current && toCanonicalJson(value) === toCanonicalJson(current[name]),
   )
 }
 
@@ -247,7 +249,7 @@ const identity = (item: JsonObject) => item
 const sortBy = <T>(items: T[], key: (item: T) => string): T[] =>
   items
     .map((item) => ({item, key: key(item)}))
-    .sort((a, b) => byBytes(a.key, b.key))
+    .sort((a, b) => compareBytes(a.key, b.key))
     .map(({item}) => item)
 
 /** Sorts the keys of every object recursively, like small maps in Erlang. */
@@ -256,7 +258,7 @@ function sortKeys(value: Json): Json {
   if (value === null || typeof value !== 'object' || Object.getPrototypeOf(value) !== Object.prototype) return value
   return Object.fromEntries(
     Object.entries(value)
-      .sort(([a], [b]) => byBytes(a, b))
+      .sort(([a], [b]) => compareBytes(a, b))
       .map(([name, fieldValue]) => [name, sortKeys(fieldValue)]),
   )
 }

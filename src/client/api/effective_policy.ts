@@ -1,4 +1,4 @@
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
 import {compileBytePattern} from './byte_pattern.js'
@@ -105,7 +105,7 @@ function tryCompilePattern(pattern: string): CompiledPolicy['isMatch'] {
 }
 
 const byPriority = (a: NamedPolicy, b: NamedPolicy) =>
-  Number(b.priority) - Number(a.priority) || byBytes(a.name, b.name)
+  Number(b.priority) - Number(a.priority) || compareBytes(a.name, b.name)
 
 /** Whether a policy can apply to this type of object, regardless of its name. */
 const isApplicable = (target: PolicyTarget, policy: NamedPolicy, version: string): boolean =>

@@ -10,7 +10,7 @@ import {missingFromApiError} from './versions.js'
  */
 export async function getText(client: HttpClient): Promise<string> {
   try {
-    return await client.text('/config/effective')
+    return await client.getText('/config/effective')
   } catch (error) {
     if (HttpError.is(error, 404))
       throw await missingFromApiError(client, "a node's application environment in its API", '3.10.13')
@@ -23,7 +23,7 @@ export async function getText(client: HttpClient): Promise<string> {
  */
 export async function findText(client: HttpClient): Promise<string | undefined> {
   try {
-    return await client.text('/config/effective')
+    return await client.getText('/config/effective')
   } catch (error) {
     if (HttpError.is(error, 401, 404)) return undefined
     throw error

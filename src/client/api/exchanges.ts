@@ -1,6 +1,6 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {shellWords} from '../../lib/shell_quote.js'
+import {shellJoin} from '../../lib/shell_quote.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ExchangeNotFound} from './broker_errors.js'
 import * as deletionMarks from './deletion_marks.js'
@@ -122,13 +122,13 @@ export async function declareWith(
 ): Promise<void> {
   const isReportedCreated = (await send()) === 201
   // A failed verification does not mean that the declaration failed.
-  if (!isReportedCreated || client.isRehearsal || (await find(client, vhost, name).catch(() => true))) return
+  if (!isReportedCreated || client.isRecording || (await find(client, vhost, name).catch(() => true))) return
   try {
     await deletionMarks.clear(client, (mark) => mark.vhost === vhost && mark.name === name)
   } catch (error) {
     if (!HttpError.is(error, 401, 403)) throw error
     throw new ToolError(
-      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${shellWords(deletionMarks.toClearCommandArgs({vhost, name}))}`,
+      `the broker did not create exchange '${name}', probably because its deletion was interrupted. Ask an administrator to run ${shellJoin(deletionMarks.toClearCommandArgs({vhost, name}))}`,
       'noPermission',
     )
   }

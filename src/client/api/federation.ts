@@ -64,7 +64,7 @@ export async function restart(client: HttpClient, node: string, id: string): Pro
   const link = (await list(client, 'all')).find((candidate) => candidate.id === id && candidate.node === node)
   if (!link) throw new LinkNotFound(id)
   try {
-    await client.delete(path`/federation-links/vhost/${link.vhost}/${id}/${node}/restart`, {ifLost: 'unknown'})
+    await client.delete(path`/federation-links/vhost/${link.vhost}/${id}/${node}/restart`, {outcomeIfLost: 'unknown'})
   } catch (error) {
     throw HttpError.is(error, 404) ? new LinkNotFound(id) : error
   }

@@ -1,4 +1,4 @@
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {MissingFromApi} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
@@ -79,7 +79,8 @@ const getLeader = ({leader, node}: Queue) => leader ?? node
 const isBalanced = (queues: Queue[], nodeCount: number) =>
   listLeaderNodes(queues).every((node) => countOnNode(queues, node) <= Math.ceil(queues.length / nodeCount))
 
-const listLeaderNodes = (queues: Queue[]) => [...new Set(queues.map((queue) => getLeader(queue) ?? ''))].sort(byBytes)
+const listLeaderNodes = (queues: Queue[]) =>
+  [...new Set(queues.map((queue) => getLeader(queue) ?? ''))].sort(compareBytes)
 
 const countOnNode = (queues: Queue[], node: string) => queues.filter((queue) => getLeader(queue) === node).length
 

@@ -1,4 +1,4 @@
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
@@ -115,7 +115,7 @@ export async function setForUser(client: HttpClient, username: string, limits: L
   const validNames = allNames.filter((name) => isValidUserLimit(name, limits[name]))
   const names = [...allNames.filter((name) => !validNames.includes(name)), ...validNames]
   if (names.length === 0) await getForUser(client, username)
-  client.changes.expected = names.length
+  client.changes.expectedCount = names.length
   for (const [i, name] of names.entries()) {
     try {
       await client.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
@@ -174,7 +174,7 @@ async function combineUnknownLimitErrors(
   const names = Object.keys(limits).filter((name) => !userLimitNames.has(name))
   if (names.length < 2 || !(failure instanceof ToolError) || !unknownTermsPattern.test(failure.message)) return failure
   const terms: string[] = []
-  for (const name of names.sort(byBytes)) {
+  for (const name of names.sort(compareBytes)) {
     try {
       await client.put(path`/user-limits/${username}/${name}`, {value: limits[name]})
       return failure
@@ -192,4 +192,4 @@ async function combineUnknownLimitErrors(
 const toValidationError = ({reason}: HttpError) => new ToolError(reason, 'unavailable', {layout: 'block'})
 
 const sortByName = (value: Limits | []): Limits =>
-  Object.fromEntries(Object.entries(value).sort(([a], [b]) => byBytes(a, b)))
+  Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareBytes(a, b)))

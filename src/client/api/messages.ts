@@ -1,7 +1,7 @@
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {expectList, expectObject} from '../http/validate.js'
+import {validateList, validateObject} from '../http/validate.js'
 import {ExchangeNotFound} from './broker_errors.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
@@ -43,8 +43,11 @@ export interface ReceivedMessage extends Message {
  */
 export async function publish(client: HttpClient, vhost: string, {exchange, ...message}: Message): Promise<boolean> {
   try {
-    const {value, source} = await client.submit(path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`, message)
-    return value === undefined || expectObject<{routed: boolean}>(value, {routed: 'boolean'}, source).routed
+    const {value, source} = await client.postAndRead(
+      path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`,
+      message,
+    )
+    return value === undefined || validateObject<{routed: boolean}>(value, {routed: 'boolean'}, source).routed
   } catch (error) {
     throw await toPublishError(client, vhost, exchange, error)
   }
@@ -98,10 +101,10 @@ export async function get(
   const requestPath = path`/queues/${vhost}/${name}/get`
   try {
     const {value, source} = await (ackMode === 'keep'
-      ? client.ask(requestPath, body)
-      : client.submit(requestPath, body))
+      ? client.postReadOnly(requestPath, body)
+      : client.postAndRead(requestPath, body))
     if (value === undefined) return []
-    const messages = expectList<Omit<ReceivedMessage, 'queue'>>(
+    const messages = validateList<Omit<ReceivedMessage, 'queue'>>(
       value,
       {payload: 'string', payload_encoding: 'string'},
       source,

@@ -1,4 +1,4 @@
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {type BrokerError, HttpError, InvalidName, ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ExchangeNotFound, InvalidRegexp, UserNotFound, VhostNotFound} from './broker_errors.js'
@@ -187,8 +187,8 @@ const createPatternFormatter = (formatCharlist: (text: string) => string) => (te
  * @throws ToolError (3) if only some were set; the error of `set` if none were
  */
 export async function setGlobally(client: HttpClient, username: string, permissions: Permissions): Promise<void> {
-  const names = (await vhosts.list(client, ['name'])).map(({name}) => name).sort(byBytes)
-  client.changes.expected = names.length
+  const names = (await vhosts.list(client, ['name'])).map(({name}) => name).sort(compareBytes)
+  client.changes.expectedCount = names.length
   const updatedVhosts: string[] = []
   const remainingVhosts: string[] = []
   let failure: unknown

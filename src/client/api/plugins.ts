@@ -1,4 +1,4 @@
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
@@ -44,7 +44,7 @@ export async function listActive(client: HttpClient, node: string): Promise<Plug
   const {enabled_plugins: explicitlyEnabled, applications} = await getStatistics(client, node)
   const runningPlugins = applications.filter(({name}) => !isCoreApplication(name, version))
   const names = new Set([...explicitlyEnabled, ...runningPlugins.map(({name}) => name)])
-  return [...names].sort(byBytes).map((name) => ({
+  return [...names].sort(compareBytes).map((name) => ({
     ...runningPlugins.find((application) => application.name === name),
     name,
     isExplicit: explicitlyEnabled.includes(name),

@@ -1,5 +1,5 @@
 import {ToolError} from '../../lib/errors.js'
-import {counted} from '../../lib/text.js'
+import {pluralize} from '../../lib/text.js'
 import type {Queue} from './queue.js'
 
 /**
@@ -47,7 +47,7 @@ export const sumOf = (counts: readonly Count[]): Count =>
 
 /** Formats a count as, for example, `3 messages` or `an unknown number of messages`. */
 export const describeMessages = (count: Count): string =>
-  count === 'unknown' ? 'an unknown number of messages' : counted(count, 'message')
+  count === 'unknown' ? 'an unknown number of messages' : pluralize(count, 'message')
 
 /** Explains why a queue has no count, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
 export function describeOutage(queue: Pick<Queue, 'vhost' | 'name'> & Availability): string {

@@ -1,7 +1,7 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {agree, listed} from '../../lib/text.js'
+import {formatList, selectPlural} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
-import type {Outcome} from '../http/unknown_outcomes.js'
+import type {ChangeOutcome} from '../http/unknown_outcomes.js'
 import {AmqpError, ignoreNotFound, QueueNotFound, VhostNotFound} from './broker_errors.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
@@ -183,7 +183,7 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
   try {
     await client.delete(path`/queues/${vhost}/${name}/contents`, {
       // Messages in the queue may have arrived after the first request.
-      ifLost: async () => ((await find(client, vhost, name))?.messages_ready === 0 ? 'done' : 'unknown'),
+      outcomeIfLost: async () => ((await find(client, vhost, name))?.messages_ready === 0 ? 'done' : 'unknown'),
     })
   } catch (error) {
     if (HttpError.is(error, 404)) throw await explainNotFound(client, vhost, name)
@@ -236,11 +236,11 @@ export async function notFoundErrorWithHint(client: HttpClient, vhost: string, n
     return notFoundError(
       vhost,
       name,
-      `, but there is one in ${agree(otherVhosts, 'vhost', 'vhosts')} ${listed(otherVhosts, 3)}.`,
+      `, but there is one in ${selectPlural(otherVhosts, 'vhost', 'vhosts')} ${formatList(otherVhosts, 3)}.`,
     )
-  const {suggestion} = await import('../../lib/suggestion.js')
+  const {findClosestMatch} = await import('../../lib/suggestion.js')
   const namesInVhost = queues.filter((queue) => queue.vhost === vhost).map((queue) => queue.name)
-  const similarName = suggestion(name, namesInVhost)
+  const similarName = findClosestMatch(name, namesInVhost)
   return notFoundError(vhost, name, similarName && `: did you mean '${similarName}'?`)
 }
 
@@ -322,13 +322,13 @@ export async function remove(
   session.assertNoNewline(name)
   const queuePath = path`/queues/${vhost}/${name}`
   const query = conditions.map((condition) => `${condition}=true`).join('&')
-  const ifLost = async () => {
+  const outcomeIfLost = async () => {
     await assertConditions(client, vhost, name, conditions)
     return conditions.includes('if-empty') ? 'undone' : checkDeletionOutcome(client, vhost, name)
   }
   try {
     await assertConditions(client, vhost, name, conditions)
-    await client.delete(query ? `${queuePath}?${query}` : queuePath, {ifLost})
+    await client.delete(query ? `${queuePath}?${query}` : queuePath, {outcomeIfLost})
   } catch (error) {
     if (HttpError.is(error, 404)) throw new QueueNotFound(name)
     // After `shutdown`, 4.2.5 responds with an Erlang stack trace. rabbitmqctl fails with 69 too.
@@ -383,7 +383,7 @@ async function findBeforeDeletion(client: HttpClient, vhost: string, name: strin
  * Determines the outcome of a deletion whose response was lost: `GET /api/queues/{vhost}`. A queue that still exists
  * may have been redeclared, so the deletion is retried only if the queue is empty.
  */
-export async function checkDeletionOutcome(client: HttpClient, vhost: string, name: string): Promise<Outcome> {
+export async function checkDeletionOutcome(client: HttpClient, vhost: string, name: string): Promise<ChangeOutcome> {
   const queue = await ignoreNotFound(find(client, vhost, name, ['name', 'messages']))
   if (!queue) return 'done'
   return queue.messages === 0 ? 'undone' : 'unknown'

@@ -1,4 +1,4 @@
-import {canonical, type JsonObject} from '../../lib/json.js'
+import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
 
 /**
@@ -16,6 +16,7 @@ export async function readModifyWrite(
   buildBody: () => Promise<JsonObject>,
 ): Promise<number> {
   const body = await buildBody()
-  const ifLost = async () => (canonical(await buildBody()) === canonical(body) ? 'undone' : 'unknown')
-  return client.put(path, body, {ifLost})
+  const outcomeIfLost = async () =>
+    toCanonicalJson(await buildBody()) === toCanonicalJson(body) ? 'undone' : 'unknown'
+  return client.put(path, body, {outcomeIfLost})
 }

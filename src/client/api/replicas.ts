@@ -120,7 +120,7 @@ export async function shrink(client: HttpClient, node: string): Promise<ReplicaC
  * @throws UsageError (64)
  */
 export async function assertRunningMember(client: HttpClient, node: string): Promise<void> {
-  if (!(await isRunning(client, node))) throw UsageError.notMember(node)
+  if (!(await isRunning(client, node))) throw UsageError.notClusterMember(node)
 }
 
 /** Whether a node is a running cluster member: `GET /api/nodes`. */
@@ -153,7 +153,7 @@ async function changeAll(
   sizeDelta: number,
   change: (queue: QuorumQueue) => Promise<void>,
 ): Promise<ReplicaChange[]> {
-  client.changes.expected = queues.length
+  client.changes.expectedCount = queues.length
   const results: ReplicaChange[] = []
   for (const queue of queues) {
     const {vhost, name, members} = queue

@@ -1,5 +1,5 @@
 import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
-import {shellWord} from '../../lib/shell_quote.js'
+import {shellQuote} from '../../lib/shell_quote.js'
 import type {HttpClient} from '../http/client.js'
 
 export interface CurrentUser {
@@ -63,7 +63,7 @@ export const parseTags = (tags: string[] | string): string[] =>
 export async function withPermissionHint(client: HttpClient, vhost: string, error: unknown): Promise<unknown> {
   if (!HttpError.is(error, 401, 403) || !/refused|not authorised/i.test(error.reason)) return error
   const {name} = await whoami(client)
-  const command = ['set_permissions', '-p', shellWord(vhost), shellWord(name), "'.*' '.*' '.*'"].join(' ')
+  const command = ['set_permissions', '-p', shellQuote(vhost), shellQuote(name), "'.*' '.*' '.*'"].join(' ')
   return new ToolError(
     `${error.message} Even an administrator needs permissions in the virtual host for this: run ${command}`,
     'noPermission',

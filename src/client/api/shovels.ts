@@ -78,11 +78,11 @@ export const toLocalUri = (vhost: string) => `amqp:///${encodeURIComponent(vhost
 export async function start(client: HttpClient, vhost: string, name: string, value: ShovelDefinition): Promise<void> {
   const parameterPath = path`/parameters/shovel/${vhost}/${name}`
   // The shovel may have finished and deleted itself, and a retry would run it again.
-  const ifLost = async () => ((await parameterExists(client, parameterPath)) ? 'done' : 'unknown')
+  const outcomeIfLost = async () => ((await parameterExists(client, parameterPath)) ? 'done' : 'unknown')
   try {
     if (session.isAdministrator(await session.whoami(client)))
-      await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {ifLost})
-    else await client.put(parameterPath, {value}, {ifLost})
+      await client.post('/definitions', {parameters: [{vhost, component: 'shovel', name, value}]}, {outcomeIfLost})
+    else await client.put(parameterPath, {value}, {outcomeIfLost})
   } catch (error) {
     if (!HttpError.is(error, 400)) throw error
     throw /component shovel not found/.test(error.reason)
@@ -128,7 +128,7 @@ export async function remove(client: HttpClient, vhost: string, name: string): P
  */
 export async function restart(client: HttpClient, vhost: string, name: string): Promise<void> {
   try {
-    await client.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {ifLost: 'unknown'})
+    await client.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {outcomeIfLost: 'unknown'})
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
     if (!(await parameterExists(client, path`/parameters/shovel/${vhost}/${name}`))) throw new ShovelNotFound(name)

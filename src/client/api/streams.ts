@@ -1,7 +1,7 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import type {Shape} from '../http/validate.js'
+import type {ResponseShape} from '../http/validate.js'
 import {PluginDisabled, StreamUnavailable} from './broker_errors.js'
 import {type Connection, markDuplicateNames} from './connections.js'
 import * as queues from './queues.js'
@@ -97,8 +97,8 @@ async function listInVhost<T extends StreamClient>(
 async function list<T extends Partial<StreamClient>>(client: HttpClient, path: string, fields: string[]): Promise<T[]> {
   try {
     const columns = [...new Set(fields)].join()
-    const shape: Shape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
-    return await client.list<T>(path, {columns}, shape as Shape<T>)
+    const shape: ResponseShape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
+    return await client.list<T>(path, {columns}, shape as ResponseShape<T>)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
     throw new PluginDisabled('stream clients', 'rabbitmq_stream_management')

@@ -59,8 +59,8 @@ export async function create(
     await assertAbsent(client, stream, alreadyExistsError(`a queue named ${partitions[i]?.name}`))
   const createdPaths: string[] = []
   const declare = async (objectPath: string, body: object) => {
-    const ifLost = async () => ((await objectExists(client, objectPath)) ? 'done' : 'undone')
-    if ((await client.put(objectPath, body, {ifLost})) === 201) createdPaths.unshift(objectPath)
+    const outcomeIfLost = async () => ((await objectExists(client, objectPath)) ? 'done' : 'undone')
+    if ((await client.put(objectPath, body, {outcomeIfLost})) === 201) createdPaths.unshift(objectPath)
   }
   try {
     await declare(exchangePath, {type: 'direct', durable: true, arguments: {'x-super-stream': true}})
@@ -72,7 +72,7 @@ export async function create(
           routing_key: binding_key,
           arguments: {[partitionOrderArgument]: i},
         },
-        {ifLost: 'undone'},
+        {outcomeIfLost: 'undone'},
       )
   } catch (error) {
     await deleteCreated(client, createdPaths, error)
@@ -133,7 +133,7 @@ export async function remove(client: HttpClient, vhost: string, name: string): P
       const {type} = await client.get<{type: string}>(streamPath, {columns: 'type'})
       if (type !== 'stream') continue
       assertNoNewline(queue)
-      await client.delete(streamPath, {ifLost: () => checkDeletionOutcome(client, vhost, queue)})
+      await client.delete(streamPath, {outcomeIfLost: () => checkDeletionOutcome(client, vhost, queue)})
     } catch (error) {
       if (!HttpError.is(error, 404)) failures.push(`'${queue}' (${(error as Error).message})`)
     }

@@ -112,7 +112,7 @@ export async function create(client: HttpClient, name: string, password: Passwor
     userPath,
     {...password, tags: ''},
     {
-      ifLost: async () => {
+      outcomeIfLost: async () => {
         if (!(await exists(client, name))) return 'undone'
         return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
       },
@@ -202,7 +202,7 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
  */
 export async function verifyPassword(client: HttpClient, username: string, password: string): Promise<boolean> {
   try {
-    await client.as({username, password}).get('/whoami')
+    await client.withCredentials({username, password}).get('/whoami')
     return true
   } catch (error) {
     if (HttpError.is(error, 401)) return /not management user|localhost/i.test(error.reason)

@@ -1,4 +1,4 @@
-import {byNumbers} from '../../lib/byte_order.js'
+import {toNaturalSortKey} from '../../lib/byte_order.js'
 import {MissingFromApi, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import * as overview from './overview.js'
@@ -32,4 +32,4 @@ export const isBrokerAtLeast = async (client: HttpClient, minVersion: string) =>
 export const isAtLeast = (version: string, minVersion: string): boolean => toSortKey(version) >= toSortKey(minVersion)
 
 /** Ignores pre-release suffixes: `4.3.0-rc.1` counts as 4.3.0. */
-const toSortKey = (version: string) => byNumbers(/^[\d.]*/.exec(version)?.[0] ?? '')
+const toSortKey = (version: string) => toNaturalSortKey(/^[\d.]*/.exec(version)?.[0] ?? '')

@@ -81,8 +81,8 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
   const definition = {name, description, tags, metadata: {default_queue_type: type}}
   // Most commands load this module, and few need the parser for Erlang terms.
   const {withoutCreatorPermissions} = await import('./creator_permissions.js')
-  await withoutCreatorPermissions(client, [name], async (ifLost) => {
-    const importError = await client.post('/definitions', {vhosts: [definition]}, {ifLost}).then(
+  await withoutCreatorPermissions(client, [name], async (outcomeIfLost) => {
+    const importError = await client.post('/definitions', {vhosts: [definition]}, {outcomeIfLost}).then(
       () => undefined,
       (error: unknown) => {
         if (error instanceof HttpError) return error
@@ -90,11 +90,15 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
       },
     )
     // A failed verification does not mean that the creation failed.
-    const isCreated = client.isRehearsal || (await exists(client, name).catch(() => !importError))
+    const isCreated = client.isRecording || (await exists(client, name).catch(() => !importError))
     if (isCreated && importError) throw importError
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
     if (!isCreated)
-      await client.put(vhostPath, {description, tags, default_queue_type: type, defaultqueuetype: type}, {ifLost})
+      await client.put(
+        vhostPath,
+        {description, tags, default_queue_type: type, defaultqueuetype: type},
+        {outcomeIfLost},
+      )
   })
 }
 
@@ -182,7 +186,7 @@ export async function updateMetadata(
 export async function setDeletionProtection(client: HttpClient, name: string, isProtected: boolean): Promise<void> {
   const protectionPath = path`/vhosts/${name}/deletion/protection`
   try {
-    await (isProtected ? client.post(protectionPath, {}, {ifLost: 'undone'}) : client.delete(protectionPath))
+    await (isProtected ? client.post(protectionPath, {}, {outcomeIfLost: 'undone'}) : client.delete(protectionPath))
   } catch (error) {
     if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
     if (HttpError.is(error, 405))
@@ -273,9 +277,9 @@ export async function listContentsOrEmpty<T>(...args: Parameters<typeof listCont
  * name.
  */
 export async function withNameSuggestion(client: HttpClient, name: string, error: ToolError): Promise<ToolError> {
-  const {suggestion} = await import('../../lib/suggestion.js')
+  const {findClosestMatch} = await import('../../lib/suggestion.js')
   const vhosts = await list(client, ['name']).catch(() => [])
-  const similarName = suggestion(
+  const similarName = findClosestMatch(
     name,
     vhosts.map((vhost) => vhost.name),
   )

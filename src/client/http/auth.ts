@@ -1,41 +1,46 @@
 import {ConfigError} from '../../lib/errors.js'
-import type {Login} from './options.js'
+import type {Credentials} from './options.js'
 
-const known = new WeakMap<Login, string>()
+const headerCache = new WeakMap<Credentials, string>()
 
-/** The value of the header `authorization`. @throws ConfigError for a user name with a colon */
-export function authorizationHeader(login: Login): string {
-  const text = known.get(login) ?? buildHeader(login)
-  known.set(login, text)
-  return text
+/**
+ * Returns the value of the `Authorization` header: `Bearer` for a token, otherwise `Basic`.
+ *
+ * @throws ConfigError (78) if the username contains a colon, which basic authentication cannot represent
+ */
+export function authorizationHeader(credentials: Credentials): string {
+  const header = headerCache.get(credentials) ?? buildHeader(credentials)
+  headerCache.set(credentials, header)
+  return header
 }
 
-function buildHeader(login: Login): string {
-  if ('token' in login) return `Bearer ${login.token}`
-  const {username, password} = login
+function buildHeader(credentials: Credentials): string {
+  if ('token' in credentials) return `Bearer ${credentials.token}`
+  const {username, password} = credentials
   if (username.includes(':')) throw new ConfigError('A user name with a colon cannot log in over HTTP.')
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
 }
 
-/** The user of a request, for messages. */
-export interface LoginDescription {
+/** Describes the user of a request in error messages. Contains no secrets. */
+export interface CredentialsDescription {
   name: string
-  /** Continues the sentence `… refused`. */
-  refusal: string
+  /** Completes the sentence `… refused` after a 401 response. */
+  rejection: string
 }
 
-export function describeLogin(login: Login): LoginDescription {
-  if ('token' in login) {
+/** Describes credentials for error messages, with a hint about which setting to check. */
+export function describeCredentials(credentials: Credentials): CredentialsDescription {
+  if ('token' in credentials) {
     return {
       name: 'the user of the token',
-      refusal: `the token (401): check that it has not expired, that the broker accepts its issuer, and that ${login.source} has the right one`,
+      rejection: `the token (401): check that it has not expired, that the broker accepts its issuer, and that ${credentials.source} has the right one`,
     }
   }
-  const name = `the user ${JSON.stringify(login.username)}`
-  return {name, refusal: `${name} or its password (401)${suggestCheck(login)}`}
+  const name = `the user ${JSON.stringify(credentials.username)}`
+  return {name, rejection: `${name} or its password (401)${formatHint(credentials)}`}
 }
 
-function suggestCheck({username, source}: Exclude<Login, {token: string}>): string {
+function formatHint({username, source}: Exclude<Credentials, {token: string}>): string {
   if (source !== undefined) return `: check ${source}`
   return username === 'guest' ? ': name another user with --username, RMQCTL_USERNAME or a profile' : ''
 }

@@ -1,32 +1,35 @@
-import type {Request} from './endpoint.js'
+import type {HttpRequest} from './endpoint.js'
 
-/** Counts the changes that a command makes, to report them if it is interrupted. */
-export class Changes {
-  done = 0
-  /** How many there will be, if the command knows. */
-  expected: number | undefined
-  readonly underWay = new Set<Request>()
-  /** Called before the first change. */
-  onFirst = async () => {}
-  #first: Promise<void> | undefined
+/** Tracks the mutating requests of a command, so that its progress can be reported if it is interrupted. */
+export class ChangeTracker {
+  completedCount = 0
+  /** The total number of changes, if the command knows it in advance. */
+  expectedCount: number | undefined
+  readonly inFlight = new Set<HttpRequest>()
+  /** Awaited once, before the first change is sent. */
+  beforeFirstChange = async () => {}
+  #firstChangeHook: Promise<void> | undefined
 
-  /** Whether the broker may have changed something already. */
-  get haveBegun(): boolean {
-    return this.done > 0 || this.underWay.size > 0
+  /** Whether the broker's state may already have changed. */
+  get hasStarted(): boolean {
+    return this.completedCount > 0 || this.inFlight.size > 0
   }
 
-  /** Sends a request, and counts it if it changes something. */
-  async track<T>(request: Request, send: () => Promise<T>): Promise<T> {
+  /**
+   * Calls `send` and returns its result. Any request other than GET is tracked while in flight and counted if it
+   * succeeds.
+   */
+  async track<T>(request: HttpRequest, send: () => Promise<T>): Promise<T> {
     if (request.method === 'GET') return send()
-    this.#first ??= this.onFirst()
-    await this.#first
-    this.underWay.add(request)
+    this.#firstChangeHook ??= this.beforeFirstChange()
+    await this.#firstChangeHook
+    this.inFlight.add(request)
     try {
-      const answer = await send()
-      this.done++
-      return answer
+      const result = await send()
+      this.completedCount++
+      return result
     } finally {
-      this.underWay.delete(request)
+      this.inFlight.delete(request)
     }
   }
 }

@@ -1,17 +1,27 @@
 import {HttpError, InvalidName, ToolError, UnknownOutcome} from '../../lib/errors.js'
-import {light, parse, stringify} from '../../lib/json.js'
-import type {Changes} from './changes.js'
-import type {Limits, Request} from './endpoint.js'
-import type {ClientOptions, SharedOptions} from './failover.js'
-import {Endpoints} from './failover.js'
-import type {Login} from './options.js'
-import {type Answer, blockedError, isGatewayError, isHtml, isMarked, toError} from './response.js'
-import type {Outcome} from './unknown_outcomes.js'
-import {expectList, expectObject, type Shape} from './validate.js'
+import {parse, smallJsonLength, stringify} from '../../lib/json.js'
+import type {ChangeTracker} from './changes.js'
+import type {ConnectionLimits, HttpRequest} from './endpoint.js'
+import type {ClientOptions, SharedClientOptions} from './failover.js'
+import {Failover} from './failover.js'
+import type {Credentials} from './options.js'
+import {
+  type HttpResponse,
+  hasBrokerHeaders,
+  isGatewayError,
+  isHtml,
+  proxyBlockedError,
+  toResponseError,
+} from './response.js'
+import type {ChangeOutcome} from './unknown_outcomes.js'
+import {type ResponseShape, validateList, validateObject} from './validate.js'
 
 /**
- * A path below `/api` with encoded segments: path`/queues/${vhost}` is `/queues/orders%2Feu`.
- * @throws InvalidName for '', '.' and '..', which the server would take for another path
+ * Template tag that builds a path relative to `/api` and percent-encodes each interpolated segment:
+ * path`/queues/${vhost}` is `/queues/orders%2Feu`.
+ *
+ * @throws InvalidName (65) if a segment is '', '.' or '..', which the server would resolve to a different path, or is
+ *   not well-formed Unicode
  */
 export function path(strings: TemplateStringsArray, ...segments: string[]): string {
   return String.raw({raw: strings}, ...segments.map(encodeSegment))
@@ -22,219 +32,278 @@ function encodeSegment(segment: string): string {
   try {
     return encodeURIComponent(segment)
   } catch {
-    // The name ends in the middle of a surrogate pair.
+    // The name contains a lone surrogate.
     throw new InvalidName(segment)
   }
 }
 
-/** Every user may read it. */
-const overview = '/api/overview?columns=node'
+/** A path that every management user may read. */
+const overviewPath = '/api/overview?columns=node'
 
 interface ChangeOptions {
-  /** Each character, up to U+00FF, is sent as one byte. */
+  /** Additional request headers. Values are sent as Latin-1, one byte per character. */
   headers?: Record<string, string>
-  /** Finds out what became of a change whose answer was lost. By default, PUT and DELETE are repeated and POST is not. */
-  ifLost?: Outcome | (() => Promise<Outcome>)
+  /**
+   * The outcome to assume if the response is lost, or a function that determines it. By default, PUT and DELETE are
+   * retried and POST is not.
+   */
+  outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>)
 }
 
-/** What clients with the same connections may differ in. */
-interface Terms {
-  /** Replaces the logins of the endpoints. */
-  login?: Login
-  /** Called right before each request other than GET. If it throws, the request is not sent. */
+/** Settings that may differ between clients that share connections and a deadline. */
+interface ClientOverrides {
+  /** Overrides the credentials of all endpoints. */
+  credentials?: Credentials
+  /** Called immediately before each request other than GET. If it throws, the request is not sent. */
   guard?: () => Promise<void>
 }
 
 /**
- * The management API of one cluster, used as one user. Every method throws HttpError for an error that the broker reports,
- * TimedOut when it is late, and another ToolError when the connection fails or the server is not a management API.
+ * A client for the management API of one cluster, authenticated as one user. Paths are relative to `/api`.
+ *
+ * Every request method throws HttpError for an error status, TimedOut (75) on a timeout, and another ToolError if the
+ * connection fails or the server is not a management API. Mutating methods throw UnknownOutcome if the response is lost
+ * and the change may have taken effect.
  */
 export class HttpClient {
-  readonly #endpoints: Endpoints
-  readonly #terms: Terms
+  readonly #failover: Failover
+  readonly #overrides: ClientOverrides
 
-  constructor(endpoints: Endpoints, terms: Terms = {}) {
-    this.#endpoints = endpoints
-    this.#terms = terms
+  constructor(failover: Failover, overrides: ClientOverrides = {}) {
+    this.#failover = failover
+    this.#overrides = overrides
   }
 
-  /** A client with connections of its own, which it opens for the first request. */
-  static connect(settings: ClientOptions, limits?: Partial<Limits>): HttpClient {
-    return new HttpClient(Endpoints.connect(settings, limits))
+  /** Creates a client with its own connection pools. No connection is opened until the first request. */
+  static connect(options: ClientOptions, limits?: Partial<ConnectionLimits>): HttpClient {
+    return new HttpClient(Failover.connect(options, limits))
   }
 
-  /** Changes made so far, and those still in flight. */
-  get changes(): Changes {
-    return this.#endpoints.changes
+  /** The changes that are completed or in flight. */
+  get changes(): ChangeTracker {
+    return this.#failover.changes
   }
 
-  /** Whether changes are only recorded, as for `explain`. Then it is of no use to look what they have done. */
-  get isRehearsal(): boolean {
-    return this.#endpoints.recorder !== undefined
+  /**
+   * Whether changes are recorded instead of sent, as in `explain`. If so, there is no point in verifying their effect.
+   */
+  get isRecording(): boolean {
+    return this.#failover.recorder !== undefined
   }
 
-  /** The last requests that succeeded, for messages. */
-  get answered(): readonly string[] {
-    return this.#endpoints.answered
+  /** The last three successful requests, such as `GET /api/overview`, for error messages. */
+  get recentRequests(): readonly string[] {
+    return this.#failover.recentRequests
   }
 
-  /** The URL of the endpoint in use, without user and password, for messages. */
+  /** The URL of the current endpoint, without userinfo, for messages. */
   get url(): string {
-    return this.#endpoints.current.url
+    return this.#failover.current.url
   }
 
   /** Passes a warning to the `onWarning` hook. */
   warn(warning: string): void {
-    this.#endpoints.hooks.onWarning?.(warning)
+    this.#failover.hooks.onWarning?.(warning)
   }
 
-  /** Fetches an object. @param shape the members that the caller relies on */
-  async get<T>(path: string, query?: Record<string, string>, shape: Shape<T> = {}): Promise<T> {
-    const {value, source} = await this.#json(path, query)
-    return expectObject(value, withoutUnasked(shape, query), source)
+  /**
+   * Sends a GET request and returns the JSON object in the response.
+   *
+   * @param shape the fields that the caller relies on. Fields that `query.columns` excludes are not validated.
+   * @throws UnexpectedResponse (69) if the body is not an object of that shape
+   */
+  async get<T>(path: string, query?: Record<string, string>, shape: ResponseShape<T> = {}): Promise<T> {
+    const {value, source} = await this.#getJson(path, query)
+    return validateObject(value, omitUnrequestedFields(shape, query), source)
   }
 
-  /** Fetches a list of objects. @param shape the members that the caller relies on */
-  async list<T>(path: string, query?: Record<string, string>, shape: Shape<T> = {}): Promise<T[]> {
-    const {value, source} = await this.#json(path, query)
-    return expectList(value, withoutUnasked(shape, query), source)
+  /**
+   * Sends a GET request and returns the JSON array of objects in the response.
+   *
+   * @param shape the fields of each object that the caller relies on. Fields that `query.columns` excludes are not
+   *   validated.
+   * @throws UnexpectedResponse (69) if the body is not an array of objects of that shape
+   */
+  async list<T>(path: string, query?: Record<string, string>, shape: ResponseShape<T> = {}): Promise<T[]> {
+    const {value, source} = await this.#getJson(path, query)
+    return validateList(value, omitUnrequestedFields(shape, query), source)
   }
 
-  async #json(path: string, query?: Record<string, string>): Promise<{value: unknown; source: string}> {
+  async #getJson(path: string, query?: Record<string, string>): Promise<{value: unknown; source: string}> {
     const search = query && Object.keys(query).length > 0 ? `?${new URLSearchParams(query)}` : ''
     const request = {method: 'GET', path: `/api${path}${search}`} as const
-    const answer = await this.#send(request)
-    const source = `${answer.name} answered GET ${request.path}`
-    if (answer.text.length > light && (await import('./response_size.js')).isHeavy(answer.text)) {
+    const response = await this.#send(request)
+    const source = `${response.label} answered GET ${request.path}`
+    if (
+      response.text.length > smallJsonLength &&
+      (await import('./response_size.js')).isTooExpensiveToParse(response.text)
+    ) {
       throw new ToolError(
         `${source} with more data than this tool can read: ask for fewer columns or for one vhost.`,
         'unavailable',
       )
     }
     try {
-      const value = await parse(answer.text)
-      this.#endpoints.expectTime()
+      const value = await parse(response.text)
+      this.#failover.checkDeadline()
       return {value, source}
     } catch (error) {
-      // JSON that is nested too deeply causes a RangeError.
+      // Excessively nested JSON causes a RangeError.
       if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error
-      if (!/json/i.test(answer.contentType)) throw toError(request, answer)
+      if (!/json/i.test(response.contentType)) throw toResponseError(request, response)
       throw new ToolError(`${source} with broken JSON.`, 'unavailable')
     }
   }
 
-  /** Fetches plain text. */
-  async text(path: string): Promise<string> {
+  /**
+   * Sends a GET request and returns the response body as text.
+   *
+   * @throws ToolError (69) if the content type is not `text/plain`
+   */
+  async getText(path: string): Promise<string> {
     const request = {method: 'GET', path: `/api${path}`} as const
-    const answer = await this.#send(request)
-    if (!/^text\/plain/i.test(answer.contentType)) throw toError(request, answer)
-    return answer.text
+    const response = await this.#send(request)
+    if (!/^text\/plain/i.test(response.contentType)) throw toResponseError(request, response)
+    return response.text
   }
-
-  /** Returns the status: 201 if the object is new, 204 if it existed. */
-  put = (path: string, body: unknown, more?: ChangeOptions): Promise<number> => this.#change('PUT', path, body, more)
-
-  post = (path: string, body: unknown, more?: ChangeOptions): Promise<number> => this.#change('POST', path, body, more)
-
-  delete = (path: string, {body, ...more}: ChangeOptions & {body?: unknown} = {}) =>
-    this.#change('DELETE', path, body, more)
 
   /**
-   * Sends a POST whose answer says more than a status. It is never sent twice.
-   * @returns nothing while a command is only explained; `source` names the request in messages
+   * Sends a PUT request with a JSON body and returns the status: 201 if the object was created, 204 if it already
+   * existed. `post` and `delete` also return the status.
    */
-  async submit(path: string, body: unknown): Promise<{value: unknown; source: string}> {
+  put = (path: string, body: unknown, options?: ChangeOptions): Promise<number> =>
+    this.#sendChange('PUT', path, body, options)
+
+  post = (path: string, body: unknown, options?: ChangeOptions): Promise<number> =>
+    this.#sendChange('POST', path, body, options)
+
+  delete = (path: string, {body, ...options}: ChangeOptions & {body?: unknown} = {}) =>
+    this.#sendChange('DELETE', path, body, options)
+
+  /**
+   * Sends a mutating POST request and parses the response body. The request is not retried if the response is lost.
+   *
+   * @returns the body as `value`, which is `undefined` if it is empty or the client is recording, and a `source` that
+   *   identifies the request in error messages
+   */
+  async postAndRead(path: string, body: unknown): Promise<{value: unknown; source: string}> {
     const request = {method: 'POST', path: `/api${path}`, body: await stringify(body)} as const
-    return this.changes.track(request, () => this.#read(request))
+    return this.changes.track(request, () => this.#sendAndParse(request))
   }
 
-  /** Sends a POST that only reads. If no answer arrives, nothing has happened. Returns what `submit` does. */
-  async ask(path: string, body: unknown): Promise<{value: unknown; source: string}> {
+  /**
+   * Like `postAndRead`, for a POST request without side effects. It is not counted as a change, and a lost response
+   * throws the underlying error instead of UnknownOutcome.
+   */
+  async postReadOnly(path: string, body: unknown): Promise<{value: unknown; source: string}> {
     const request = {method: 'POST', path: `/api${path}`, body: await stringify(body)} as const
     try {
-      return await this.#read(request)
+      return await this.#sendAndParse(request)
     } catch (error) {
       throw error instanceof UnknownOutcome ? error.cause : error
     }
   }
 
-  async #read(request: Request): Promise<{value: unknown; source: string}> {
-    const answer = await this.#send(request)
-    const source = `${answer.name} answered ${request.method} ${request.path}`
-    return {value: answer.text === '' ? undefined : await parse(answer.text), source}
+  async #sendAndParse(request: HttpRequest): Promise<{value: unknown; source: string}> {
+    const response = await this.#send(request)
+    const source = `${response.label} answered ${request.method} ${request.path}`
+    return {value: response.text === '' ? undefined : await parse(response.text), source}
   }
 
-  /** A client for another user, with the same connections and the same deadline. */
-  as(login: Login): HttpClient {
-    return new HttpClient(this.#endpoints, {...this.#terms, login})
+  /** Returns a client that authenticates as another user. It shares this client's connections and deadline. */
+  withCredentials(credentials: Credentials): HttpClient {
+    return new HttpClient(this.#failover, {...this.#overrides, credentials})
   }
 
-  /** A client that changes nothing once a function throws, with the same connections and the same deadline. */
-  guardedBy(guard: () => Promise<void>): HttpClient {
-    return new HttpClient(this.#endpoints, {...this.#terms, guard})
+  /**
+   * Returns a client that calls `guard` before each request other than GET, and does not send the request if `guard`
+   * throws. It shares this client's connections and deadline.
+   */
+  withGuard(guard: () => Promise<void>): HttpClient {
+    return new HttpClient(this.#failover, {...this.#overrides, guard})
   }
 
-  /** A client for another command, with the same connections and a deadline of its own. */
-  share(settings: SharedOptions): HttpClient {
-    return new HttpClient(this.#endpoints.share(settings), this.#terms)
+  /**
+   * Returns a client for another command. It shares this client's connections, but has its own deadline and change
+   * tracker.
+   */
+  withOptions(options: SharedClientOptions): HttpClient {
+    return new HttpClient(this.#failover.withOptions(options), this.#overrides)
   }
 
-  /** A client with the same connections, whose requests end with TimedOut so many seconds after the first one. */
-  within(timeout: number): HttpClient {
-    const {retries, recorder, hooks} = this.#endpoints
-    return new HttpClient(this.#endpoints.share({timeout, retries, recorder, hooks}), this.#terms)
+  /**
+   * Returns a client that shares this client's connections, but has its own deadline and change tracker.
+   *
+   * @param timeout seconds for all requests together, counted from the first one
+   */
+  withTimeout(timeout: number): HttpClient {
+    const {retries, recorder, hooks} = this.#failover
+    return new HttpClient(this.#failover.withOptions({timeout, retries, recorder, hooks}), this.#overrides)
   }
 
-  /** Closes the connections, also for clients made with `as`. Safe to call twice, or before any request. */
-  close = (): Promise<void> => this.#endpoints.close()
+  /**
+   * Closes the connections, including for derived clients. Has no effect on a client from `withOptions` or
+   * `withTimeout`. Safe to call twice, or before any request.
+   */
+  close = (): Promise<void> => this.#failover.close()
 
-  async #change(
-    method: Request['method'],
+  async #sendChange(
+    method: HttpRequest['method'],
     path: string,
     body: unknown,
-    {headers, ifLost}: ChangeOptions = {},
+    {headers, outcomeIfLost}: ChangeOptions = {},
   ): Promise<number> {
     const json = body === undefined ? undefined : await stringify(body)
     const request = {method, path: `/api${path}`, ...(headers && {headers}), body: json}
-    const again = async () => (await this.#send(request)).status
+    const send = async () => (await this.#send(request)).status
     return this.changes.track(request, async () => {
       try {
-        return await again()
+        return await send()
       } catch (error) {
-        if (!(error instanceof UnknownOutcome) || this.#endpoints.retries === 0) throw error
-        const {finishChange} = await import('./unknown_outcomes.js')
-        return finishChange(error, {method, ifLost, again, moveOn: (ms) => this.#endpoints.moveOn(ms)})
+        if (!(error instanceof UnknownOutcome) || this.#failover.retries === 0) throw error
+        const {recoverChange} = await import('./unknown_outcomes.js')
+        return recoverChange(error, {
+          method,
+          outcomeIfLost,
+          resend: send,
+          waitAndFailOver: (ms) => this.#failover.waitAndFailOver(ms),
+        })
       }
     })
   }
 
-  async #send(request: Request): Promise<Answer> {
-    const {login, guard} = this.#terms
+  async #send(request: HttpRequest): Promise<HttpResponse> {
+    const {credentials, guard} = this.#overrides
     if (guard && request.method !== 'GET') await guard()
-    const answer = await this.#endpoints.send(request, login)
-    if (answer.status < 300 && !isHtml(answer)) {
-      this.#endpoints.note(request)
-      return answer
+    const response = await this.#failover.send(request, credentials)
+    if (response.status < 300 && !isHtml(response)) {
+      this.#failover.recordSuccess(request)
+      return response
     }
-    const error = toError(request, answer)
-    const mayHaveWrongPrefix = this.#endpoints.current.hasPrefix && this.#endpoints.answered.length === 0
-    // A 404 may also mean that the path prefix is wrong, or that the node is about to stop. The overview then fails too.
-    if (answer.status === 404 && (mayHaveWrongPrefix || !isMarked(answer)) && !request.path.startsWith(overview)) {
-      const other = await this.#send({method: 'GET', path: overview}).catch((reason) => {
-        throw error instanceof HttpError ? reason : error
+    const error = toResponseError(request, response)
+    const mayHaveWrongPrefix = this.#failover.current.hasPrefix && this.#failover.recentRequests.length === 0
+    // A 404 may also mean that the path prefix is wrong or that the node is shutting down. In both cases the overview
+    // fails too.
+    if (
+      response.status === 404 &&
+      (mayHaveWrongPrefix || !hasBrokerHeaders(response)) &&
+      !request.path.startsWith(overviewPath)
+    ) {
+      const overviewResponse = await this.#send({method: 'GET', path: overviewPath}).catch((overviewError) => {
+        throw error instanceof HttpError ? overviewError : error
       })
-      if (!isMarked(answer) && isMarked(other)) throw blockedError(request, answer)
+      if (!hasBrokerHeaders(response) && hasBrokerHeaders(overviewResponse)) throw proxyBlockedError(request, response)
     }
-    const isUnknown = request.method !== 'GET' && isGatewayError(answer)
-    throw isUnknown
-      ? (await import('./unknown_outcomes.js')).withUnknownOutcome(error, request, answer.status !== 504)
+    const isOutcomeUnknown = request.method !== 'GET' && isGatewayError(response)
+    throw isOutcomeUnknown
+      ? (await import('./unknown_outcomes.js')).toUnknownOutcome(error, request, response.status !== 504)
       : error
   }
 }
 
-/** Leaves out the members that the query did not ask for. */
-function withoutUnasked<T>(shape: Shape<T>, query: Record<string, string> = {}): Shape<T> {
+/** Removes the fields that the `columns` query parameter does not request. */
+function omitUnrequestedFields<T>(shape: ResponseShape<T>, query: Record<string, string> = {}): ResponseShape<T> {
   const columns = query.columns?.split(',').map((column) => column.split('.', 1)[0])
   if (!columns) return shape
-  return Object.fromEntries(Object.entries(shape).filter(([member]) => columns.includes(member))) as Shape<T>
+  return Object.fromEntries(Object.entries(shape).filter(([field]) => columns.includes(field))) as ResponseShape<T>
 }

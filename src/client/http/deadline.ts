@@ -1,42 +1,46 @@
 import {clock} from '../../lib/clock.js'
 
-/** The time for one request, in milliseconds. */
-export interface Time {
-  /** For this endpoint. */
-  share: number
-  /** For all endpoints that are still to be tried. */
-  left: number
-  /** The value of --timeout. */
-  total: number
+/** The time available to one request. */
+export interface TimeBudget {
+  /** The share of the current endpoint. */
+  endpointMs: number
+  /** The time for this endpoint and all that have not been tried yet. */
+  remainingMs: number
+  /** The full --timeout. */
+  totalMs: number
 }
 
-export function subtractElapsed(start: number, time: Time | undefined): Time | undefined {
-  const passed = clock.now() - start
-  return time && {...time, share: time.share - passed, left: time.left - passed}
+/**
+ * Reduces a budget by the time elapsed since `startMs`, a value of `nowMs()`. Returns `undefined` if there is no
+ * budget.
+ */
+export function subtractElapsed(startMs: number, budget: TimeBudget | undefined): TimeBudget | undefined {
+  const elapsedMs = clock.now() - startMs
+  return budget && {...budget, endpointMs: budget.endpointMs - elapsedMs, remainingMs: budget.remainingMs - elapsedMs}
 }
 
-/** Ends one request when its time is over. Without a time, the request may take forever. */
+/** Calls `onExpire` when a request has used up its time budget. Without a budget, it never expires. */
 export class Deadline {
-  isOver = false
-  /** In milliseconds, for messages. */
-  limit: number
-  onEnd = () => {}
-  readonly #time: Time | undefined
-  readonly #start: number
+  isExpired = false
+  /** The limit to report in a timeout error, or 0 if there is no budget. */
+  limitMs: number
+  onExpire = () => {}
+  readonly #budget: TimeBudget | undefined
+  readonly #startMs: number
   #cancel: (() => void) | undefined
 
-  constructor(time: Time | undefined) {
-    this.#time = time
-    this.#start = time ? clock.now() : 0
-    this.limit = time && time.share < time.left ? time.share : (time?.total ?? 0)
-    if (time) this.#run(time.share)
+  constructor(budget: TimeBudget | undefined) {
+    this.#budget = budget
+    this.#startMs = budget ? clock.now() : 0
+    this.limitMs = budget && budget.endpointMs < budget.remainingMs ? budget.endpointMs : (budget?.totalMs ?? 0)
+    if (budget) this.#schedule(budget.endpointMs)
   }
 
-  /** Gives the request the time of the other endpoints too. */
+  /** Extends the deadline to include the time reserved for the other endpoints. */
   extend(): void {
-    if (!this.#time || this.#cancel === undefined) return
-    this.limit = this.#time.total
-    this.#run(this.#time.left)
+    if (!this.#budget || this.#cancel === undefined) return
+    this.limitMs = this.#budget.totalMs
+    this.#schedule(this.#budget.remainingMs)
   }
 
   stop(): void {
@@ -44,12 +48,12 @@ export class Deadline {
     this.#cancel = undefined
   }
 
-  #run(ms: number): void {
+  #schedule(ms: number): void {
     this.#cancel?.()
-    const end = () => {
-      this.isOver = true
-      this.onEnd()
+    const expire = () => {
+      this.isExpired = true
+      this.onExpire()
     }
-    this.#cancel = clock.setTimer(end, ms - (clock.now() - this.#start))
+    this.#cancel = clock.setTimer(expire, ms - (clock.now() - this.#startMs))
   }
 }

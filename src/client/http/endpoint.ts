@@ -3,86 +3,94 @@ import {hostname} from 'node:os'
 import type {Dispatcher} from 'undici'
 import {clock} from '../../lib/clock.js'
 import {TimedOut} from '../../lib/errors.js'
-import {authorizationHeader, describeLogin} from './auth.js'
-import {explainConnectionError, findErrorCode, proxyLoginError, tooLargeCodes} from './connection_errors.js'
-import {Deadline, subtractElapsed, type Time} from './deadline.js'
-import type {ClientHooks, Login, Target} from './options.js'
+import {authorizationHeader, describeCredentials} from './auth.js'
+import {findErrorCode, proxyAuthError, tooLargeCodes, translateConnectionError} from './connection_errors.js'
+import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
+import type {ClientHooks, Credentials, Target} from './options.js'
 import {isLoopback} from './options.js'
-import {type Answer, isFromStoppingNode, toError} from './response.js'
-import {type Progress, roundTrip} from './round_trip.js'
-import {connect} from './transport.js'
+import {type HttpResponse, isFromStoppingNode, toResponseError} from './response.js'
+import {type RequestCallbacks, roundTrip} from './round_trip.js'
+import {createPool} from './transport.js'
 
-export interface Limits {
-  /** The largest number of connections to one endpoint. */
-  sockets: number
-  /** The longest time to connect. */
+/** Resource limits and timeouts of the connections to an endpoint. */
+export interface ConnectionLimits {
+  /** The maximum number of connections per endpoint. */
+  maxSockets: number
+  /** The connect timeout. */
   connectMs: number
-  /** The longest time between two bytes of an answer. */
+  /** The maximum time between two bytes of a response. 0 disables the timeout. */
   idleMs: number
-  /** The largest answer. */
-  bytes: number
+  /** The maximum size of a response body, both before and after decompression. */
+  maxResponseBytes: number
 }
 
-/** Parsed JSON takes several times the memory of its text, hence the limit of 100 MB. */
-export const usualLimits: Limits = {sockets: 8, connectMs: 10_000, idleMs: 60_000, bytes: 100_000_000}
+/** Responses are limited to 100 MB because parsed JSON takes several times the memory of its text. */
+export const defaultLimits: ConnectionLimits = {
+  maxSockets: 8,
+  connectMs: 10_000,
+  idleMs: 60_000,
+  maxResponseBytes: 100_000_000,
+}
 
-export interface Request {
+/** A request to the management API, independent of the endpoint that serves it. */
+export interface HttpRequest {
   method: 'GET' | 'PUT' | 'POST' | 'DELETE'
-  /** Encoded, without the prefix of the URL. */
+  /** The percent-encoded path and query, including `/api` but not the endpoint's path prefix. */
   path: string
-  /** In addition to the headers that every request has. */
+  /** Headers in addition to those sent with every request. */
   headers?: Record<string, string>
-  /** JSON. */
+  /** The serialized JSON body. */
   body?: string | undefined
 }
 
-/** What came of sending a request to one endpoint. */
-export type Attempt = {answer: Answer; error?: undefined} | Unanswered
+/** The result of sending a request to one endpoint: a response with any status, or an error. */
+export type RequestAttempt = {response: HttpResponse; error?: undefined} | FailedAttempt
 
-export interface Unanswered {
-  answer?: undefined
-  /** A ToolError, or the error of a bug in rmqctl. */
+/** An attempt that produced no usable response. */
+export interface FailedAttempt {
+  response?: undefined
+  /** A ToolError, unless the cause is a bug in rmqctl. */
   error: unknown
-  /** Whether the answer exceeded the limit. Another endpoint would give the same answer. */
+  /** Whether the response exceeded the size limit, in which case failing over would not help. */
   isTooLarge: boolean
   /** Whether the endpoint may have received part of the request. */
-  sent: boolean
+  wasSent: boolean
 }
 
-/** One address of the management API, and the connections to it. */
+/** One management API URL and its connection pool. */
 export class Endpoint {
-  /** Without user and password. */
+  /** The base URL, without userinfo. */
   readonly url: string
   readonly target: Target
-  readonly #limits: Limits
+  readonly #limits: ConnectionLimits
   readonly #hooks: ClientHooks
   readonly #prefix: string
-  hasAnswered = false
-  /** The URL and the proxy, for messages. */
-  readonly #name: string
-  /** Probes that reached the broker unaltered. */
+  hasResponded = false
+  /** The URL and any proxy, as shown in messages. */
+  readonly #label: string
+  /** The paths of the probes that reached the broker unaltered. */
   readonly #unalteredPaths = new Set<string>()
-  #server: Promise<Dispatcher> | undefined
+  #dispatcher: Promise<Dispatcher> | undefined
   #passphrase: string | undefined
-  #login: Login | undefined
+  #credentials: Credentials | undefined
 
-  constructor(target: Target, limits: Limits, hooks: ClientHooks) {
+  constructor(target: Target, limits: ConnectionLimits, hooks: ClientHooks) {
     const {url, proxy} = target
     this.target = target
     this.#limits = limits
     this.#hooks = hooks
     this.#prefix = url.pathname === '/' ? '' : url.pathname
     this.url = `${url.origin}${this.#prefix}`
-    this.#name = proxy ? `${this.url} (through the proxy ${proxy.url.origin})` : this.url
+    this.#label = proxy ? `${this.url} (through the proxy ${proxy.url.origin})` : this.url
   }
 
-  /** The whole URL of a request. */
-  urlOf({path}: Request): string {
-    return `${this.target.url.origin}${this.#pathOf(path)}`
+  /** Returns the absolute URL of a request. */
+  buildUrl({path}: HttpRequest): string {
+    return `${this.target.url.origin}${this.#buildPath(path)}`
   }
 
-  #pathOf(path: string): string {
-    return `${this.#prefix}${this.target.standsForApi ? path.replace(/^\/api/, '') : path}`
+  #buildPath(path: string): string {
+    return `${this.#prefix}${this.target.replacesApiPath ? path.replace(/^\/api/, '') : path}`
   }
 
   get hasPrefix(): boolean {
@@ -90,156 +98,179 @@ export class Endpoint {
   }
 
   /**
-   * Obtains the login. This comes before the request, so that typing a password does not count as time to answer.
-   * @param login replaces the login of the endpoint
-   * @throws ToolError when there is no login
+   * Resolves and caches the credentials and the passphrase of the private key. Call it before `send`, so that time
+   * spent at a prompt does not count toward the request's timeout.
+   *
+   * @param credentials overrides the endpoint's credentials
+   * @throws ToolError if the credentials cannot be obtained
    */
-  async prepareLogin(login?: Login): Promise<Login> {
+  async resolveCredentials(credentials?: Credentials): Promise<Credentials> {
     const {tls} = this.target
-    this.#passphrase ??= await tls.unlock?.()
-    if (login) return login
-    this.#login ??= await this.target.login()
-    return this.#login
+    this.#passphrase ??= await tls.getPassphrase?.()
+    if (credentials) return credentials
+    this.#credentials ??= await this.target.getCredentials()
+    return this.#credentials
   }
 
-  /** Whether others can read the requests on their way through the network. */
-  get isOpen(): boolean {
+  /** Whether requests travel to another host without TLS. */
+  get isUnencrypted(): boolean {
     const {protocol, hostname: host} = this.target.url
     return protocol === 'http:' && !isLoopback(host) && host !== hostname().toLowerCase()
   }
 
-  /** Sends a request once. If a gateway alters its path, a change is not sent and an answer is not trusted. */
-  async send(request: Request, time: Time | undefined, login: Login): Promise<Attempt> {
-    // Gateways alter only encoded slashes and percent signs.
-    if (!/%2(F|52F)/.test(request.path)) return this.#sendOnce(request, time, login)
-    const start = clock.now()
+  /**
+   * Sends a request once, without retries. Failures are returned in the attempt rather than thrown. If a reverse proxy
+   * alters the path, a mutating request is not sent and the response to a GET is discarded.
+   *
+   * @param budget `undefined` for no deadline
+   */
+  async send(request: HttpRequest, budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt> {
+    // Reverse proxies alter only encoded slashes and percent signs.
+    if (!/%2(F|52F)/.test(request.path)) return this.#sendOnce(request, budget, credentials)
+    const startMs = clock.now()
     if (request.method !== 'GET') {
       return (
-        (await this.findAlteredPath(request, time, login)) ??
-        this.#sendOnce(request, subtractElapsed(start, time), login)
+        (await this.probePath(request, budget, credentials)) ??
+        this.#sendOnce(request, subtractElapsed(startMs, budget), credentials)
       )
     }
-    const attempt = await this.#sendOnce(request, time, login)
-    if (!attempt.answer || attempt.answer.isDirect) return attempt
-    return (await this.findAlteredPath(request, subtractElapsed(start, time), login)) ?? attempt
+    const attempt = await this.#sendOnce(request, budget, credentials)
+    if (!attempt.response || attempt.response.isDirect) return attempt
+    return (await this.probePath(request, subtractElapsed(startMs, budget), credentials)) ?? attempt
   }
 
   /**
-   * Finds out whether a gateway alters the path of a request. Each kind of path is checked once.
-   * @returns why the request cannot be sent, or nothing if it can
+   * Checks whether the encoded slashes in a request's path reach the broker unaltered: `GET /api/whoami%2F` and
+   * `GET /api/whoami%252F`. A probe that has passed is not repeated.
+   *
+   * @returns the attempt to report instead of sending the request, or `undefined` if the path is safe
    */
-  async findAlteredPath(request: Request, time: Time | undefined, login: Login): Promise<Attempt | undefined> {
-    const {alteredPathError, blockedPathError, explainStrangeAnswer, findProbes, judgeProbe} = await import(
+  async probePath(
+    request: HttpRequest,
+    budget: TimeBudget | undefined,
+    credentials: Credentials,
+  ): Promise<RequestAttempt | undefined> {
+    const {alteredPathError, blockedPathError, diagnoseProbeFailure, findProbes, classifyProbeResponse} = await import(
       './encoded_slashes.js'
     )
-    const start = clock.now()
-    const ask = (probe: Request) => this.#sendOnce(probe, subtractElapsed(start, time), login)
+    const startMs = clock.now()
+    const sendProbe = (probe: HttpRequest) => this.#sendOnce(probe, subtractElapsed(startMs, budget), credentials)
     for (const probe of findProbes(request)) {
       if (this.#unalteredPaths.has(probe.path)) continue
-      const attempt = await ask(probe)
-      if (!attempt.answer) return {...attempt, sent: false}
-      if (isFromStoppingNode(attempt.answer) || attempt.answer.status === 403) {
-        const meaning = await explainStrangeAnswer(probe, async (other) => (await ask(other)).answer)
-        if (meaning === 'stopping') return attempt
-        if (meaning === 'blocked')
-          return {error: blockedPathError(this.#name, probe, attempt.answer), isTooLarge: false, sent: false}
+      const attempt = await sendProbe(probe)
+      if (!attempt.response) return {...attempt, wasSent: false}
+      if (isFromStoppingNode(attempt.response) || attempt.response.status === 403) {
+        const diagnosis = await diagnoseProbeFailure(probe, async (followUp) => (await sendProbe(followUp)).response)
+        if (diagnosis === 'stopping') return attempt
+        if (diagnosis === 'blocked')
+          return {error: blockedPathError(this.#label, probe, attempt.response), isTooLarge: false, wasSent: false}
         this.#unalteredPaths.add(probe.path)
         continue
       }
-      const verdict = judgeProbe(probe, attempt.answer)
-      if (verdict === 'refused') return attempt
-      const error = verdict === 'altered' ? alteredPathError(this.#name) : toError(probe, attempt.answer)
-      if (verdict !== 'kept') return {error, isTooLarge: false, sent: false}
+      const probeResult = classifyProbeResponse(probe, attempt.response)
+      if (probeResult === 'refused') return attempt
+      const error = probeResult === 'altered' ? alteredPathError(this.#label) : toResponseError(probe, attempt.response)
+      if (probeResult !== 'kept') return {error, isTooLarge: false, wasSent: false}
       this.#unalteredPaths.add(probe.path)
     }
     return undefined
   }
 
-  #sendOnce(request: Request, time: Time | undefined, login: Login): Promise<Attempt> {
-    const send = () => this.#try(request, time, login)
-    const description = `Waiting for ${this.#name} to answer ${request.method} ${request.path.replace(/\?.*/, '')}`
+  #sendOnce(request: HttpRequest, budget: TimeBudget | undefined, credentials: Credentials): Promise<RequestAttempt> {
+    const send = () => this.#attempt(request, budget, credentials)
+    const description = `Waiting for ${this.#label} to answer ${request.method} ${request.path.replace(/\?.*/, '')}`
     return this.#hooks.onRequest?.(description, send) ?? send()
   }
 
-  async #try(request: Request, time: Time | undefined, login: Login): Promise<Attempt> {
-    const start = clock.now()
-    const deadline = new Deadline(time)
-    const progress = {sent: false, answered: false}
-    const isKnown = this.hasAnswered
+  async #attempt(
+    request: HttpRequest,
+    budget: TimeBudget | undefined,
+    credentials: Credentials,
+  ): Promise<RequestAttempt> {
+    const startMs = clock.now()
+    const deadline = new Deadline(budget)
+    const progress = {wasSent: false, hasHeaders: false}
+    const hasRespondedBefore = this.hasResponded
     let outcome: string | number = 'failed'
     try {
-      const answer = await this.#exchange(request, login, deadline, {
-        sent: () => {
-          progress.sent = true
-          // No other endpoint will get this change, so this one may use all the time.
+      const response = await this.#dispatch(request, credentials, deadline, {
+        onSend: () => {
+          progress.wasSent = true
+          // A change that has been sent never fails over, so this endpoint may use all the remaining time.
           if (request.method !== 'GET') deadline.extend()
         },
-        answered: () => {
-          progress.answered = true
-          this.hasAnswered = true
+        onHeaders: () => {
+          progress.hasHeaders = true
+          this.hasResponded = true
           deadline.extend()
         },
       })
-      outcome = answer.status
+      outcome = response.status
       const {proxy} = this.target
-      if (answer.status === 407 && proxy) return {error: proxyLoginError(proxy), isTooLarge: false, sent: false}
-      return {answer}
+      if (response.status === 407 && proxy) return {error: proxyAuthError(proxy), isTooLarge: false, wasSent: false}
+      return {response}
     } catch (thrown) {
-      const isLate = deadline.isOver
-      const code = isLate ? undefined : findErrorCode(thrown)
-      outcome = isLate ? 'timeout' : (code ?? outcome)
-      const error = isLate
-        ? new TimedOut('deadline', `${this.#name} did not answer within ${seconds(deadline.limit)}.`)
-        : explainConnectionError(thrown, {...this.target, name: this.#name, limits: this.#limits, isKnown, ...progress})
-      return {error, isTooLarge: code !== undefined && tooLargeCodes.test(code), sent: progress.sent}
+      const isTimedOut = deadline.isExpired
+      const code = isTimedOut ? undefined : findErrorCode(thrown)
+      outcome = isTimedOut ? 'timeout' : (code ?? outcome)
+      const error = isTimedOut
+        ? new TimedOut('deadline', `${this.#label} did not answer within ${formatSeconds(deadline.limitMs)}.`)
+        : translateConnectionError(thrown, {
+            ...this.target,
+            label: this.#label,
+            limits: this.#limits,
+            hasRespondedBefore,
+            ...progress,
+          })
+      return {error, isTooLarge: code !== undefined && tooLargeCodes.test(code), wasSent: progress.wasSent}
     } finally {
       deadline.stop()
       this.#hooks.onResponse?.(
-        `${request.method} ${this.url}${request.path} ${outcome} ${Math.round(clock.now() - start)} ms`,
+        `${request.method} ${this.url}${request.path} ${outcome} ${Math.round(clock.now() - startMs)} ms`,
       )
     }
   }
 
-  /** Closes the connections, and fails the requests in flight. */
+  /** Closes the connections. Requests in flight fail. */
   async close(): Promise<void> {
-    const server = this.#server
-    this.#server = undefined
-    await (await server)?.destroy()
+    const dispatcher = this.#dispatcher
+    this.#dispatcher = undefined
+    await (await dispatcher)?.destroy()
   }
 
-  async #exchange(
-    {method, path, headers, body}: Request,
-    login: Login,
+  async #dispatch(
+    {method, path, headers, body}: HttpRequest,
+    credentials: Credentials,
     deadline: Deadline,
-    progress: Progress,
-  ): Promise<Answer> {
-    this.#server ??= this.#connect()
+    progress: RequestCallbacks,
+  ): Promise<HttpResponse> {
+    this.#dispatcher ??= this.#connect()
     const request = {
       origin: this.target.url.origin,
       method,
-      path: this.#pathOf(path),
+      path: this.#buildPath(path),
       headers: {
         ...headers,
-        authorization: authorizationHeader(login),
+        authorization: authorizationHeader(credentials),
         accept: '*/*',
-        // On the same machine, compression takes longer than it saves.
+        // On loopback, compression costs more time than it saves.
         ...(method === 'GET' && !isLoopback(this.target.url.hostname) && {'accept-encoding': 'gzip'}),
         ...(body !== undefined && {'content-type': 'application/json'}),
       },
       body: body ?? null,
-      // The time of the request is its only limit, if it has one.
-      ...(deadline.limit > 0 && {headersTimeout: 0, bodyTimeout: 0}),
+      // A deadline, if there is one, replaces the idle timeouts.
+      ...(deadline.limitMs > 0 && {headersTimeout: 0, bodyTimeout: 0}),
     }
-    const {status, header, bytes, isDirect} = await roundTrip(await this.#server, request, progress, deadline)
+    const {status, header, bytes, isDirect} = await roundTrip(await this.#dispatcher, request, progress, deadline)
     const contentType = header('content-type')
-    const whole = await this.#decompress(bytes, header('content-encoding'))
-    // RabbitMQ prints Erlang terms in Latin-1, without naming the character set.
-    const text = whole.toString(/^text\/plain$/i.test(contentType) ? 'latin1' : 'utf8')
+    const decompressed = await this.#decompress(bytes, header('content-encoding'))
+    // RabbitMQ prints Erlang terms in Latin-1 without declaring a charset.
+    const text = decompressed.toString(/^text\/plain$/i.test(contentType) ? 'latin1' : 'utf8')
     return {
       url: this.url,
-      name: this.#name,
+      label: this.#label,
       get identity() {
-        return describeLogin(login)
+        return describeCredentials(credentials)
       },
       status,
       contentType,
@@ -252,19 +283,19 @@ export class Endpoint {
   async #decompress(bytes: Buffer, encoding: string): Promise<Buffer> {
     if (!/^(x-)?gzip$/i.test(encoding)) return bytes
     const {gunzip} = await import('./gunzip.js')
-    return gunzip(bytes, this.#limits.bytes)
+    return gunzip(bytes, this.#limits.maxResponseBytes)
   }
 
   async #connect(): Promise<Dispatcher> {
     const {url, proxy, tls} = this.target
-    const {unlock, ...options} = tls
+    const {getPassphrase, ...options} = tls
     const passphrase = this.#passphrase !== undefined && {passphrase: this.#passphrase}
     const server = {url, tls: {...options, ...passphrase}, ...this.#limits}
-    return proxy ? (await import('./proxied.js')).connectThroughProxy(server, proxy) : connect(server)
+    return proxy ? (await import('./proxied.js')).connectThroughProxy(server, proxy) : createPool(server)
   }
 }
 
-function seconds(ms: number): string {
-  const number = Math.round(ms / 100) / 10
-  return number === 1 ? '1 second' : `${number} seconds`
+function formatSeconds(ms: number): string {
+  const seconds = Math.round(ms / 100) / 10
+  return seconds === 1 ? '1 second' : `${seconds} seconds`
 }

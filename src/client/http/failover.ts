@@ -1,224 +1,249 @@
 import {clock} from '../../lib/clock.js'
 import {ConfigError, isTimeoutOrRateLimit, TimedOut, ToolError} from '../../lib/errors.js'
-import {Changes} from './changes.js'
-import type {Time} from './deadline.js'
-import {type Attempt, Endpoint, type Limits, type Request, usualLimits} from './endpoint.js'
-import type {ClientHooks, Login, Target} from './options.js'
+import {ChangeTracker} from './changes.js'
+import type {TimeBudget} from './deadline.js'
+import {type ConnectionLimits, defaultLimits, Endpoint, type HttpRequest, type RequestAttempt} from './endpoint.js'
+import type {ClientHooks, Credentials, Target} from './options.js'
 import type {Recorder} from './recorder.js'
-import {type Answer, isFromStoppingNode, isGatewayError, toError} from './response.js'
+import {type HttpResponse, isFromStoppingNode, isGatewayError, toResponseError} from './response.js'
 
+/** The options of an HttpClient. */
 export interface ClientOptions {
-  /** At least one, in the order of use. All belong to the same cluster. */
+  /** At least one endpoint, in failover order. All must belong to the same cluster. */
   targets: Target[]
-  /** In seconds, for all requests together. */
+  /** The timeout for all requests together, in seconds. */
   timeout?: number
-  /** How often to retry an idempotent request. */
+  /** The maximum number of retries of an idempotent request. */
   retries: number
-  /** Records changes instead of sending them. */
+  /** If set, changes are recorded instead of sent. */
   recorder?: Recorder | undefined
   hooks?: ClientHooks
 }
 
-/** The options in which clients that share their connections may differ. */
-export type SharedOptions = Omit<ClientOptions, 'targets'>
+/** The options that may differ between clients that share connections. */
+export type SharedClientOptions = Omit<ClientOptions, 'targets'>
 
-/** What all commands that share the connections to a cluster know about it. */
-interface Cluster {
+/** The state shared by all clients that use the same connections. */
+interface ClusterState {
   readonly endpoints: readonly Endpoint[]
   current: Endpoint
   hasWarned: boolean
 }
 
-/** The endpoints of one cluster, tried in order, and the time that all requests share. */
-export class Endpoints {
-  readonly #cluster: Cluster
+/** Sends requests to the endpoints of one cluster, with failover, retries and a deadline shared by all requests. */
+export class Failover {
+  readonly #cluster: ClusterState
   readonly #isOwner: boolean
   readonly #timeout: number | undefined
-  /** The longest time to wait before a request is repeated. */
-  readonly #patienceMs: number
+  /** The longest `Retry-After` to wait for if there is no deadline. */
+  readonly #maxRetryWaitMs: number
   readonly recorder: Recorder | undefined
-  #deadline: number | undefined
+  #deadlineMs: number | undefined
   readonly retries: number
   readonly hooks: ClientHooks
-  readonly changes = new Changes()
-  /** The last few requests that succeeded, such as `GET /api/overview`. */
-  answered: string[] = []
+  readonly changes = new ChangeTracker()
+  /** The last three successful requests, such as `GET /api/overview`. */
+  recentRequests: string[] = []
 
-  /** @param isOwner whether `close` ends the connections */
+  /** @param isOwner whether `close` closes the connections */
   private constructor(
-    cluster: Cluster,
-    {timeout, retries, recorder, hooks = {}}: SharedOptions,
+    cluster: ClusterState,
+    {timeout, retries, recorder, hooks = {}}: SharedClientOptions,
     idleMs: number,
     isOwner: boolean,
   ) {
     this.#cluster = cluster
     this.#isOwner = isOwner
     this.#timeout = timeout
-    // Without a limit for answers there is none here either.
-    this.#patienceMs = idleMs || Number.POSITIVE_INFINITY
+    // If the idle timeout is disabled, the wait is unlimited too.
+    this.#maxRetryWaitMs = idleMs || Number.POSITIVE_INFINITY
     this.recorder = recorder
     this.retries = retries
     this.hooks = hooks
   }
 
-  static connect(settings: ClientOptions, limits: Partial<Limits> = {}): Endpoints {
-    const {targets, hooks = {}} = settings
-    const all = {...usualLimits, ...limits}
-    const endpoints = targets.map((target) => new Endpoint(target, all, hooks))
+  static connect(options: ClientOptions, limits: Partial<ConnectionLimits> = {}): Failover {
+    const {targets, hooks = {}} = options
+    const effectiveLimits = {...defaultLimits, ...limits}
+    const endpoints = targets.map((target) => new Endpoint(target, effectiveLimits, hooks))
     const [current] = endpoints
     if (!current) throw new TypeError('Settings name at least one target.')
-    return new Endpoints({endpoints, current, hasWarned: false}, settings, all.idleMs, true)
+    return new Failover({endpoints, current, hasWarned: false}, options, effectiveLimits.idleMs, true)
   }
 
-  /** The same endpoints and connections, for requests that have a time of their own. */
-  share(settings: SharedOptions): Endpoints {
-    return new Endpoints(this.#cluster, settings, usualLimits.idleMs, false)
+  /** Returns an instance that shares the endpoints and connections, but has its own deadline and change tracker. */
+  withOptions(options: SharedClientOptions): Failover {
+    return new Failover(this.#cluster, options, defaultLimits.idleMs, false)
   }
 
-  /** The endpoint that answered last, or else the first one. */
+  /** The endpoint that responded last, initially the first one. */
   get current(): Endpoint {
     return this.#cluster.current
   }
 
   /**
-   * Sends a request to one endpoint after the other until one answers, and then to all of them again. A change is not sent to the
-   * next endpoint if the last one may have received it.
+   * Tries the endpoints in turn until one responds, and retries the whole sequence if none does. A change does not fail
+   * over once an endpoint may have received it.
    *
-   * @param login replaces the logins of the endpoints
-   * @throws ToolError when no complete answer arrives
+   * @param credentials overrides the credentials of all endpoints
+   * @returns the response, which may have an error status
+   * @throws UnknownOutcome if a change was sent but its response was lost
+   * @throws ToolError if no complete response arrives for another reason
    */
-  send(request: Request, login?: Login): Promise<Answer> {
-    const ask = () => this.#ask(request, login)
-    return this.recorder ? this.recorder.record(request, this.current, login, ask) : ask()
+  send(request: HttpRequest, credentials?: Credentials): Promise<HttpResponse> {
+    const send = () => this.#sendWithRetries(request, credentials)
+    return this.recorder ? this.recorder.record(request, this.current, credentials, send) : send()
   }
 
-  async #ask(request: Request, login?: Login): Promise<Answer> {
-    const failures = new Map<Endpoint, Attempt>()
-    const round = () => this.#round(request, failures, login)
-    let attempt = await round()
-    if (this.retries > 0 && mayRepeat(request, attempt, failures)) {
-      const {repeatRequest} = await import('./retry.js')
-      attempt = await repeatRequest(attempt, round, {
+  async #sendWithRetries(request: HttpRequest, credentials?: Credentials): Promise<HttpResponse> {
+    const failures = new Map<Endpoint, RequestAttempt>()
+    const tryEndpoints = () => this.#tryEndpoints(request, failures, credentials)
+    let attempt = await tryEndpoints()
+    if (this.retries > 0 && isRetryable(request, attempt, failures)) {
+      const {retryRequest} = await import('./retry.js')
+      attempt = await retryRequest(attempt, tryEndpoints, {
         retries: this.retries,
-        mayRepeat: (latest) => mayRepeat(request, latest, failures),
-        patienceMs: () => (this.#deadline === undefined ? this.#patienceMs : this.#deadline - clock.now()),
+        isRetryable: (lastAttempt) => isRetryable(request, lastAttempt, failures),
+        maxWaitMs: () => (this.#deadlineMs === undefined ? this.#maxRetryWaitMs : this.#deadlineMs - clock.now()),
       })
     }
-    // If every endpoint answers 404, the object is probably missing.
-    if (attempt.answer?.status === 404) return attempt.answer
+    // If every endpoint responds with 404, the object probably does not exist.
+    if (attempt.response?.status === 404) return attempt.response
     if (
       this.#cluster.endpoints.length > 1 &&
       failures.size === this.#cluster.endpoints.length &&
-      mayAskNext(request, attempt)
+      canFailOver(request, attempt)
     ) {
       throw allFailedError(request, failures)
     }
-    if (attempt.answer) return attempt.answer
-    if (request.method === 'GET' || !attempt.sent) throw attempt.error
-    const isOver = !attempt.isTooLarge && !(attempt.error instanceof TimedOut)
-    throw (await import('./unknown_outcomes.js')).withUnknownOutcome(attempt.error, request, isOver)
+    if (attempt.response) return attempt.response
+    if (request.method === 'GET' || !attempt.wasSent) throw attempt.error
+    const isSettled = !attempt.isTooLarge && !(attempt.error instanceof TimedOut)
+    throw (await import('./unknown_outcomes.js')).toUnknownOutcome(attempt.error, request, isSettled)
   }
 
-  /** Waits, at most until the deadline, and makes the next endpoint the current one. */
-  async moveOn(ms: number): Promise<void> {
-    await clock.sleep(Math.min(ms, this.expectTime()))
-    this.#cluster.current = this.#order()[1] ?? this.current
+  /**
+   * Waits for `ms`, or until the deadline if that is sooner, and then makes the next endpoint the current one.
+   *
+   * @throws TimedOut (75) if the deadline has already passed
+   */
+  async waitAndFailOver(ms: number): Promise<void> {
+    await clock.sleep(Math.min(ms, this.checkDeadline()))
+    this.#cluster.current = this.#orderEndpoints()[1] ?? this.current
   }
 
-  /** Remembers a request that succeeded. */
-  note({method, path}: Request): void {
-    this.answered = [...this.answered, `${method} ${path}`].slice(-3)
+  /** Adds a successful request to `recentRequests`. */
+  recordSuccess({method, path}: HttpRequest): void {
+    this.recentRequests = [...this.recentRequests, `${method} ${path}`].slice(-3)
   }
 
-  /** Closes the connections, unless they are shared. Safe to call twice, or before any request. */
+  /**
+   * Closes the connections, unless this instance came from `withOptions`. Safe to call twice, or before any request.
+   */
   async close(): Promise<void> {
     if (!this.#isOwner) return
     await Promise.all(this.#cluster.endpoints.map((endpoint) => endpoint.close()))
   }
 
-  /** Tries each endpoint once, starting with the current one. Leaves out endpoints that have timed out. */
-  async #round(request: Request, failures: Map<Endpoint, Attempt>, login?: Login): Promise<Attempt> {
-    const order = this.#order().filter((endpoint) => !isLate(failures.get(endpoint)))
-    let remaining = order.length
-    for (const endpoint of order) {
-      const own = await endpoint.prepareLogin(login)
-      this.#warn(endpoint, own)
-      const attempt = await endpoint.send(request, this.#time(endpoint, remaining), own)
-      const isLast = --remaining === 0
-      const mayMoveOn = mayAskNext(request, attempt)
-      if (mayMoveOn) failures.set(endpoint, attempt)
+  /** Tries each endpoint once, starting with the current one. Skips endpoints on which this request has timed out. */
+  async #tryEndpoints(
+    request: HttpRequest,
+    failures: Map<Endpoint, RequestAttempt>,
+    credentials?: Credentials,
+  ): Promise<RequestAttempt> {
+    const candidates = this.#orderEndpoints().filter((endpoint) => !isTimedOut(failures.get(endpoint)))
+    let endpointsLeft = candidates.length
+    for (const endpoint of candidates) {
+      const endpointCredentials = await endpoint.resolveCredentials(credentials)
+      this.#warnIfUnencrypted(endpoint, endpointCredentials)
+      const attempt = await endpoint.send(request, this.#allocateBudget(endpoint, endpointsLeft), endpointCredentials)
+      const isLast = --endpointsLeft === 0
+      const shouldFailOver = canFailOver(request, attempt)
+      if (shouldFailOver) failures.set(endpoint, attempt)
       else this.#cluster.current = endpoint
-      if (!mayMoveOn || isLast) return attempt
+      if (!shouldFailOver || isLast) return attempt
     }
     throw new TypeError('There is always a last endpoint.')
   }
 
-  /** All endpoints, starting with the current one. */
-  #order(): readonly Endpoint[] {
-    const at = this.#cluster.endpoints.indexOf(this.#cluster.current)
-    return at === 0
+  /** Returns all endpoints, starting with the current one. */
+  #orderEndpoints(): readonly Endpoint[] {
+    const index = this.#cluster.endpoints.indexOf(this.#cluster.current)
+    return index === 0
       ? this.#cluster.endpoints
-      : [...this.#cluster.endpoints.slice(at), ...this.#cluster.endpoints.slice(0, at)]
+      : [...this.#cluster.endpoints.slice(index), ...this.#cluster.endpoints.slice(0, index)]
   }
 
-  /** Warns once about an unencrypted connection. */
-  #warn({isOpen, url}: Endpoint, login: Login): void {
-    if (!isOpen || this.#cluster.hasWarned) return
+  /** Warns at most once per cluster. */
+  #warnIfUnencrypted({isUnencrypted, url}: Endpoint, credentials: Credentials): void {
+    if (!isUnencrypted || this.#cluster.hasWarned) return
     this.#cluster.hasWarned = true
-    const what = 'token' in login ? 'token' : 'password'
+    const secretKind = 'token' in credentials ? 'token' : 'password'
     this.hooks.onUnencrypted?.(
-      `the ${what} is sent to ${url} without encryption: use https:// if the broker supports it.`,
+      `the ${secretKind} is sent to ${url} without encryption: use https:// if the broker supports it.`,
     )
   }
 
   /**
-   * The time of --timeout starts with the first request, and is for all requests together. An endpoint that has never answered
-   * must leave time for the others.
+   * Starts the deadline on the first request; --timeout covers all requests together. An endpoint that has never
+   * responded gets only an equal share of the remaining time, so that the others can still be tried.
    */
-  #time(endpoint: Endpoint, remaining: number): Time | undefined {
+  #allocateBudget(endpoint: Endpoint, endpointsLeft: number): TimeBudget | undefined {
     if (this.#timeout === undefined) return undefined
-    const total = this.#timeout * 1000
-    this.#deadline ??= clock.now() + total
-    const left = this.expectTime()
-    return {share: endpoint.hasAnswered ? left : left / remaining, left, total}
+    const totalMs = this.#timeout * 1000
+    this.#deadlineMs ??= clock.now() + totalMs
+    const remainingMs = this.checkDeadline()
+    return {endpointMs: endpoint.hasResponded ? remainingMs : remainingMs / endpointsLeft, remainingMs, totalMs}
   }
 
-  /** Returns the milliseconds until the deadline. @throws TimedOut when there are none */
-  expectTime(): number {
-    const left = this.#deadline === undefined ? Number.POSITIVE_INFINITY : this.#deadline - clock.now()
-    if (left > 0) return left
+  /**
+   * Returns the milliseconds until the deadline, or Infinity if none is running.
+   *
+   * @throws TimedOut (75) if the deadline has passed
+   */
+  checkDeadline(): number {
+    const remainingMs = this.#deadlineMs === undefined ? Number.POSITIVE_INFINITY : this.#deadlineMs - clock.now()
+    if (remainingMs > 0) return remainingMs
     throw new TimedOut('deadline', `${this.current.url} did not answer within ${this.#timeout} seconds.`)
   }
 }
 
 /**
- * Whether the request may go to the next endpoint. That holds for a GET that got no answer, or only that of a gateway without a
- * broker, and for a change that was not sent, or that met a node about to stop. A wrong certificate or setting is for the user
- * to correct.
+ * Whether a request may be sent to the next endpoint. A GET may if it got no response, or only a gateway error from a
+ * reverse proxy. A change may if it was not sent. Both may if the node is shutting down. Certificate and configuration
+ * errors do not fail over, because the user must correct them.
  */
-function mayAskNext({method}: Request, attempt: Attempt): boolean {
-  if (attempt.answer) return isFromStoppingNode(attempt.answer) || (method === 'GET' && isGatewayError(attempt.answer))
-  const {error, isTooLarge, sent} = attempt
+function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
+  if (attempt.response)
+    return isFromStoppingNode(attempt.response) || (method === 'GET' && isGatewayError(attempt.response))
+  const {error, isTooLarge, wasSent} = attempt
   if (!(error instanceof ToolError) || error instanceof ConfigError || isTooLarge) return false
-  return method === 'GET' || !sent
+  return method === 'GET' || !wasSent
 }
 
-const isLate = (attempt: Attempt | undefined) => attempt?.error instanceof TimedOut
+const isTimedOut = (attempt: RequestAttempt | undefined) => attempt?.error instanceof TimedOut
 
-/** Retry on 429, but not when all endpoints timed out. */
-function mayRepeat(request: Request, attempt: Attempt, failures: ReadonlyMap<Endpoint, Attempt>): boolean {
-  if (attempt.answer?.status === 429) return request.method === 'GET'
-  return mayAskNext(request, attempt) && ![...failures.values()].every(isLate)
+/** A GET is retried after a 429. Any request that can fail over is retried, unless all its attempts timed out. */
+function isRetryable(
+  request: HttpRequest,
+  attempt: RequestAttempt,
+  failures: ReadonlyMap<Endpoint, RequestAttempt>,
+): boolean {
+  if (attempt.response?.status === 429) return request.method === 'GET'
+  return canFailOver(request, attempt) && ![...failures.values()].every(isTimedOut)
 }
 
-/** One error for all endpoints. It is temporary if one of them only timed out. */
-function allFailedError(request: Request, failures: ReadonlyMap<Endpoint, Attempt>): ToolError {
+/**
+ * Combines the failures of all endpoints. The exit code is 75 if any of them was temporary, such as a timeout, and
+ * otherwise 69.
+ */
+function allFailedError(request: HttpRequest, failures: ReadonlyMap<Endpoint, RequestAttempt>): ToolError {
   const errors = [...failures.values()].map(
-    ({answer, error}) => (answer ? toError(request, answer) : error) as ToolError,
+    ({response, error}) => (response ? toResponseError(request, response) : error) as ToolError,
   )
-  const what = errors.map(({message}) => message.replace(/(: .*|\.)$/, ''))
+  const summaries = errors.map(({message}) => message.replace(/(: .*|\.)$/, ''))
   const exit = errors.some(isTimeoutOrRateLimit) ? 'temporary' : 'unavailable'
-  return new ToolError(`None of the endpoints answered the request: ${what.join('; ')}.`, exit, {
+  return new ToolError(`None of the endpoints answered the request: ${summaries.join('; ')}.`, exit, {
     cause: errors.at(-1),
   })
 }

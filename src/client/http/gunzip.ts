@@ -1,8 +1,8 @@
 import {promisify} from 'node:util'
 import zlib from 'node:zlib'
 
-const gunzipAll = promisify<Buffer, zlib.ZlibOptions, Buffer>(zlib.gunzip)
+const gunzipAsync = promisify<Buffer, zlib.ZlibOptions, Buffer>(zlib.gunzip)
 
-/** Fails with ERR_BUFFER_TOO_LARGE when the result would be larger than the limit. */
+/** Decompresses a gzip body. Rejects with `ERR_BUFFER_TOO_LARGE` if the result would exceed `maxBytes`. */
 export const gunzip = (compressed: Buffer, maxBytes: number): Promise<Buffer> =>
-  gunzipAll(compressed, {maxOutputLength: maxBytes})
+  gunzipAsync(compressed, {maxOutputLength: maxBytes})

@@ -1,73 +1,83 @@
 /**
- * A user with a password, or an OAuth 2 token. `source` is the flag, variable or key that holds it, for messages. A password
- * that was typed has none, nor has the built-in one.
+ * A username and password, or an OAuth 2 token. `source` is the flag, environment variable or profile key that supplied
+ * the secret, for error messages. It is absent for a password entered at a prompt and for the default password.
  */
-export type Login = {username: string; password: string; source?: string} | {token: string; source: string}
+export type Credentials = {username: string; password: string; source?: string} | {token: string; source: string}
 
-/** Options of Node's `tls.connect`. */
-export interface Tls {
+/** Options for `tls.connect`. */
+export interface TlsOptions {
   /** Always set, so that NODE_TLS_REJECT_UNAUTHORIZED has no effect. */
   rejectUnauthorized: boolean
-  /** In PEM. Replaces the built-in root certificates. */
+  /** CA certificates in PEM format. Replaces the built-in root certificates. */
   ca?: string
   cert?: string
   key?: string
   passphrase?: string
-  /** Accepts a trusted certificate for another host. */
+  /** If set, disables hostname verification. The certificate chain is still verified. */
   checkServerIdentity?: () => undefined
-  /** Prompts for the passphrase of the key. */
-  unlock?: () => Promise<string>
+  /** Prompts for the passphrase of an encrypted private key. */
+  getPassphrase?: () => Promise<string>
 }
 
-/** A file, and the flag, variable or key that names it. */
+/** A file path, and the flag, environment variable or profile key that supplied it. */
 export interface TlsFile {
   value: string
   source: string
 }
 
+/** The TLS settings before their files are read. */
 export interface TlsFiles {
   cacert?: TlsFile | undefined
   cert?: TlsFile | undefined
-  /** By default the file of the certificate, as with curl. */
+  /** Defaults to the certificate file, as in curl. */
   key?: TlsFile | undefined
   passphrase?: TlsFile | undefined
   insecure: boolean
 }
 
+/** A forward proxy through which the broker is reached. */
 export interface HttpProxy {
-  /** Without user and password. */
+  /** The proxy URL, without userinfo. */
   url: URL
-  /** The value of the header `proxy-authorization`. */
+  /** The value of the `Proxy-Authorization` header. */
   authorization?: string
-  /** The flag, variable or key that names it. */
+  /** The flag, environment variable or profile key that configures the proxy. */
   source: string
 }
 
-/** One address of the management API, with its credentials. */
+/** The connection settings for one management API endpoint. */
 export interface Target {
-  /** Without user and password. The path is the prefix before `/api`, without a trailing slash. */
+  /** The base URL, without userinfo. Its path is the prefix before `/api`, without a trailing slash. */
   url: URL
-  /** Called before the first request. It may run a program or prompt for a password. */
-  login: () => Promise<Login>
-  /** Whether the path replaces `/api`. */
-  standsForApi?: boolean
-  tls: Tls
-  /** The files that `tls` was read from. */
+  /** Called before the first request. May run a command or prompt for a password. */
+  getCredentials: () => Promise<Credentials>
+  /** Whether the path of `url` replaces `/api` instead of preceding it. */
+  replacesApiPath?: boolean
+  tls: TlsOptions
+  /** The files from which `tls` was loaded. */
   files?: TlsFiles
   proxy?: HttpProxy
 }
 
-/** How the client reports to its caller, since it never prints. */
+/** Callbacks through which the client reports progress and warnings. The client itself never prints. */
 export interface ClientHooks {
-  /** Wraps each attempt to send a request. @param description such as `Waiting for URL to answer GET /api/vhosts` */
+  /**
+   * Wraps each attempt to send a request.
+   *
+   * @param description for example `Waiting for URL to answer GET /api/vhosts`
+   */
   onRequest?<T>(description: string, send: () => Promise<T>): Promise<T>
-  /** Called after each attempt. @param trace the method, URL, status and duration */
+  /**
+   * Called after each attempt, whether it succeeded or failed.
+   *
+   * @param trace the method, URL, status or error code, and duration
+   */
   onResponse?(trace: string): void
-  /** Called once, before credentials are first sent to another host without TLS. */
+  /** Called once, before credentials are first sent to a remote host without TLS. */
   onUnencrypted?(warning: string): void
-  /** Called if a change has succeeded with an effect that the user should know about. */
+  /** Called when a change succeeded but has a side effect that the user should know about. */
   onWarning?(warning: string): void
 }
 
-/** Whether a host name or address is this machine. */
+/** Whether a hostname or IP address is a loopback name or address. Does not resolve the name. */
 export const isLoopback = (host: string) => /^(localhost|.*\.localhost|127\.\d+\.\d+\.\d+|\[?::1\]?)\.?$/i.test(host)

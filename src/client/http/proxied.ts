@@ -4,50 +4,61 @@ import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
 import ProxyAgent from 'undici/lib/dispatcher/proxy-agent.js'
 import type {HttpProxy} from './options.js'
-import {closingOnError, limitsOf, type ServerOptions, socketOptions} from './transport.js'
+import {type ServerOptions, toPoolOptions, toSocketOptions, withDestroyOnError} from './transport.js'
 
-// undici's main module gives this method to every dispatcher.
+// Normally undici's main module, which is not loaded here, adds this method to every dispatcher.
 Pool.prototype.connect = connect
 
-/** Uses a tunnel for https. For http it sends whole URLs to the proxy, since many proxies allow tunnels only for https. */
+/**
+ * Creates a dispatcher that reaches a server through a forward proxy. HTTPS uses a CONNECT tunnel. HTTP uses
+ * absolute-form request targets instead, because many proxies allow tunnels only for HTTPS.
+ */
 export function connectThroughProxy(server: ServerOptions, proxy: HttpProxy): Dispatcher {
   if (server.url.protocol === 'https:') {
     return new ProxyAgent({
-      ...limitsOf(server),
+      ...toPoolOptions(server),
       uri: proxy.url.href,
-      headers: authorize(proxy),
-      requestTls: socketOptions(server),
+      headers: proxyAuthHeaders(proxy),
+      requestTls: toSocketOptions(server),
       clientFactory: () => connectToProxy(server, proxy, {headersTimeout: server.connectMs}),
       factory: (origin, options) => {
         const {connect: openTunnel} = options as {connect: buildConnector.connector}
-        return new Pool(origin, {...options, connect: closingOnError(openTunnel)})
+        return new Pool(origin, {...options, connect: withDestroyOnError(openTunnel)})
       },
     })
   }
   const {host, origin} = server.url
-  const headers = {host, ...authorize(proxy)}
-  const toWhole = (request: Dispatcher.DispatchOptions): Dispatcher.DispatchOptions => ({
+  const headers = {host, ...proxyAuthHeaders(proxy)}
+  const toAbsoluteForm = (request: Dispatcher.DispatchOptions): Dispatcher.DispatchOptions => ({
     ...request,
     path: `${origin}${request.path}`,
     headers: {...(request.headers as Record<string, string>), ...headers},
   })
-  return connectToProxy(server, proxy, limitsOf(server)).compose(
-    (dispatch) => (request, handler) => dispatch(toWhole(request), handler),
+  return connectToProxy(server, proxy, toPoolOptions(server)).compose(
+    (dispatch) => (request, handler) => dispatch(toAbsoluteForm(request), handler),
   )
 }
 
-/** Makes the connections to the proxy itself. The client certificate and --insecure are only for the broker. */
+/**
+ * Creates a connection pool for the proxy itself. The CA certificates apply to it; the client certificate and
+ * --insecure apply only to the broker.
+ */
 export function connectToProxy(
   {tls: {ca}, connectMs}: Pick<ServerOptions, 'tls' | 'connectMs'>,
   {url}: HttpProxy,
   options: Pool.Options,
 ): Dispatcher {
   const connector = buildConnector({
-    ...socketOptions({tls: {rejectUnauthorized: true, ...(ca !== undefined && {ca})}, connectMs}),
+    ...toSocketOptions({tls: {rejectUnauthorized: true, ...(ca !== undefined && {ca})}, connectMs}),
   })
-  // Without a name, undici expects a certificate for the host of the URL. It would pass the name of the broker.
-  return new Pool(url.origin, {...options, connect: (to, done) => connector({...to, servername: ''}, done)})
+  // With an empty server name, undici verifies the certificate against the proxy's host. Otherwise it would use the
+  // broker's name.
+  return new Pool(url.origin, {
+    ...options,
+    connect: (connectOptions, callback) => connector({...connectOptions, servername: ''}, callback),
+  })
 }
 
-export const authorize = ({authorization}: HttpProxy): Record<string, string> =>
+/** Returns the `Proxy-Authorization` header, or no headers if the proxy has no credentials. */
+export const proxyAuthHeaders = ({authorization}: HttpProxy): Record<string, string> =>
   authorization === undefined ? {} : {'proxy-authorization': authorization}

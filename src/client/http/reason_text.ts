@@ -1,27 +1,28 @@
 /**
- * Decodes the reason of an error. Up to 3.x, `<`, `>` and `&` are escaped as in HTML. Erlang strings inside a term arrive as
- * lists of bytes: `["invalid_regexp",[195,169,40],[[109,105,…],3]]`.
+ * Decodes the `reason` or `error` field of an error response. Up to 3.x, RabbitMQ HTML-escapes `<`, `>` and `&`. Erlang
+ * strings nested in a term arrive as arrays of bytes, which are converted to strings:
+ * `["invalid_regexp",[195,169,40],[[109,105,…],3]]`.
  */
 export function decodeReason(value: unknown): unknown {
   if (typeof value === 'string') {
     return value.replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&')
   }
   if (!Array.isArray(value)) return value
-  return isCharacters(value) ? decodeCharacters(value) : value.map(decodeReason)
+  return isCharlist(value) ? decodeCharlist(value) : value.map(decodeReason)
 }
 
-/** Formats a decoded reason: `invalid_regexp: "é(", "missing )", 3`. */
-export function reasonText(value: unknown): string {
+/** Formats a decoded reason, such as `invalid_regexp: "é(", "missing )", 3`. Returns '' for `null` and `undefined`. */
+export function formatReason(value: unknown): string {
   if (typeof value === 'string') return value
   if (value === undefined || value === null) return ''
   if (!Array.isArray(value)) return JSON.stringify(value)
-  const [head, ...rest] = value.flat(Number.POSITIVE_INFINITY)
-  if (typeof head !== 'string' || rest.length === 0)
-    return [head, ...rest].map((item) => JSON.stringify(item)).join(', ')
-  return `${head}: ${rest.map((item) => JSON.stringify(item)).join(', ')}`
+  const [head, ...tail] = value.flat(Number.POSITIVE_INFINITY)
+  if (typeof head !== 'string' || tail.length === 0)
+    return [head, ...tail].map((item) => JSON.stringify(item)).join(', ')
+  return `${head}: ${tail.map((item) => JSON.stringify(item)).join(', ')}`
 }
 
-const isCharacters = (list: unknown[]): list is number[] =>
+const isCharlist = (list: unknown[]): list is number[] =>
   list.length > 0 &&
   list.every(
     (code) =>
@@ -30,7 +31,7 @@ const isCharacters = (list: unknown[]): list is number[] =>
       (code as number) <= 0x10ffff,
   )
 
-function decodeCharacters(codes: readonly number[]): string {
+function decodeCharlist(codes: readonly number[]): string {
   if (codes.some((code) => code > 255)) return codes.map((code) => String.fromCodePoint(code)).join('')
   const bytes = Buffer.from(codes)
   const text = bytes.toString('utf8')

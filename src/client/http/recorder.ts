@@ -1,75 +1,82 @@
-import {describeLogin} from './auth.js'
-import type {Endpoint, Request} from './endpoint.js'
-import type {Login} from './options.js'
-import type {Answer} from './response.js'
+import {describeCredentials} from './auth.js'
+import type {Endpoint, HttpRequest} from './endpoint.js'
+import type {Credentials} from './options.js'
+import type {HttpResponse} from './response.js'
 
-/** A request with all that is needed to send it. */
-export interface RecordedRequest extends Request {
+/** A request with the endpoint and credentials needed to send it. */
+export interface RecordedRequest extends HttpRequest {
   endpoint: Endpoint
-  login: Login
+  credentials: Credentials
 }
 
-/** A command that sends the same GET more often waits for the effect of a change that was not made. */
-const maxRepeats = 3
+/**
+ * A command that sends the same GET more often than this is polling for the effect of a change that was only recorded.
+ */
+const maxPolls = 3
 
 /**
- * Records what a command would do. GET requests are sent, since the next requests depend on the answers. Changes are not sent;
- * the command is told that they succeeded.
+ * Records the requests that a command would send. GET requests are also sent, because later requests depend on their
+ * responses. Changes are not sent, and receive a simulated success response.
  */
 export class Recorder {
   readonly requests: RecordedRequest[] = []
-  /** The request that the command would repeat until its answer changes. */
-  awaited: RecordedRequest | undefined
-  readonly #asked = new Map<string, {times: number; status: number}>()
-  #end = () => {}
-  /** Resolves when the command would only wait. */
-  readonly over = new Promise<void>((resolve) => {
-    this.#end = resolve
+  /** The request that the command would poll until its response changes. */
+  polledRequest: RecordedRequest | undefined
+  readonly #sentGets = new Map<string, {count: number; status: number}>()
+  #resolvePolling = () => {}
+  /** Resolves when the command starts polling, at which point the recording is complete. */
+  readonly pollingDetected = new Promise<void>((resolve) => {
+    this.#resolvePolling = resolve
   })
 
   /**
-   * @param login replaces the login of the endpoint
-   * @param ask sends the request
+   * Records a request and returns its real or simulated response. A repeated GET is recorded once. If it exceeds
+   * `maxPolls`, the returned promise never settles.
+   *
+   * @param credentials overrides the endpoint's credentials
+   * @param send sends the request; called only for GET
    */
   async record(
-    request: Request,
+    request: HttpRequest,
     endpoint: Endpoint,
-    login: Login | undefined,
-    ask: () => Promise<Answer>,
-  ): Promise<Answer> {
-    const recorded = {...request, endpoint, login: await endpoint.prepareLogin(login)}
+    credentials: Credentials | undefined,
+    send: () => Promise<HttpResponse>,
+  ): Promise<HttpResponse> {
+    const recorded = {...request, endpoint, credentials: await endpoint.resolveCredentials(credentials)}
     if (request.method !== 'GET') {
-      const altered = await endpoint.findAlteredPath(request, undefined, recorded.login)
-      if (altered?.answer) return altered.answer
-      if (altered) throw altered.error
+      const probeFailure = await endpoint.probePath(request, undefined, recorded.credentials)
+      if (probeFailure?.response) return probeFailure.response
+      if (probeFailure) throw probeFailure.error
       this.requests.push(recorded)
-      return this.#done(recorded)
+      return this.#simulateResponse(recorded)
     }
-    const url = endpoint.urlOf(request)
-    const {times = 0} = this.#asked.get(url) ?? {}
-    if (times === 0) this.requests.push(recorded)
-    if (times === maxRepeats) {
-      this.awaited = recorded
-      this.#end()
+    const url = endpoint.buildUrl(request)
+    const {count = 0} = this.#sentGets.get(url) ?? {}
+    if (count === 0) this.requests.push(recorded)
+    if (count === maxPolls) {
+      this.polledRequest = recorded
+      this.#resolvePolling()
       return new Promise(() => {})
     }
-    const answer = await ask()
-    this.#asked.set(url, {times: times + 1, status: answer.status})
-    return answer
+    const response = await send()
+    this.#sentGets.set(url, {count: count + 1, status: response.status})
+    return response
   }
 
-  /** Closes the connections of a command that was stopped. */
+  /** Closes the connections of the recorded requests, which a suspended command cannot do itself. */
   async close(): Promise<void> {
     await Promise.all(this.requests.map(({endpoint}) => endpoint.close()))
   }
 
-  /** The broker's usual answer: 201 if the command has seen that the object did not exist, else 204. */
-  #done({endpoint, login, ...request}: RecordedRequest): Answer {
+  /** Imitates the broker: 201 for a PUT if the command has seen that the object does not exist, otherwise 204. */
+  #simulateResponse({endpoint, credentials, ...request}: RecordedRequest): HttpResponse {
     const {url} = endpoint
-    const object = endpoint.urlOf(request)
-    const wasMissing = [...this.#asked].some(([asked, {status}]) => asked.split('?')[0] === object && status === 404)
+    const objectUrl = endpoint.buildUrl(request)
+    const wasMissing = [...this.#sentGets].some(
+      ([requestedUrl, {status}]) => requestedUrl.split('?')[0] === objectUrl && status === 404,
+    )
     const isNew = request.method === 'PUT' && wasMissing
-    const none = {contentType: '', text: '', header: () => '', isDirect: true}
-    return {url, name: url, identity: describeLogin(login), status: isNew ? 201 : 204, ...none}
+    const emptyFields = {contentType: '', text: '', header: () => '', isDirect: true}
+    return {url, label: url, identity: describeCredentials(credentials), status: isNew ? 201 : 204, ...emptyFields}
   }
 }

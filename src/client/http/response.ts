@@ -1,98 +1,109 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
-import {isTooDeep, light} from '../../lib/json.js'
-import type {LoginDescription} from './auth.js'
-import {decodeReason, reasonText} from './reason_text.js'
+import {isTooDeep, smallJsonLength} from '../../lib/json.js'
+import type {CredentialsDescription} from './auth.js'
+import {decodeReason, formatReason} from './reason_text.js'
 
-/** A complete answer, from the broker or from something in front of it. */
-export interface Answer {
-  /** The URL of the endpoint, without user and password. */
+/** A complete, decoded response from the broker or from a proxy in front of it. */
+export interface HttpResponse {
+  /** The URL of the endpoint, without userinfo. */
   url: string
-  /** The URL and the proxy, for messages. */
-  name: string
-  identity: LoginDescription
+  /** The URL and any proxy, as shown in messages. */
+  label: string
+  identity: CredentialsDescription
   status: number
   contentType: string
-  /** Takes a name in lower case. Returns '' if the header is missing. */
+  /** Returns a header by its lowercase name, or '' if it is absent. */
   header: (name: string) => string
   text: string
-  /** Whether the broker itself answered, so that no gateway can have altered the request. */
+  /** Whether the response came directly from the broker, so that no reverse proxy can have altered the request. */
   isDirect: boolean
 }
 
-/** A request as messages name it: `GET /api/overview`. */
+/** Identifies a request in messages, as in `GET /api/overview`. */
 export interface RequestLine {
   method: string
-  /** With `/api` and the query, without the prefix of the URL. */
+  /** The path and query, including `/api` but not the endpoint's path prefix. */
   path: string
 }
 
-/** The error for an answer other than 2xx, or for one that a management API would not give. */
-export function toError(question: RequestLine, answer: Answer): ToolError {
-  const {method, path} = question
-  const {name, status} = answer
-  if (status < 300) return notManagementApi(name, `answered ${method} ${path} with something other than JSON`)
-  if (status < 400) return redirectError(question, answer)
-  const body = readErrorBody(answer)
-  if (status === 400 && !body && /https/i.test(answer.text) && /http request/i.test(answer.text)) {
-    return new ToolError(`${name} speaks TLS: try https:// instead.`, 'unavailable')
+/**
+ * Converts an unsuccessful or unexpected response to an error.
+ *
+ * @returns a ToolError (69) for a redirect or a response that cannot come from a management API, otherwise an HttpError
+ */
+export function toResponseError(request: RequestLine, response: HttpResponse): ToolError {
+  const {method, path} = request
+  const {label, status} = response
+  if (status < 300) return notManagementApiError(label, `answered ${method} ${path} with something other than JSON`)
+  if (status < 400) return redirectError(request, response)
+  const body = readErrorBody(response)
+  if (status === 400 && !body && /https/i.test(response.text) && /http request/i.test(response.text)) {
+    return new ToolError(`${label} speaks TLS: try https:// instead.`, 'unavailable')
   }
-  // RabbitMQ answers 404 to these paths only when the prefix is wrong, and has a JSON body in every other 404.
-  if (status === 404 && (!body || pathsThatExist.test(path))) {
-    return notManagementApi(name, `answered 404 to ${method} ${path}`)
+  // RabbitMQ returns 404 for these paths only if the path prefix is wrong. All its other 404 responses have a JSON
+  // body.
+  if (status === 404 && (!body || alwaysPresentPaths.test(path))) {
+    return notManagementApiError(label, `answered 404 to ${method} ${path}`)
   }
-  const reason = body ? reasonText(body.reason ?? body.error) : ''
-  return new HttpError(status, reason, describeError(question, answer, reason), body)
+  const reason = body ? formatReason(body.reason ?? body.error) : ''
+  return new HttpError(status, reason, describeError(request, response, reason), body)
 }
 
-const pathsThatExist =
+const alwaysPresentPaths =
   /^\/api\/(overview|whoami|nodes|vhosts|users|permissions|queues|exchanges|bindings|connections|channels|consumers|policies)(\?|$)/
 
-/** Whether an answer of 2xx is a web page, such as the login page of a proxy. */
-export const isHtml = ({contentType}: Answer) => /html/i.test(contentType)
+/** Whether a response is a web page, such as the login page of a reverse proxy. */
+export const isHtml = ({contentType}: HttpResponse) => /html/i.test(contentType)
 
-/** Whether a gateway reports that it reached no broker. A 503 with RabbitMQ's JSON is a failed health check instead. */
-export const isGatewayError = (answer: Answer): boolean =>
-  [502, 504].includes(answer.status) ||
-  (answer.status === 503 && !['error', 'reason', 'status'].some((key) => key in (parseObject(answer) ?? {})))
+/**
+ * Whether a reverse proxy reports that it could not reach a broker (502, 503 or 504). A 503 with RabbitMQ's JSON body
+ * is a failed health check instead.
+ */
+export const isGatewayError = (response: HttpResponse): boolean =>
+  [502, 504].includes(response.status) ||
+  (response.status === 503 && !['error', 'reason', 'status'].some((key) => key in (parseObject(response) ?? {})))
 
-/** Whether an answer has the headers of RabbitMQ's own answers. */
-export const isMarked = ({header}: Answer): boolean =>
+/** Whether a response has a header that RabbitMQ sets: `Vary: origin` or `Content-Security-Policy`. */
+export const hasBrokerHeaders = ({header}: HttpResponse): boolean =>
   /origin/i.test(header('vary')) || header('content-security-policy') !== ''
 
 /**
- * Whether the node is about to stop. For up to half a second it answers 404 to every path (3.10.8 to 4.3.6), without the
- * headers of its other answers. Gateways answer like that too, for paths that they do not let through.
+ * Whether a response may come from a node that is shutting down. For up to half a second, such a node returns 404 for
+ * every path, without its usual headers (3.10.8 to 4.3.6). Reverse proxies respond in the same way to paths that they
+ * block.
  */
-export const isFromStoppingNode = (answer: Answer): boolean =>
-  answer.status === 404 && /json/i.test(answer.contentType) && !isMarked(answer)
+export const isFromStoppingNode = (response: HttpResponse): boolean =>
+  response.status === 404 && /json/i.test(response.contentType) && !hasBrokerHeaders(response)
 
-/** The error for a path that only a gateway has answered, while it let another one through. */
-export const blockedError = ({method, path}: RequestLine, {name, status}: Answer): ToolError =>
+/** Creates the error (69) for a path that a reverse proxy blocks although it forwards others. */
+export const proxyBlockedError = ({method, path}: RequestLine, {label, status}: HttpResponse): ToolError =>
   new ToolError(
-    `${name} answered ${status} to ${method} ${path}, but not in the way of the broker: have the gateway let all paths below /api through.`,
+    `${label} answered ${status} to ${method} ${path}, but not in the way of the broker: have the gateway let all paths below /api through.`,
     'unavailable',
   )
 
-function notManagementApi(name: string, what: string): ToolError {
+function notManagementApiError(label: string, symptom: string): ToolError {
   return new ToolError(
-    `${name} ${what}, so it is not a management API: check the port (usually 15672, with TLS 15671) and the path prefix.`,
+    `${label} ${symptom}, so it is not a management API: check the port (usually 15672, with TLS 15671) and the path prefix.`,
     'unavailable',
   )
 }
 
-/** A redirect is not followed, since the credentials would go to another server. */
-function redirectError({method, path}: RequestLine, {url, name, status, header}: Answer): ToolError {
+/** Redirects are not followed, because the credentials would be sent to another server. */
+function redirectError({method, path}: RequestLine, {url, label, status, header}: HttpResponse): ToolError {
   const location = header('location')
   const target = URL.canParse(location, url) ? new URL(location, url).origin : 'nowhere'
   return new ToolError(
-    `${name} redirected ${method} ${path} to ${target} (${status}), which is not followed: use the URL of the management API itself.`,
+    `${label} redirected ${method} ${path} to ${target} (${status}), which is not followed: use the URL of the management API itself.`,
     'unavailable',
   )
 }
 
-/** The JSON of an error that RabbitMQ reports, with `error` and `reason` decoded. */
-function readErrorBody(answer: Answer): Record<string, unknown> | undefined {
-  const body = parseObject(answer)
+/**
+ * Returns the body of a RabbitMQ error response with `error` and `reason` decoded, or `undefined` for any other body.
+ */
+function readErrorBody(response: HttpResponse): Record<string, unknown> | undefined {
+  const body = parseObject(response)
   if (!body || !('error' in body || 'reason' in body)) return undefined
   const decoded = Object.entries(body).map(([key, value]) => [
     key,
@@ -101,9 +112,9 @@ function readErrorBody(answer: Answer): Record<string, unknown> | undefined {
   return Object.fromEntries(decoded)
 }
 
-function parseObject({text}: Answer): object | undefined {
-  // RabbitMQ's own errors are short and flat.
-  if (text.length > light || isTooDeep(text)) return undefined
+function parseObject({text}: HttpResponse): object | undefined {
+  // RabbitMQ's error bodies are short and flat.
+  if (text.length > smallJsonLength || isTooDeep(text)) return undefined
   try {
     const value: unknown = JSON.parse(text)
     return typeof value === 'object' && value !== null ? value : undefined
@@ -112,26 +123,26 @@ function parseObject({text}: Answer): object | undefined {
   }
 }
 
-function describeError({method, path}: RequestLine, {name, identity, status}: Answer, reason: string): string {
-  const words = toOneLine(reason)
-  if (status === 401 && (words === '' || /^(Login failed|Not_Authorized)$/i.test(words))) {
-    return `${name} refused ${identity.refusal}.`
+function describeError({method, path}: RequestLine, {label, identity, status}: HttpResponse, reason: string): string {
+  const reasonLine = toOneLine(reason)
+  if (status === 401 && (reasonLine === '' || /^(Login failed|Not_Authorized)$/i.test(reasonLine))) {
+    return `${label} refused ${identity.rejection}.`
   }
-  if (status === 401 && /^Not management user$/i.test(words)) {
-    return `${name} refused ${identity.name}, which has no tag (401): add the tag management, monitoring or administrator with set_user_tags.`
+  if (status === 401 && /^Not management user$/i.test(reasonLine)) {
+    return `${label} refused ${identity.name}, which has no tag (401): add the tag management, monitoring or administrator with set_user_tags.`
   }
-  const detail = words && `: ${words.replace(/\.$/, '')}`
+  const detail = reasonLine && `: ${reasonLine.replace(/\.$/, '')}`
   if (status === 401 || status === 403) {
-    return `${name} does not let ${identity.name} ${method} ${path} (${status})${detail}.`
+    return `${label} does not let ${identity.name} ${method} ${path} (${status})${detail}.`
   }
-  return `${name} answered ${status} to ${method} ${path}${detail || suggestCause(status)}.`
+  return `${label} answered ${status} to ${method} ${path}${detail || suggestCause(status)}.`
 }
 
-/** For an answer that gives no reason. */
+/** Returns a hint for a response that has no reason, or ''. */
 function suggestCause(status: number): string {
   if (status === 405) return ': this release of RabbitMQ may not have it'
   return status >= 500 ? ': see its log' : ''
 }
 
-/** Removes line feeds, and characters that could control a terminal. */
+/** Replaces newlines and terminal control characters with spaces. */
 const toOneLine = (text: string) => text.replace(/[\p{Cc}\p{Cf}\s]+/gu, ' ').trim()

@@ -1,25 +1,31 @@
 import {getHeapStatistics} from 'node:v8'
 
-/** More than RabbitMQ sends in 100 MB. Names are counted apart, since each new name costs more memory than a value. */
-const most = {values: 8_000_000, names: 2000}
-/** The memory for a value, the JSON that it came from and the line that it is printed in. */
-const bytesOfValue = 150
-const samples = 100
-const length = 2000
+/**
+ * More than RabbitMQ sends in 100 MB. Distinct field names are counted separately, because each costs more memory than
+ * a value.
+ */
+const maxCounts = {values: 8_000_000, names: 2000}
+/** The memory for a parsed value, its JSON source and its line of output. */
+const bytesPerValue = 150
+const sampleCount = 100
+const sampleLength = 2000
 
 /**
- * Estimates whether JSON would take too long to read, or too much memory: 100 MB of text can hold 32 million empty objects, which
- * take 3 GB. It looks at samples at regular distances.
+ * Estimates, from evenly spaced samples, whether parsing a JSON text would take too much time or memory. For example,
+ * 100 MB can hold 32 million empty objects, which take 3 GB when parsed.
  */
-export function isHeavy(text: string): boolean {
-  let found = 0
+export function isTooExpensiveToParse(text: string): boolean {
+  let sampledValueCount = 0
   const names = new Set<string>()
-  for (let sample = 0; sample < samples; sample++) {
-    const at = Math.floor((sample / (samples - 1)) * (text.length - length))
-    const part = text.slice(at, at + length)
-    found += part.match(/[[{,]/g)?.length ?? 0
-    for (const [name] of part.matchAll(/"[^"]*":/g)) names.add(name)
+  for (let sample = 0; sample < sampleCount; sample++) {
+    const offset = Math.floor((sample / (sampleCount - 1)) * (text.length - sampleLength))
+    const excerpt = text.slice(offset, offset + sampleLength)
+    sampledValueCount += excerpt.match(/[[{,]/g)?.length ?? 0
+    for (const [name] of excerpt.matchAll(/"[^"]*":/g)) names.add(name)
   }
-  const values = (found * text.length) / (samples * length)
-  return names.size > most.names || values > Math.min(most.values, getHeapStatistics().heap_size_limit / bytesOfValue)
+  const estimatedValueCount = (sampledValueCount * text.length) / (sampleCount * sampleLength)
+  return (
+    names.size > maxCounts.names ||
+    estimatedValueCount > Math.min(maxCounts.values, getHeapStatistics().heap_size_limit / bytesPerValue)
+  )
 }

@@ -1,50 +1,51 @@
 import pRetry from 'p-retry'
 import {clock} from '../../lib/clock.js'
-import type {Attempt} from './endpoint.js'
+import type {RequestAttempt} from './endpoint.js'
 
-interface Patience {
+interface RetryOptions {
   retries: number
-  mayRepeat: (attempt: Attempt) => boolean
-  /** The longest `retry-after` to wait for, in milliseconds. */
-  patienceMs: () => number
+  isRetryable: (attempt: RequestAttempt) => boolean
+  /** Returns the longest `Retry-After` to wait for. A longer one ends the retries. */
+  maxWaitMs: () => number
 }
 
 /**
- * Repeats a request after 50 to 100 ms, then after twice as long each time, and never before the `retry-after` of the server.
+ * Retries a request with exponential backoff and jitter, starting at 50 to 100 ms. Honors the `Retry-After` header.
+ *
  * @param attempt the first attempt, which failed
- * @returns the first attempt that need not be repeated, or else the last one
+ * @returns the first attempt that is not retryable, or the last one
  */
-export async function repeatRequest(
-  attempt: Attempt,
-  again: () => Promise<Attempt>,
-  patience: Patience,
-): Promise<Attempt> {
-  const failed = new Error('Repeat the request.')
-  let latest = attempt
+export async function retryRequest(
+  attempt: RequestAttempt,
+  resend: () => Promise<RequestAttempt>,
+  options: RetryOptions,
+): Promise<RequestAttempt> {
+  const retrySignal = new Error('Repeat the request.')
+  let lastAttempt = attempt
   await pRetry(
-    async (number) => {
-      if (number > 1) latest = await again()
-      if (patience.mayRepeat(latest)) throw failed
+    async (attemptNumber) => {
+      if (attemptNumber > 1) lastAttempt = await resend()
+      if (options.isRetryable(lastAttempt)) throw retrySignal
     },
     {
-      retries: patience.retries,
+      retries: options.retries,
       minTimeout: 50,
       randomize: true,
       shouldRetry: async ({error}) => {
-        const waitMs = retryAfterMs(latest.answer?.header('retry-after') ?? '')
-        if (error !== failed || waitMs >= patience.patienceMs()) return false
+        const waitMs = parseRetryAfterMs(lastAttempt.response?.header('retry-after') ?? '')
+        if (error !== retrySignal || waitMs >= options.maxWaitMs()) return false
         await clock.sleep(waitMs)
         return true
       },
     },
   ).catch((error) => {
-    if (error !== failed) throw error
+    if (error !== retrySignal) throw error
   })
-  return latest
+  return lastAttempt
 }
 
-/** Reads the header `retry-after`: seconds, or a date. */
-function retryAfterMs(header: string): number {
+/** Parses a `Retry-After` header, which holds seconds or a date. Returns 0 if it is absent or invalid. */
+function parseRetryAfterMs(header: string): number {
   if (/^\d+$/.test(header)) return Number(header) * 1000
   return Math.max(Date.parse(header) - Date.now(), 0) || 0
 }

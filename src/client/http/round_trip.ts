@@ -1,60 +1,64 @@
 import type {Dispatcher} from 'undici'
 import type {Deadline} from './deadline.js'
 
-/** An answer as it was received. */
-export interface Received {
+/** A response before its body is decompressed and decoded. */
+export interface RawResponse {
   status: number
-  /** Takes a name in lower case. Returns '' if the header is missing. */
+  /** Returns a header by its lowercase name, or '' if it is absent. */
   header: (name: string) => string
-  /** Compressed, if `content-encoding` says so. */
+  /** The body, still compressed if `Content-Encoding` is set. */
   bytes: Buffer
-  /** Whether the headers are those of the broker, not of a gateway. */
+  /** Whether the headers were written by the broker rather than by a reverse proxy. */
   isDirect: boolean
 }
 
-/** Callbacks while a request is in flight. */
-export interface Progress {
-  /** The request is about to be written. */
-  sent: () => void
-  /** The headers of the answer have arrived. */
-  answered: () => void
+/** Callbacks that report the progress of a request in flight. */
+export interface RequestCallbacks {
+  /** Called just before the request is written. */
+  onSend: () => void
+  /** Called when the response headers have arrived. */
+  onHeaders: () => void
 }
 
-/** Sends one request and collects its answer. Fails with an error of undici or Node.js. */
+/**
+ * Sends one request and buffers the whole response, whatever its status.
+ *
+ * @throws the untranslated error of undici or Node.js, or a plain Error if the deadline expires
+ */
 export async function roundTrip(
-  server: Dispatcher,
+  dispatcher: Dispatcher,
   request: Dispatcher.DispatchOptions,
-  {sent, answered}: Progress,
+  {onSend, onHeaders}: RequestCallbacks,
   deadline: Deadline,
-): Promise<Received> {
-  const received = await new Promise<Received>((resolve, reject) => {
-    const parts: Buffer[] = []
-    let answer = {} as Omit<Received, 'bytes'>
-    const late = new Error('The time of the request is over.')
-    // Without a connection there is nothing to abort yet.
-    deadline.onEnd = () => reject(late)
-    server.dispatch(request, {
+): Promise<RawResponse> {
+  const response = await new Promise<RawResponse>((resolve, reject) => {
+    const chunks: Buffer[] = []
+    let head = {} as Omit<RawResponse, 'bytes'>
+    const timeoutError = new Error('The time of the request is over.')
+    // Until a connection is established, there is no request to abort.
+    deadline.onExpire = () => reject(timeoutError)
+    dispatcher.dispatch(request, {
       onRequestStart: (controller) => {
-        if (deadline.isOver) return controller.abort(late)
-        deadline.onEnd = () => controller.abort(late)
-        sent()
+        if (deadline.isExpired) return controller.abort(timeoutError)
+        deadline.onExpire = () => controller.abort(timeoutError)
+        onSend()
       },
       onResponseStart: (controller, status, headers) => {
         if (status < 200) return
         const header = (name: string) => `${headers[name] ?? ''}`
-        // RabbitMQ's web server writes `date`; gateways write a `Date` of their own.
+        // RabbitMQ's web server writes `date` in lowercase, whereas reverse proxies write their own `Date` header.
         const isDirect =
           header('server') === 'Cowboy' && (controller.rawHeaders as Buffer[]).some((text) => `${text}` === 'date')
-        answer = {status, header, isDirect}
-        answered()
+        head = {status, header, isDirect}
+        onHeaders()
       },
-      onResponseData: (_, part) => void parts.push(part),
+      onResponseData: (_, chunk) => void chunks.push(chunk),
       onResponseEnd: () =>
-        resolve({...answer, bytes: parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts)}),
+        resolve({...head, bytes: chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)}),
       onResponseError: (_, error) => reject(error),
     })
   })
-  // undici frees the connection one turn of the event loop later. A request before that would open another one.
+  // undici releases the connection one event loop iteration later. An earlier request would open a second connection.
   await new Promise((resolve) => setImmediate(resolve))
-  return received
+  return response
 }

@@ -1,47 +1,58 @@
 import type {Dispatcher} from 'undici'
 import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
-import type {Tls} from './options.js'
+import type {TlsOptions} from './options.js'
 
+/** The address, TLS options and limits of a connection pool. */
 export interface ServerOptions {
   url: URL
-  tls: Omit<Tls, 'unlock'>
-  /** The largest number of connections. */
-  sockets: number
-  /** The longest time to connect. */
+  tls: Omit<TlsOptions, 'getPassphrase'>
+  /** The maximum number of connections. */
+  maxSockets: number
+  /** The connect timeout. */
   connectMs: number
-  /** The longest time between two bytes of an answer. */
+  /** The maximum time between two bytes of a response. */
   idleMs: number
-  /** The largest answer. */
-  bytes: number
+  /** The maximum size of a response body. */
+  maxResponseBytes: number
 }
 
-export const limitsOf = ({sockets, idleMs, bytes}: ServerOptions) =>
-  ({connections: sockets, headersTimeout: idleMs, bodyTimeout: idleMs, maxResponseSize: bytes}) satisfies Pool.Options
+/** Converts the limits to options for undici's `Pool`. */
+export const toPoolOptions = ({maxSockets, idleMs, maxResponseBytes}: ServerOptions) =>
+  ({
+    connections: maxSockets,
+    headersTimeout: idleMs,
+    bodyTimeout: idleMs,
+    maxResponseSize: maxResponseBytes,
+  }) satisfies Pool.Options
 
-export const socketOptions = ({
+/** Converts the TLS options and the connect timeout to options for undici's `buildConnector`. */
+export const toSocketOptions = ({
   tls,
   connectMs,
 }: Pick<ServerOptions, 'tls' | 'connectMs'>): buildConnector.BuildOptions => ({
   ...tls,
   timeout: connectMs,
-  // By default Node.js gives each address of a host 250 ms, which is too short for a distant one.
+  // By default, Node.js allows 250 ms for each address of a host, which is too short for a distant server.
   autoSelectFamilyAttemptTimeout: 1000,
 })
 
 /**
- * Closes a connection at its first error. A server may refuse a certificate after the handshake, and undici would report only
- * that the connection ended.
+ * Wraps a connector so that a socket is destroyed with its first error. A server may reject a client certificate after
+ * the handshake, and undici would otherwise report only that the connection was closed.
  */
-export const closingOnError =
-  (connect: buildConnector.connector): buildConnector.connector =>
-  (options, done) =>
-    connect(options, (...result) => {
+export const withDestroyOnError =
+  (connector: buildConnector.connector): buildConnector.connector =>
+  (options, callback) =>
+    connector(options, (...result) => {
       const [, socket] = result
       socket?.once('error', (error) => socket.destroy(error))
-      done(...result)
+      callback(...result)
     })
 
-/** Makes the connections to one server, which are opened when they are needed. */
-export const connect = (server: ServerOptions): Dispatcher =>
-  new Pool(server.url.origin, {...limitsOf(server), connect: closingOnError(buildConnector(socketOptions(server)))})
+/** Creates a connection pool for one server. Connections are opened on demand. */
+export const createPool = (server: ServerOptions): Dispatcher =>
+  new Pool(server.url.origin, {
+    ...toPoolOptions(server),
+    connect: withDestroyOnError(buildConnector(toSocketOptions(server))),
+  })

@@ -1,4 +1,5 @@
-// undici's main module also loads fetch, WebSocket and more. It has no types for its other files.
+// undici's main module also loads fetch, WebSocket and more, so its internal modules are imported directly. They have
+// no types.
 declare module 'undici/lib/dispatcher/pool.js' {
   export {Pool as default} from 'undici'
 }

@@ -1,83 +1,98 @@
 import {ConfigError, HttpError, isTimeoutOrRateLimit, isTransient, ToolError, UnknownOutcome} from '../../lib/errors.js'
-import type {Changes} from './changes.js'
+import type {ChangeTracker} from './changes.js'
 import type {RequestLine} from './response.js'
 
 /**
- * What became of a change whose answer was lost. `undone` also stands for a change that can safely be made twice. It is `unknown`
- * when somebody else may have made the same change.
+ * The outcome of a change whose response was lost. `undone` means that it has not taken effect or is safe to repeat.
+ * `unknown` means that another client may have made the same change.
  */
-export type Outcome = 'done' | 'undone' | 'unknown'
+export type ChangeOutcome = 'done' | 'undone' | 'unknown'
 
 /**
- * The error for a change that was sent and not answered by the broker.
- * @param isOver whether no server can still be working on it
- */
-export function withUnknownOutcome(error: unknown, question: RequestLine, isOver: boolean): unknown {
-  // A wrong certificate or setting stops a request before it is sent.
-  if (!(error instanceof ToolError) || error instanceof ConfigError) return error
-  return new UnknownOutcome(error, describeUnanswered(question), isOver)
-}
-
-/** In milliseconds. A node that stops needs time to hand over its work, and a gateway needs time to notice that it has stopped. */
-const pausesMs = [100, 200, 400, 800, 1600]
-
-export interface Recovery {
-  method: string
-  /** By default a POST is not repeated, and any other change is. */
-  ifLost?: Outcome | (() => Promise<Outcome>) | undefined
-  /** Repeats the change. Returns the status. */
-  again: () => Promise<number>
-  /** Waits, and then uses another endpoint. */
-  moveOn: (ms: number) => Promise<void>
-}
-
-/**
- * Finds out whether a change whose answer was lost has taken effect, and repeats it if not.
+ * Wraps the error of a change that was sent but got no response from the broker in an UnknownOutcome. Returns a
+ * ConfigError, or anything other than a ToolError, unchanged.
  *
- * @returns the status, which is 201 when the change had taken effect
- * @throws UnknownOutcome when that cannot be found out, HttpError when the broker refuses the change
+ * @param isSettled whether no server can still be processing the request
  */
-export async function finishChange(error: UnknownOutcome, {method, ifLost, again, moveOn}: Recovery): Promise<number> {
-  const check = ifLost ?? (method === 'POST' ? 'unknown' : 'undone')
-  for (const pauseMs of error.isOver ? pausesMs : []) {
+export function toUnknownOutcome(error: unknown, request: RequestLine, isSettled: boolean): unknown {
+  // A certificate or configuration error stops a request before it is sent.
+  if (!(error instanceof ToolError) || error instanceof ConfigError) return error
+  return new UnknownOutcome(error, describeLostResponse(request), isSettled)
+}
+
+/** A stopping node needs time to hand over its work, and a reverse proxy needs time to notice that the node is down. */
+const backoffDelaysMs = [100, 200, 400, 800, 1600]
+
+/** Describes how to recover a change whose response was lost. */
+export interface RecoveryOptions {
+  method: string
+  /** By default, PUT and DELETE are retried and POST is not. */
+  outcomeIfLost?: ChangeOutcome | (() => Promise<ChangeOutcome>) | undefined
+  /** Sends the change again and returns the status. */
+  resend: () => Promise<number>
+  /** Waits, and then switches to the next endpoint. */
+  waitAndFailOver: (ms: number) => Promise<void>
+}
+
+/**
+ * Determines whether a change whose response was lost has taken effect, and retries it if not. Makes up to five
+ * attempts with backoff, and none if a server may still be processing the first request.
+ *
+ * @returns the status of the retry, 201 if the change had taken effect, or 204 if a retried DELETE finds nothing to
+ *   delete
+ * @throws UnknownOutcome if the outcome cannot be determined
+ * @throws HttpError if the broker rejects the retry
+ */
+export async function recoverChange(
+  error: UnknownOutcome,
+  {method, outcomeIfLost, resend, waitAndFailOver}: RecoveryOptions,
+): Promise<number> {
+  const outcomeSource = outcomeIfLost ?? (method === 'POST' ? 'unknown' : 'undone')
+  for (const delayMs of error.isSettled ? backoffDelaysMs : []) {
     try {
-      await moveOn(pauseMs)
-      const outcome = typeof check === 'string' ? check : await check()
+      await waitAndFailOver(delayMs)
+      const outcome = typeof outcomeSource === 'string' ? outcomeSource : await outcomeSource()
       if (outcome === 'done') return 201
       if (outcome === 'unknown') break
-      return await again()
-    } catch (latest) {
-      if (isTemporary(latest)) continue
-      // The first request may have changed or deleted the caller.
-      if (!(latest instanceof HttpError) || latest.status === 401) break
-      // The first request has deleted it.
-      if (method === 'DELETE' && latest.status === 404) return 204
-      throw latest
+      return await resend()
+    } catch (retryError) {
+      if (isTemporary(retryError)) continue
+      // A 401 may mean that the first request changed or deleted the current user.
+      if (!(retryError instanceof HttpError) || retryError.status === 401) break
+      // The first request deleted the object.
+      if (method === 'DELETE' && retryError.status === 404) return 204
+      throw retryError
     }
   }
   throw error
 }
 
-/** Whether another endpoint may succeed, or the same one later. */
+/** Whether a retry may succeed, later or on another endpoint. */
 function isTemporary(error: unknown): boolean {
-  if (error instanceof UnknownOutcome) return error.isOver
+  if (error instanceof UnknownOutcome) return error.isSettled
   if (error instanceof HttpError) return [429, 502, 503].includes(error.status)
   return isTransient(error) && !isTimeoutOrRateLimit(error)
 }
 
-const describeUnanswered = ({method, path}: RequestLine) =>
+const describeLostResponse = ({method, path}: RequestLine) =>
   `${method} ${path} was sent but not answered, so it may have taken effect.`
 
-/** @param verifyWith the command that shows what this one has changed */
-export const retryAdvice = (verifyWith = "the broker's state") => `Check ${verifyWith} before you retry.`
+/**
+ * Returns a sentence that advises the user to verify a change before retrying it.
+ *
+ * @param verifyWith the command that shows whether the change took effect
+ */
+export const formatRetryAdvice = (verifyWith = "the broker's state") => `Check ${verifyWith} before you retry.`
 
-/** Tells a user who has interrupted a command what was changed. */
-export function summarizeChanges({done, expected, underWay}: Changes): string {
-  const count = `${done}${expected === undefined ? '' : ` of ${expected}`}`
+/** Describes, for an interrupted command, which changes were completed, in flight or not sent. */
+export function summarizeChanges({completedCount, expectedCount, inFlight}: ChangeTracker): string {
+  const count = `${completedCount}${expectedCount === undefined ? '' : ` of ${expectedCount}`}`
   const sentences = [
     `Interrupted: ${count} ${count === '1' ? 'change is' : 'changes are'} done.`,
-    ...[...underWay].map(describeUnanswered),
-    ...(expected !== undefined && done + underWay.size < expected ? ['The rest was not sent.'] : []),
+    ...[...inFlight].map(describeLostResponse),
+    ...(expectedCount !== undefined && completedCount + inFlight.size < expectedCount
+      ? ['The rest was not sent.']
+      : []),
   ]
   return sentences.join(' ')
 }

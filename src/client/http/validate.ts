@@ -1,48 +1,56 @@
 import {UnexpectedResponse} from '../../lib/errors.js'
 import {Float} from '../../lib/float.js'
 
-type Kind = 'string' | 'number' | 'boolean' | 'list' | 'object'
+type FieldType = 'string' | 'number' | 'boolean' | 'list' | 'object'
 
 /**
- * The members that a function of the API relies on, with their types. `?` marks those that may be missing or null. Members that
- * are only printed are left out.
+ * The response fields that an API function relies on, and their JSON types. `?` marks a field that may be absent or
+ * null. Fields that are only printed are not listed.
  */
-export type Shape<T> = {readonly [member in keyof T]?: Kind | `${Kind}?`}
+export type ResponseShape<T> = {readonly [field in keyof T]?: FieldType | `${FieldType}?`}
 
-/** The beginning of a message: `http://mq:15672 answered GET /api/overview`. */
-export type Source = string
+/** The start of an error message, such as `http://mq:15672 answered GET /api/overview`. */
+export type ResponseSource = string
 
-/** @throws UnexpectedResponse unless the value is an object of that shape */
-export function expectObject<T>(value: unknown, shape: Shape<T>, source: Source): T {
-  check(value, shape, source, '')
+/**
+ * Returns a parsed response body as `T`.
+ *
+ * @throws UnexpectedResponse (69) unless it is an object of the given shape
+ */
+export function validateObject<T>(value: unknown, shape: ResponseShape<T>, source: ResponseSource): T {
+  assertShape(value, shape, source, '')
   return value as T
 }
 
-/** @throws UnexpectedResponse unless the value is a list of objects of that shape */
-export function expectList<T>(value: unknown, shape: Shape<T>, source: Source): T[] {
+/**
+ * Returns a parsed response body as `T[]`.
+ *
+ * @throws UnexpectedResponse (69) unless it is an array of objects of the given shape
+ */
+export function validateList<T>(value: unknown, shape: ResponseShape<T>, source: ResponseSource): T[] {
   if (!Array.isArray(value)) throw shapeError(source, 'the whole', value, 'a list')
-  value.forEach((item, index) => void check(item, shape, source, `item ${index + 1}`))
+  value.forEach((item, index) => void assertShape(item, shape, source, `item ${index + 1}`))
   return value as T[]
 }
 
-function check<T>(value: unknown, shape: Shape<T>, source: Source, where: string): void {
-  if (!isObject(value)) throw shapeError(source, where || 'the whole', value, 'an object')
-  for (const member in shape) {
-    const wanted = shape[member] as string
-    const kind = wanted.replace('?', '') as Kind
-    const found = (value as Record<string, unknown>)[member]
-    const isLeftOut = found === undefined || found === null
-    if (isLeftOut ? wanted === kind : !tests[kind](found)) {
-      throw shapeError(source, `${member}${where && ` of ${where}`}`, found, articles[kind])
+function assertShape<T>(value: unknown, shape: ResponseShape<T>, source: ResponseSource, location: string): void {
+  if (!isObject(value)) throw shapeError(source, location || 'the whole', value, 'an object')
+  for (const field in shape) {
+    const expected = shape[field] as string
+    const type = expected.replace('?', '') as FieldType
+    const actual = (value as Record<string, unknown>)[field]
+    const isAbsent = actual === undefined || actual === null
+    if (isAbsent ? expected === type : !typeGuards[type](actual)) {
+      throw shapeError(source, `${field}${location && ` of ${location}`}`, actual, typeDescriptions[type])
     }
   }
 }
 
-/** The broker sends an empty object as an empty list. */
+/** The broker serializes an empty object as `[]`. */
 const isObject = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && (!Array.isArray(value) || value.length === 0)
 
-const tests: Record<Kind, (value: unknown) => boolean> = {
+const typeGuards: Record<FieldType, (value: unknown) => boolean> = {
   string: (value) => typeof value === 'string',
   number: (value) => typeof value === 'number' || typeof value === 'bigint' || value instanceof Float,
   boolean: (value) => typeof value === 'boolean',
@@ -50,7 +58,7 @@ const tests: Record<Kind, (value: unknown) => boolean> = {
   object: isObject,
 }
 
-const articles: Record<Kind, string> = {
+const typeDescriptions: Record<FieldType, string> = {
   string: 'a string',
   number: 'a number',
   boolean: 'true or false',
@@ -58,14 +66,14 @@ const articles: Record<Kind, string> = {
   object: 'an object',
 }
 
-const shapeError = (source: Source, what: string, found: unknown, wanted: string) =>
+const shapeError = (source: ResponseSource, subject: string, actual: unknown, expected: string) =>
   new UnexpectedResponse(
-    `${source} with JSON that RabbitMQ would not send: ${what} is ${describe(found)}, not ${wanted}.`,
+    `${source} with JSON that RabbitMQ would not send: ${subject} is ${describeType(actual)}, not ${expected}.`,
   )
 
-function describe(value: unknown): string {
+function describeType(value: unknown): string {
   if (value === undefined) return 'missing'
   if (value === null) return 'null'
-  const kind = (['string', 'number', 'list', 'object'] as const).find((each) => tests[each](value))
-  return kind ? articles[kind] : String(value)
+  const type = (['string', 'number', 'list', 'object'] as const).find((candidate) => typeGuards[candidate](value))
+  return type ? typeDescriptions[type] : String(value)
 }

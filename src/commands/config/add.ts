@@ -1,6 +1,6 @@
 import {ConfigCommand} from '../../cli/base/config.js'
 import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
-import {type Changes, withProfile} from '../../config/file/edits.js'
+import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {ToolError} from '../../lib/errors.js'
 
@@ -16,7 +16,7 @@ export default class Add extends ConfigCommand<typeof Add> {
   static override flags = settingFlags
   static override effect = 'write' as const
 
-  private changes: Changes = new Map()
+  private changes: ProfileChanges = new Map()
 
   protected override validate() {
     super.validate()
@@ -46,6 +46,6 @@ export default class Add extends ConfigCommand<typeof Add> {
 
   protected override work() {
     const {profile} = this.args
-    return this.saveEdit(profile, (text, location) => withProfile(text, profile, this.changes, location))
+    return this.saveEdit(profile, (text, location) => upsertProfile(text, profile, this.changes, location))
   }
 }

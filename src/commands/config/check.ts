@@ -19,7 +19,10 @@ export default class Check extends ConfigCommand<typeof Check> {
   protected override async work() {
     const profiles = await this.profiles()
     const only = this.args.profile
-    const isThere = only === undefined || profiles.tables.has(only) || (await profiles.others())?.names.includes(only)
+    const isThere =
+      only === undefined ||
+      profiles.tables.has(only) ||
+      (await profiles.loadRabbitmqadminConfig())?.names.includes(only)
     if (!isThere) throw new NoProfile(only, profiles.file)
     const all = await checkProfiles(this.context, profiles)
     const findings = all.filter(({profile}) => only === undefined || profile === undefined || profile === only)

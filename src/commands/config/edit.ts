@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../../cli/base/config.js'
 import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
-import {type Changes, withProfile} from '../../config/file/edits.js'
+import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
 import {NoProfile} from '../../lib/errors.js'
@@ -24,7 +24,7 @@ export default class Edit extends ConfigCommand<typeof Edit> {
   }
   static override effect = 'write' as const
 
-  private changes: Changes = new Map()
+  private changes: ProfileChanges = new Map()
 
   protected override validate() {
     super.validate()
@@ -57,6 +57,6 @@ export default class Edit extends ConfigCommand<typeof Edit> {
 
   protected override work() {
     const {profile} = this.args
-    return this.saveEdit(profile, (text, location) => withProfile(text, profile, this.changes, location))
+    return this.saveEdit(profile, (text, location) => upsertProfile(text, profile, this.changes, location))
   }
 }

@@ -1,6 +1,6 @@
 import {ConfigCommand, sortByProfile} from '../../cli/base/config.js'
 import {isTable} from '../../config/toml.js'
-import {withoutUserinfo} from '../../lib/redact.js'
+import {stripUserinfo} from '../../lib/redact.js'
 
 export default class List extends ConfigCommand<typeof List> {
   static override summary = 'List the profiles'
@@ -18,7 +18,7 @@ export default class List extends ConfigCommand<typeof List> {
       mayBeMissing: this.flags.config === undefined && !this.context.env.RMQCTL_CONFIG,
     })
     const {file, tables} = profiles
-    const current = this.flags.profile?.at(-1) ?? profiles.usual?.value
+    const current = this.flags.profile?.at(-1) ?? profiles.defaultProfile?.value
     const rows = [...tables].map(([profile, table]) => {
       const {url = [], username = ''} = isTable(table) ? table : {}
       return {
@@ -29,10 +29,10 @@ export default class List extends ConfigCommand<typeof List> {
         file,
       }
     })
-    const others = await profiles.others()
+    const others = await profiles.loadRabbitmqadminConfig()
     for (const profile of others?.names ?? []) {
       if (!others || tables.has(profile)) continue
-      const {url = [], username = ''} = others.profile(profile).layer.values
+      const {url = [], username = ''} = others.convertProfile(profile).layer.values
       rows.push({
         profile,
         current: profile === current,
@@ -47,4 +47,4 @@ export default class List extends ConfigCommand<typeof List> {
   }
 }
 
-const shown = (value: unknown) => (typeof value === 'string' ? withoutUserinfo(value) : '')
+const shown = (value: unknown) => (typeof value === 'string' ? stripUserinfo(value) : '')

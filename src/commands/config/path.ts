@@ -1,6 +1,6 @@
 import {ConfigCommand} from '../../cli/base/config.js'
 import {locateConfig} from '../../config/profiles.js'
-import {findGivenConfig} from '../../config/sources.js'
+import {findExplicitConfig} from '../../config/sources.js'
 import {termMap} from '../../lib/erlang/term.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
@@ -11,7 +11,7 @@ export default class Path extends ConfigCommand<typeof Path> {
   static override effect = 'read' as const
 
   protected override async work() {
-    const path = locateConfig(findGivenConfig(this.flags, this.context.env), this.context.env)
+    const path = locateConfig(findExplicitConfig(this.flags, this.context.env), this.context.env)
     await this.printValue(this.isObjectFormat ? termMap({path}) : path)
   }
 }

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ConfigCommand} from '../../cli/base/config.js'
-import {withoutProfile} from '../../config/file/edits.js'
+import {removeProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {NoProfile, ToolError} from '../../lib/errors.js'
 
@@ -30,6 +30,6 @@ export default class Remove extends ConfigCommand<typeof Remove> {
 
   protected override work() {
     const {profile} = this.args
-    return this.saveEdit(profile, (text, location) => withoutProfile(text, profile, location))
+    return this.saveEdit(profile, (text, location) => removeProfile(text, profile, location))
   }
 }

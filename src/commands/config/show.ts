@@ -1,5 +1,5 @@
 import {ConfigCommand} from '../../cli/base/config.js'
-import {effectiveSettings} from '../../config/effective.js'
+import {listEffectiveSettings} from '../../config/effective.js'
 
 export default class Show extends ConfigCommand<typeof Show> {
   static override summary = 'Show the settings in use and where each comes from'
@@ -13,6 +13,6 @@ export default class Show extends ConfigCommand<typeof Show> {
   }
 
   protected override async work() {
-    await this.printTable(await effectiveSettings(this.flags, this.context))
+    await this.printTable(await listEffectiveSettings(this.flags, this.context))
   }
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ConfigCommand} from '../../cli/base/config.js'
-import {withTopKey} from '../../config/file/edits.js'
-import {currentKey, type Profiles} from '../../config/profiles.js'
+import {setTopLevelKey} from '../../config/file/edits.js'
+import {currentProfileKey, type Profiles} from '../../config/profiles.js'
 import {NoProfile} from '../../lib/errors.js'
 
 export default class Use extends ConfigCommand<typeof Use> {
@@ -26,13 +26,14 @@ export default class Use extends ConfigCommand<typeof Use> {
   private async assertPossible(profiles: Profiles) {
     const {profile} = this.args
     if (profile === 'default' || profiles.tables.has(profile)) return
-    if (!(await profiles.others())?.names.includes(profile)) throw new NoProfile(profile, profiles.file)
+    if (!(await profiles.loadRabbitmqadminConfig())?.names.includes(profile))
+      throw new NoProfile(profile, profiles.file)
   }
 
   protected override work() {
     const {profile} = this.args
     return this.saveEdit(profile, (text) =>
-      withTopKey(text, currentKey, profile === 'default' ? undefined : profile, this.file),
+      setTopLevelKey(text, currentProfileKey, profile === 'default' ? undefined : profile, this.file),
     )
   }
 }

@@ -4,7 +4,7 @@ import {findProtocol} from '../../cli/flags/protocols.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {listenerMap, sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 
 export default class CheckProtocolListener extends CheckCommand<typeof CheckProtocolListener> {
   static override summary = 'Fail if the node has no listener for a protocol'
@@ -30,7 +30,7 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
       const message = `A listener for protocol ${protocol} is running on node ${node}.`
       return {passed: true, message, silent: message, object: {result: 'ok', node, protocol}}
     }
-    const found = protocols.toSorted(byBytes).join(', ')
+    const found = protocols.toSorted(compareBytes).join(', ')
     const message = `Error:\nNo listener for protocol ${protocol} is active on node ${node}. Found listeners for the following protocols: ${found}`
     const object = {result: 'error', missing: protocol, protocols, listeners: listeners.map(listenerMap)}
     return {passed: false, message, silent: message, object}

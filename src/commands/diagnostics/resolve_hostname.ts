@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../../cli/base/base.js'
 import type {NodeCall} from '../../cli/via/call.js'
-import {fullName} from '../../config/node_name.js'
+import {qualifyNodeName} from '../../config/node_name.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {lookUpAddresses} from '../../operations/diagnostics/connectivity/hostname.js'
@@ -56,7 +56,7 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
       this.io.warn(
         'Warning: the management API cannot resolve a host name on a node; this machine resolves it instead.',
       )
-    const node = fullName(this.flags.node ?? this.context.env.RABBITMQ_NODENAME ?? 'rabbit')
+    const node = qualifyNodeName(this.flags.node ?? this.context.env.RABBITMQ_NODENAME ?? 'rabbit')
     const {hostname} = this.args
     const addresses = await lookUpAddresses(hostname, family.endsWith('6') ? 6 : 4)
     if (addresses.length === 0) {

@@ -1,7 +1,7 @@
 import {clusters, MigrationCommand} from '../../cli/base/migration.js'
 import {countOf, describeOutage} from '../../client/api/queue_counts.js'
 import {ToolError} from '../../lib/errors.js'
-import {counted} from '../../lib/text.js'
+import {pluralize} from '../../lib/text.js'
 import {formatApplication} from '../../operations/diagnostics/text.js'
 import {assertMarkerMatches, clearMigrationMarker} from '../../operations/migrate/clusters.js'
 import {listLinks, removeLinks} from '../../operations/migrate/links.js'
@@ -41,7 +41,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
       throw refusal(
         messages === 'unknown'
           ? `on ${old.name}, ${describeOutage(left)}, so it may still have messages`
-          : `'${left.name}' in vhost '${left.vhost}' still has ${counted(messages, 'message')} on ${old.name}`,
+          : `'${left.name}' in vhost '${left.vhost}' still has ${pluralize(messages, 'message')} on ${old.name}`,
       )
     }
     // Counting takes seconds, in which somebody may have connected.

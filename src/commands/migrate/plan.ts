@@ -1,5 +1,5 @@
 import {clusters, MigrationCommand, queueType} from '../../cli/base/migration.js'
-import {groupsOf, listed} from '../../lib/text.js'
+import {formatList, groupValues} from '../../lib/text.js'
 import {formatApplication, formatSubjects} from '../../operations/diagnostics/text.js'
 import {listQueueUsage} from '../../operations/migrate/progress.js'
 
@@ -18,10 +18,10 @@ export default class Plan extends MigrationCommand<typeof Plan> {
   protected override async work() {
     await this.preview()
     for (const {application, queues} of await listQueueUsage(this.old.client, this.explicitVhost)) {
-      const places = groupsOf(queues, ({vhost}) => vhost).map((own) =>
+      const places = groupValues(queues, ({vhost}) => vhost).map((own) =>
         formatSubjects(own.map((queue) => ({kind: 'queue', ...queue}))),
       )
-      const use = places.length > 0 ? `consumes from ${listed(places)}` : 'is connected, and consumes from no queue'
+      const use = places.length > 0 ? `consumes from ${formatList(places)}` : 'is connected, and consumes from no queue'
       this.io.warn(`On ${this.old.name}, ${formatApplication(application)} ${use}.`)
     }
   }

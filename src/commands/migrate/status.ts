@@ -1,6 +1,6 @@
 import {clusters, MigrationCommand} from '../../cli/base/migration.js'
-import {count} from '../../lib/numbers.js'
-import {counted} from '../../lib/text.js'
+import {formatCount} from '../../lib/numbers.js'
+import {pluralize} from '../../lib/text.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
 import {formatApplication} from '../../operations/diagnostics/text.js'
 import {assertMarkerMatches} from '../../operations/migrate/clusters.js'
@@ -32,10 +32,10 @@ export default class Status extends MigrationCommand<typeof Status> {
     )
     if (rows.length > 0 || !isForPeople) await this.printRows(rows)
     const moved = all.filter(({home}) => home === 'new').length
-    this.io.warn(`${count(moved)} of ${count(all.length)} queues have their home on the new cluster.`)
+    this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues have their home on the new cluster.`)
     const lacking = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
     if (lacking.length > 0)
-      this.io.warn(`The new cluster lacks ${counted(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
+      this.io.warn(`The new cluster lacks ${pluralize(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
     const people = await listConnectedApplications(old.client, explicitVhost)
     for (const client of people.slice(0, shown)) this.io.warn(`Still on ${old.name}: ${formatApplication(client)}`)
     if (people.length > shown) this.io.warn(`… and ${people.length - shown} more applications`)

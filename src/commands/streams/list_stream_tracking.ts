@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
 import {vhost} from '../../cli/parser/flags.js'
 import * as streams from '../../client/api/streams.js'
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {atom, type Row} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
 import type {FormatterName} from '../../output/formatters/index.js'
@@ -47,7 +47,7 @@ export default class ListStreamTracking extends ApiCommand<typeof ListStreamTrac
 
 const rows = (type: string, values: Record<string, number> = {}): Row[] =>
   Object.entries(values)
-    .sort(([one], [other]) => byBytes(one, other))
+    .sort(([one], [other]) => compareBytes(one, other))
     .map(([name, value]) => [
       ['type', atom(type)],
       ['name', name],

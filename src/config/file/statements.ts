@@ -1,100 +1,103 @@
 import {parse} from 'smol-toml'
 
-/** A header or a pair in a TOML text, with its position. */
-export interface Statement {
+/** A table header or key/value pair in a TOML document, with its offsets. */
+export interface TomlStatement {
   isHeader: boolean
-  /** The keys. Those of a pair do not include the header. */
+  /** The dotted key. For a pair, it does not include the key of the enclosing table. */
   path: readonly string[]
-  /** From the start of the first line to the end of the last one, with its line feed. */
+  /** `start` and `end` span whole lines, including the final newline. */
   start: number
   end: number
-  /** The value of a pair, without the comment after it. */
+  /** The span of a pair's value, without any trailing comment. */
   value: {start: number; end: number}
 }
 
-/** Finds the statements of a valid TOML text, in order. Between them are only blank lines and comments. */
-export function readStatements(text: string): Statement[] {
-  const found: Statement[] = []
-  let at = 0
-  while (at < text.length) {
-    const first = skipBlanks(text, at)
-    if (isLineEnd(text, first) || text[first] === '#') {
-      at = nextLine(text, first)
+/** Lists the statements of a valid TOML document in order. Only blank lines and comments lie between them. */
+export function scanStatements(text: string): TomlStatement[] {
+  const statements: TomlStatement[] = []
+  let offset = 0
+  while (offset < text.length) {
+    const contentStart = skipBlanks(text, offset)
+    if (isLineEnd(text, contentStart) || text[contentStart] === '#') {
+      offset = findNextLine(text, contentStart)
       continue
     }
-    const isHeader = text[first] === '['
-    const equals = isHeader ? first : skipUntil(text, first, '=')
-    const start = isHeader ? first : skipBlanks(text, equals + 1)
+    const isHeader = text[contentStart] === '['
+    const equalsOffset = isHeader ? contentStart : skipUntil(text, contentStart, '=')
+    const start = isHeader ? contentStart : skipBlanks(text, equalsOffset + 1)
     const end = skipValue(text, start)
-    const path = readPath(isHeader ? text.slice(start, end) : `${text.slice(first, equals)} = 0`)
-    const next = nextLine(text, end)
-    found.push({isHeader, path, start: at, end: next, value: {start, end}})
-    at = next
+    const path = parseKeyPath(isHeader ? text.slice(start, end) : `${text.slice(contentStart, equalsOffset)} = 0`)
+    const nextOffset = findNextLine(text, end)
+    statements.push({isHeader, path, start: offset, end: nextOffset, value: {start, end}})
+    offset = nextOffset
   }
-  return found
+  return statements
 }
 
 /** @param statement valid TOML with a single key */
-function readPath(statement: string): string[] {
+function parseKeyPath(statement: string): string[] {
   const path: string[] = []
-  let inner: unknown = parse(statement)
-  while (typeof inner === 'object' && inner !== null) {
-    if (Array.isArray(inner)) inner = inner[0]
-    const [entry] = Object.entries(inner as object)
+  let node: unknown = parse(statement)
+  while (typeof node === 'object' && node !== null) {
+    if (Array.isArray(node)) node = node[0]
+    const [entry] = Object.entries(node as object)
     if (!entry) break
     path.push(entry[0])
-    inner = entry[1]
+    node = entry[1]
   }
   return path
 }
 
-const isLineEnd = (text: string, at: number) => at >= text.length || text[at] === '\n' || text.startsWith('\r\n', at)
+const isLineEnd = (text: string, offset: number) =>
+  offset >= text.length || text[offset] === '\n' || text.startsWith('\r\n', offset)
 
-function nextLine(text: string, at: number): number {
-  const feed = text.indexOf('\n', at)
-  return feed === -1 ? text.length : feed + 1
+function findNextLine(text: string, offset: number): number {
+  const newline = text.indexOf('\n', offset)
+  return newline === -1 ? text.length : newline + 1
 }
 
-function skipBlanks(text: string, at: number): number {
-  let to = at
-  while (text[to] === ' ' || text[to] === '\t') to++
-  return to
+function skipBlanks(text: string, offset: number): number {
+  let cursor = offset
+  while (text[cursor] === ' ' || text[cursor] === '\t') cursor++
+  return cursor
 }
 
-function skipUntil(text: string, at: number, end: string): number {
-  let to = at
-  while (to < text.length && text[to] !== end) to = isQuote(text[to]) ? skipString(text, to) : to + 1
-  return to
+function skipUntil(text: string, offset: number, terminator: string): number {
+  let cursor = offset
+  while (cursor < text.length && text[cursor] !== terminator)
+    cursor = isQuote(text[cursor]) ? skipString(text, cursor) : cursor + 1
+  return cursor
 }
 
-/** A value ends with its line, unless a bracket or a string is still open. */
-function skipValue(text: string, at: number): number {
+/** A value ends at the end of its line, unless a bracket or a string is still open. */
+function skipValue(text: string, offset: number): number {
   let depth = 0
-  let end = at
-  for (let to = at; to < text.length; ) {
-    const character = text[to] ?? ''
-    if (depth === 0 && (character === '#' || isLineEnd(text, to))) break
+  let end = offset
+  for (let cursor = offset; cursor < text.length; ) {
+    const character = text[cursor] ?? ''
+    if (depth === 0 && (character === '#' || isLineEnd(text, cursor))) break
     if (character === '#') {
-      to = nextLine(text, to)
+      cursor = findNextLine(text, cursor)
       continue
     }
     if ('[{'.includes(character)) depth++
     if (']}'.includes(character)) depth--
-    to = isQuote(character) ? skipString(text, to) : to + 1
-    if (!/\s/.test(character)) end = to
+    cursor = isQuote(character) ? skipString(text, cursor) : cursor + 1
+    if (!/\s/.test(character)) end = cursor
   }
   return end
 }
 
 const isQuote = (character: string | undefined) => character === '"' || character === "'"
 
-function skipString(text: string, at: number): number {
-  const quote = text[at] ?? ''
-  const mark = text.startsWith(quote.repeat(3), at) ? quote.repeat(3) : quote
-  let to = at + mark.length
-  while (to < text.length && !text.startsWith(mark, to)) to += quote === '"' && text[to] === '\\' ? 2 : 1
-  to += mark.length
-  // A string in triple quotes may end in up to two quotes of its own.
-  for (let more = 0; mark.length === 3 && more < 2 && text[to] === quote; more++) to++
-  return to
+function skipString(text: string, offset: number): number {
+  const quote = text[offset] ?? ''
+  const delimiter = text.startsWith(quote.repeat(3), offset) ? quote.repeat(3) : quote
+  let cursor = offset + delimiter.length
+  while (cursor < text.length && !text.startsWith(delimiter, cursor))
+    cursor += quote === '"' && text[cursor] === '\\' ? 2 : 1
+  cursor += delimiter.length
+  // A multi-line string may have up to two literal quotes before its closing delimiter.
+  for (let extraQuotes = 0; delimiter.length === 3 && extraQuotes < 2 && text[cursor] === quote; extraQuotes++) cursor++
+  return cursor
 }

@@ -4,44 +4,48 @@ import {lstat, mkdir, open, readdir, readlink, realpath, rename, rm, rmdir, stat
 import {hostname} from 'node:os'
 import {dirname, join, resolve} from 'node:path'
 import {ConfigError, ToolError} from '../../lib/errors.js'
-import {expectTrusted} from '../../lib/file_owners.js'
+import {assertTrusted} from '../../lib/file_owners.js'
 import {poll} from '../../lib/poll.js'
 import {readTextFile} from '../../output/input.js'
 import type {Shutdown} from '../../output/signals.js'
 
 type Edit = (text: string) => string | Promise<string>
 
-const usualPatienceMs = 10_000
-/** A writer that takes longer is taken for dead. */
-const longestMs = 5000
+const defaultLockTimeoutMs = 10_000
+/** A writer that holds the lock for longer than this is presumed dead. */
+const staleLockMs = 5000
 
 /**
- * Replaces a file completely or not at all. Only its owner can read the new file. Several writers take turns.
+ * Replaces a file atomically. The new file is readable only by its owner. Concurrent writers are serialized.
  *
- * A writer creates the folder `FILE.lock`, which fails if it exists. In the folder it writes the new text to a file with its own
- * name, and then moves that file to its place. A writer that finds the file of a dead writer removes it. If the other writer is
- * alive after all, its move fails and it starts again, so a wrong guess loses no text.
+ * A writer acquires the lock by creating the directory `FILE.lock`, writes the new content to a uniquely named file in
+ * it, and renames that file over the target. A writer that finds a stale file removes it. If its owner is in fact still
+ * alive, the owner's rename fails and it starts over, so no update is lost.
  *
- * @param edit makes the new text from the old one, which is '' for a new file. May be called several times.
- * @param patienceMs how long to wait for other writers
- * @throws ConfigError for a file that cannot be read or written, or that other users may write
+ * @param edit computes the new content from the old, which is '' for a new file. May be called several times.
+ * @param lockTimeoutMs how long to wait for other writers
+ * @throws ConfigError (78) if the file cannot be read or written, or is writable by other users
+ * @throws ToolError (75) if the lock is not released in time
  */
-export async function rewrite(
+export async function rewriteFile(
   shutdown: Shutdown,
   file: string,
   edit: Edit,
-  patienceMs = usualPatienceMs,
+  lockTimeoutMs = defaultLockTimeoutMs,
 ): Promise<void> {
-  const target = await followLinks(file)
-  await expectTrusted(file, `The file ${file} is not changed`)
-  const lock = `${target}.lock`
+  const target = await resolveSymlinks(file)
+  await assertTrusted(file, `The file ${file} is not changed`)
+  const lockDirectory = `${target}.lock`
   try {
     await mkdir(dirname(target), {recursive: true, mode: 0o700})
-    const options = {until: Boolean, intervalMs: () => 10 + Math.random() * 40, timeoutMs: patienceMs}
-    if (!(await poll(() => replace(shutdown, target, lock, edit), options))) {
-      throw new ToolError(`Another rmqctl is changing the file. If that is not so, remove ${lock}.`, 'temporary')
+    const options = {until: Boolean, intervalMs: () => 10 + Math.random() * 40, timeoutMs: lockTimeoutMs}
+    if (!(await poll(() => tryReplace(shutdown, target, lockDirectory, edit), options))) {
+      throw new ToolError(
+        `Another rmqctl is changing the file. If that is not so, remove ${lockDirectory}.`,
+        'temporary',
+      )
     }
-    await sync(dirname(target))
+    await syncDirectory(dirname(target))
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException
     if (error instanceof ToolError || code === undefined) throw error
@@ -49,12 +53,12 @@ export async function rewrite(
   }
 }
 
-/** The target of a symbolic link, which need not exist. */
-async function followLinks(file: string): Promise<string> {
+/** Returns the final target of a chain of symbolic links. The target need not exist. */
+async function resolveSymlinks(file: string): Promise<string> {
   let path = file
-  for (let links = 0; links < 40; links++) {
+  for (let linkCount = 0; linkCount < 40; linkCount++) {
     const isLink = await lstat(path).then(
-      (entry) => entry.isSymbolicLink(),
+      (stats) => stats.isSymbolicLink(),
       () => false,
     )
     if (!isLink) return realpath(path).catch(() => path)
@@ -63,50 +67,51 @@ async function followLinks(file: string): Promise<string> {
   throw new ConfigError(`The file ${file} is a circular link.`)
 }
 
-/** Returns false when another writer has the lock. */
-async function replace(shutdown: Shutdown, target: string, lock: string, edit: Edit): Promise<boolean> {
-  if (!(await mkdir(lock, {mode: 0o700}).then(() => true, falseWhen('EEXIST')))) {
-    await removeAbandoned(lock)
+/** Returns false if another writer holds the lock. */
+async function tryReplace(shutdown: Shutdown, target: string, lockDirectory: string, edit: Edit): Promise<boolean> {
+  if (!(await mkdir(lockDirectory, {mode: 0o700}).then(() => true, falseOnErrorCodes('EEXIST')))) {
+    await removeStaleLock(lockDirectory)
     return false
   }
-  // Writers may have the same process ID and host name, for example in containers. One must not move or remove another's file.
-  const own = join(lock, `${process.pid}@${hostname()}@${randomUUID()}`)
-  const stopWatching = shutdown.addHook(() => rmSync(lock, {recursive: true, force: true}))
+  // The UUID keeps writers with the same process ID and hostname, as in containers, from renaming or removing each
+  // other's files.
+  const tempFile = join(lockDirectory, `${process.pid}@${hostname()}@${randomUUID()}`)
+  const removeHook = shutdown.addHook(() => rmSync(lockDirectory, {recursive: true, force: true}))
   try {
-    const handle = await open(own, 'wx', 0o600)
+    const handle = await open(tempFile, 'wx', 0o600)
     try {
-      // Another writer may have taken us for dead, and created the folder again.
-      if ((await readdir(lock)).length > 1) return false
-      await handle.writeFile(await edit(await readTextFile(target).catch(emptyWhenMissing)))
+      // Another writer may have considered this lock stale and recreated the directory.
+      if ((await readdir(lockDirectory)).length > 1) return false
+      await handle.writeFile(await edit(await readTextFile(target).catch(emptyIfMissing)))
       await handle.sync()
     } finally {
       await handle.close()
     }
-    await rename(own, target)
+    await rename(tempFile, target)
     return true
   } catch (error) {
-    return falseWhen('ENOENT', 'EEXIST')(error)
+    return falseOnErrorCodes('ENOENT', 'EEXIST')(error)
   } finally {
-    await rm(own, {force: true})
-    await rmdir(lock).catch(() => {})
-    stopWatching()
+    await rm(tempFile, {force: true})
+    await rmdir(lockDirectory).catch(() => {})
+    removeHook()
   }
 }
 
-/** Removes the files of dead writers. The folder stays if a living writer uses it. */
-async function removeAbandoned(lock: string): Promise<void> {
-  for (const name of await readdir(lock).catch(() => [])) {
-    if (await isGone(join(lock, name), name)) await rm(join(lock, name), {force: true})
+/** Removes the files of dead writers, and then the lock directory unless a live writer is using it. */
+async function removeStaleLock(lockDirectory: string): Promise<void> {
+  for (const name of await readdir(lockDirectory).catch(() => [])) {
+    if (await isStale(join(lockDirectory, name), name)) await rm(join(lockDirectory, name), {force: true})
   }
-  await rmdir(lock).catch(() => {})
+  await rmdir(lockDirectory).catch(() => {})
 }
 
-/** A process id alone proves little: it may be reused, or come from another container. */
-async function isGone(file: string, name: string): Promise<boolean> {
+/** The process ID alone is not enough: it may have been reused, or belong to another container. */
+async function isStale(file: string, name: string): Promise<boolean> {
   const [pid, host] = name.split('@')
   if (host === hostname() && !isRunning(Number(pid))) return true
   const {mtimeMs} = await stat(file).catch(() => ({mtimeMs: Date.now()}))
-  return Math.abs(Date.now() - mtimeMs) > longestMs
+  return Math.abs(Date.now() - mtimeMs) > staleLockMs
 }
 
 function isRunning(pid: number): boolean {
@@ -117,21 +122,21 @@ function isRunning(pid: number): boolean {
   }
 }
 
-const falseWhen =
+const falseOnErrorCodes =
   (...codes: string[]) =>
   (error: unknown): false => {
     if (codes.includes((error as NodeJS.ErrnoException).code ?? '')) return false
     throw error
   }
 
-function emptyWhenMissing(error: NodeJS.ErrnoException): string {
+function emptyIfMissing(error: NodeJS.ErrnoException): string {
   if (error.code === 'ENOENT') return ''
   throw error
 }
 
-/** Makes the move survive a power cut. Not every file system supports this. */
-async function sync(folder: string): Promise<void> {
-  const handle = await open(folder, 'r').catch(() => undefined)
+/** Makes the rename durable across a power failure. Not every file system supports this. */
+async function syncDirectory(directory: string): Promise<void> {
+  const handle = await open(directory, 'r').catch(() => undefined)
   await handle?.sync().catch(() => {})
   await handle?.close()
 }

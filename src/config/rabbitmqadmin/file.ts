@@ -5,28 +5,30 @@ import {parse, TomlError} from 'smol-toml'
 import {ConfigError} from '../../lib/errors.js'
 import {readTextFile} from '../../output/input.js'
 import {isTable} from '../toml.js'
-import type {Foreign} from './foreign.js'
-import {type Ini, IniError, parseIni, readSection} from './ini.js'
-import {profileV1} from './v1.js'
-import {profileV2} from './v2.js'
+import type {ConvertedProfile} from './foreign.js'
+import {type IniDocument, IniError, parseIni, readSection} from './ini.js'
+import {convertV1Profile} from './v1.js'
+import {convertV2Profile} from './v2.js'
 
-/** The profiles of rabbitmqadmin's file. */
-export interface Rabbitmqadmin {
+/** The profiles in rabbitmqadmin's config file. */
+export interface RabbitmqadminConfig {
   file: string
   names: readonly string[]
-  /** @throws ConfigError for a profile that cannot be used */
-  profile(name: string): Foreign
+  /** @throws ConfigError (78) if the profile is invalid */
+  convertProfile(name: string): ConvertedProfile
 }
 
-/** Both versions of rabbitmqadmin use the same path. */
-export const rabbitmqadminFile = (env: NodeJS.ProcessEnv) => join(env.HOME || homedir(), '.rabbitmqadmin.conf')
+/** rabbitmqadmin v1 and v2 use the same path. */
+export const locateRabbitmqadminConfig = (env: NodeJS.ProcessEnv) => join(env.HOME || homedir(), '.rabbitmqadmin.conf')
 
 /**
- * Reads the config file of rabbitmqadmin: INI for version 1, TOML for version 2. Returns nothing if there is no file.
- * @throws ConfigError for a file that is neither. The message does not quote the file.
+ * Reads rabbitmqadmin's config file, which is INI for v1 and TOML for v2. Returns `undefined` if it does not exist.
+ *
+ * @throws ConfigError (78) if the file is unreadable or in neither format. The message does not quote the file's
+ *   content.
  */
-export async function readRabbitmqadmin(env: NodeJS.ProcessEnv): Promise<Rabbitmqadmin | undefined> {
-  const file = rabbitmqadminFile(env)
+export async function readRabbitmqadminConfig(env: NodeJS.ProcessEnv): Promise<RabbitmqadminConfig | undefined> {
+  const file = locateRabbitmqadminConfig(env)
   let text: string
   try {
     text = await readTextFile(file)
@@ -36,31 +38,31 @@ export async function readRabbitmqadmin(env: NodeJS.ProcessEnv): Promise<Rabbitm
     throw new ConfigError(`The file ${file} cannot be read (${code}).`)
   }
   const toml = parseAsToml(text)
-  if (toml instanceof Map) return {file, names: [...toml.keys()], profile: (name) => fromToml(toml, name, file)}
+  if (toml instanceof Map)
+    return {file, names: [...toml.keys()], convertProfile: (name) => convertTomlProfile(toml, name, file)}
   try {
     const ini = parseIni(text)
     const names = [...ini.keys()].filter((name) => name !== 'DEFAULT')
-    return {file, names, profile: (name) => fromIni(ini, name, file, toml)}
+    return {file, names, convertProfile: (name) => convertIniProfile(ini, name, file, toml)}
   } catch (error) {
     if (!(error instanceof IniError)) throw error
-    const other = toml === undefined ? '' : ` nor the TOML of rabbitmqadmin 2 (line ${toml})`
-    throw new ConfigError(`${file} is neither the INI of rabbitmqadmin 1 (line ${error.line})${other}.`)
+    const tomlClause = toml === undefined ? '' : ` nor the TOML of rabbitmqadmin 2 (line ${toml})`
+    throw new ConfigError(`${file} is neither the INI of rabbitmqadmin 1 (line ${error.line})${tomlClause}.`)
   }
 }
 
-/** Keys that only version 1 has. */
-const ofFirst = /^(ssl.*|declare_vhost|request_timeout)$/
+const v1OnlyKeys = /^(ssl.*|declare_vhost|request_timeout)$/
 
 /**
- * Returns the tables of a TOML text, or the line with the error. Some files without strings are valid in both formats: for those
- * it returns nothing if the keys are those of version 1.
+ * Returns the tables of a TOML document, or the line number of its syntax error. Some files without strings are valid
+ * in both formats; for those, returns `undefined` if they contain keys specific to v1.
  */
 function parseAsToml(text: string): Map<string, Readonly<Record<string, unknown>>> | number | undefined {
   try {
     const tables = Object.entries<unknown>(parse(text))
     const pairs = tables.flatMap(([, table]) => (isTable(table) ? Object.entries(table) : []))
-    const isFirst = pairs.some(([key]) => ofFirst.test(key)) && !pairs.some(([, value]) => typeof value === 'string')
-    return isFirst
+    const isV1 = pairs.some(([key]) => v1OnlyKeys.test(key)) && !pairs.some(([, value]) => typeof value === 'string')
+    return isV1
       ? undefined
       : new Map(tables.filter((pair): pair is [string, Record<string, unknown>] => isTable(pair[1])))
   } catch (error) {
@@ -69,10 +71,18 @@ function parseAsToml(text: string): Map<string, Readonly<Record<string, unknown>
   }
 }
 
-const fromToml = (tables: ReadonlyMap<string, Readonly<Record<string, unknown>>>, profile: string, file: string) =>
-  profileV2(tables.get(profile) ?? {}, {profile, file})
+const convertTomlProfile = (
+  tables: ReadonlyMap<string, Readonly<Record<string, unknown>>>,
+  profile: string,
+  file: string,
+) => convertV2Profile(tables.get(profile) ?? {}, {profile, file})
 
-function fromIni(ini: Ini, profile: string, file: string, tomlLine: number | undefined): Foreign {
+function convertIniProfile(
+  ini: IniDocument,
+  profile: string,
+  file: string,
+  tomlErrorLine: number | undefined,
+): ConvertedProfile {
   let section: ReadonlyMap<string, string>
   try {
     section = readSection(ini, profile)
@@ -82,9 +92,9 @@ function fromIni(ini: Ini, profile: string, file: string, tomlLine: number | und
       `The profile ${JSON.stringify(profile)} in ${file} has a % that rabbitmqadmin 1 cannot read: write %% instead.`,
     )
   }
-  // In INI, quotes are part of the value. A host name in quotes means that the file should be TOML.
+  // In INI, quotes are part of the value, so a quoted hostname means that the file was intended as TOML.
   if (/^["']/.test(section.get('hostname') ?? '')) {
-    throw new ConfigError(`${file} is not valid TOML${tomlLine === undefined ? '' : ` at line ${tomlLine}`}.`)
+    throw new ConfigError(`${file} is not valid TOML${tomlErrorLine === undefined ? '' : ` at line ${tomlErrorLine}`}.`)
   }
-  return profileV1(section, {profile, file})
+  return convertV1Profile(section, {profile, file})
 }

@@ -1,56 +1,56 @@
 import {ConfigError} from '../../lib/errors.js'
-import type {Key, Layer, Values} from '../layers.js'
+import type {SettingKey, SettingsLayer, SettingValues} from '../layers.js'
 
-/** A profile of rabbitmqadmin, converted to our settings. */
-export interface Foreign {
-  layer: Layer
-  /** About settings that rmqctl ignores or reads differently. */
+/** A rabbitmqadmin profile converted to rmqctl's settings. */
+export interface ConvertedProfile {
+  layer: SettingsLayer
+  /** Warnings about settings that rmqctl ignores or interprets differently. */
   warnings: string[]
 }
 
-export interface Place {
+export interface ProfileLocation {
   profile: string
   file: string
 }
 
-export const describeKey = (key: string, {profile, file}: Place) =>
+export const describeKey = (key: string, {profile, file}: ProfileLocation) =>
   `${key} of profile ${JSON.stringify(profile)} in ${file}`
 
-/** @param names the keys of rabbitmqadmin, by our keys */
+/** @param sourceKeys maps rmqctl's keys to rabbitmqadmin's, for messages */
 export function createLayer(
-  values: Values,
-  names: Partial<Record<Key, string>>,
-  place: Place,
-  more: Pick<Layer, 'standsForApi' | 'ignoresNames'>,
-): Layer {
-  const source = (key: Key) => describeKey(names[key] ?? key, place)
+  values: SettingValues,
+  sourceKeys: Partial<Record<SettingKey, string>>,
+  location: ProfileLocation,
+  options: Pick<SettingsLayer, 'skipsHostnameCheck' | 'replacesApiPath'>,
+): SettingsLayer {
+  const source = (key: SettingKey) => describeKey(sourceKeys[key] ?? key, location)
   return {
     kind: 'profile',
-    profile: place.profile,
+    profile: location.profile,
     values,
-    file: place.file,
+    file: location.file,
     source,
-    refuse: (message) => new ConfigError(message),
-    ...more,
+    createError: (message) => new ConfigError(message),
+    ...options,
   }
 }
 
-/** Returns one warning for all unknown keys, or none. */
-export function warnOfUnknownKeys(keys: readonly string[], version: 1 | 2, place: Place): string[] {
+/** Returns a single warning that lists all unknown keys, or an empty array if there are none. */
+export function describeUnknownKeys(keys: readonly string[], version: 1 | 2, location: ProfileLocation): string[] {
   if (keys.length === 0) return []
-  const named = keys.map((key) => JSON.stringify(key)).join(', ')
-  return [`rabbitmqadmin ${version} has no setting ${describeKey(named, place)}; ignored.`]
+  const keyList = keys.map((key) => JSON.stringify(key)).join(', ')
+  return [`rabbitmqadmin ${version} has no setting ${describeKey(keyList, location)}; ignored.`]
 }
 
-/** @throws ConfigError for an invalid port */
-export function parsePort(text: string, place: Place): number {
+/** @throws ConfigError (78) if the port is invalid */
+export function parsePort(text: string, location: ProfileLocation): number {
   if (/^\d{1,5}$/.test(text) && Number(text) > 0 && Number(text) < 65_536) return Number(text)
-  throw new ConfigError(`${describeKey('port', place)} must be a port number.`)
+  throw new ConfigError(`${describeKey('port', location)} must be a port number.`)
 }
 
-/** Puts an IPv6 address in brackets. */
+/** Encloses an IPv6 address in brackets. */
 export const joinHostAndPort = (host: string, port: number) =>
   `${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}:${port}`
 
-/** With a slash at the start and none at the end. */
+/** Returns a path prefix with a leading slash and no trailing slash, or '' for the root. */
 export const normalizePrefix = (text: string) => text.replace(/^\/*/, '/').replace(/\/+$/, '')

@@ -1,20 +1,20 @@
 import {resolve} from 'node:path'
 
 import {ConfigError} from '../../lib/errors.js'
-import type {Values} from '../layers.js'
+import type {SettingValues} from '../layers.js'
 import {
+  type ConvertedProfile,
   createLayer,
   describeKey,
-  type Foreign,
+  describeUnknownKeys,
   joinHostAndPort,
   normalizePrefix,
-  type Place,
+  type ProfileLocation,
   parsePort,
-  warnOfUnknownKeys,
 } from './foreign.js'
 
-/** All options of rabbitmqadmin 1, also those about its output, which are ignored. */
-const known = new Set([
+/** All options of rabbitmqadmin v1, including the output options, which rmqctl ignores. */
+const knownKeys = new Set([
   ...[
     'hostname',
     'port',
@@ -31,71 +31,71 @@ const known = new Set([
 ])
 
 /**
- * Converts a section of rabbitmqadmin 1. There the port is 15672 also with TLS, the path prefix comes before `/api`, and paths are
- * relative to the working directory.
+ * Converts a section of a rabbitmqadmin v1 config file. In v1, the default port is 15672 even with TLS, the path prefix
+ * precedes `/api`, and file paths are relative to the working directory.
  *
- * @throws ConfigError for a wrong value
+ * @throws ConfigError (78) if a value is invalid
  */
-export function profileV1(section: ReadonlyMap<string, string>, place: Place): Foreign {
-  const warnings = warnOfUnknownKeys(
-    [...section.keys()].filter((key) => !known.has(key)),
+export function convertV1Profile(section: ReadonlyMap<string, string>, location: ProfileLocation): ConvertedProfile {
+  const warnings = describeUnknownKeys(
+    [...section.keys()].filter((key) => !knownKeys.has(key)),
     1,
-    place,
+    location,
   )
-  const text = (key: string) => section.get(key) || undefined
-  const isOn = (key: string) => {
+  const getString = (key: string) => section.get(key) || undefined
+  const getBoolean = (key: string) => {
     const value = section.get(key) ?? ''
     if (/^(no|off|0|false)$/i.test(value) && value !== 'False') {
       warnings.push(
-        `${describeKey(key, place)} is read as False; rabbitmqadmin 1 reads every word except False as True.`,
+        `${describeKey(key, location)} is read as False; rabbitmqadmin 1 reads every word except False as True.`,
       )
     }
     if (/^(no|off|0|false|)$/i.test(value)) return false
     if (/^(yes|on|1|true)$/i.test(value)) return true
-    throw new ConfigError(`${describeKey(key, place)} must be True or False.`)
+    throw new ConfigError(`${describeKey(key, location)} must be True or False.`)
   }
 
-  const base = parseBase(text('base_uri'), place, warnings)
-  const host = base.host ?? text('hostname') ?? 'localhost'
-  const port = parsePort(base.port ?? text('port') ?? '15672', place)
-  const scheme = isOn('ssl') || base.isTls ? 'https' : 'http'
-  const username = base.username ?? section.get('username')
-  const password = base.password ?? section.get('password')
-  const vhostKey = text('vhost') ? 'vhost' : 'declare_vhost'
-  const vhost = text(vhostKey)
-  const key = path(text('ssl_key_file'))
-  const cert = key && path(text('ssl_cert_file'))
-  const cacert = path(text('ssl_ca_cert_file'))
-  const seconds = text('request_timeout')
-  if (seconds !== undefined && !/^\d{1,9}$/.test(seconds))
-    throw new ConfigError(`${describeKey('request_timeout', place)} must be a whole number of seconds.`)
+  const baseUri = parseBaseUri(getString('base_uri'), location, warnings)
+  const host = baseUri.host ?? getString('hostname') ?? 'localhost'
+  const port = parsePort(baseUri.port ?? getString('port') ?? '15672', location)
+  const scheme = getBoolean('ssl') || baseUri.isTls ? 'https' : 'http'
+  const username = baseUri.username ?? section.get('username')
+  const password = baseUri.password ?? section.get('password')
+  const vhostKey = getString('vhost') ? 'vhost' : 'declare_vhost'
+  const vhost = getString(vhostKey)
+  const key = resolvePath(getString('ssl_key_file'))
+  const cert = key && resolvePath(getString('ssl_cert_file'))
+  const cacert = resolvePath(getString('ssl_ca_cert_file'))
+  const timeout = getString('request_timeout')
+  if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
+    throw new ConfigError(`${describeKey('request_timeout', location)} must be a whole number of seconds.`)
 
-  const values: Values = {
-    url: [`${scheme}://${joinHostAndPort(host, port)}${normalizePrefix(text('path_prefix') ?? '')}/api`],
+  const values: SettingValues = {
+    url: [`${scheme}://${joinHostAndPort(host, port)}${normalizePrefix(getString('path_prefix') ?? '')}/api`],
     ...(username !== undefined && {username}),
     ...(password !== undefined && {password}),
     ...(vhost !== undefined && {vhost}),
     ...(cacert && {cacert}),
     ...(cert && {cert}),
     ...(key && {key}),
-    ...(isOn('ssl_insecure') && {insecure: true}),
-    ...(seconds !== undefined && {timeout: Number(seconds)}),
+    ...(getBoolean('ssl_insecure') && {insecure: true}),
+    ...(timeout !== undefined && {timeout: Number(timeout)}),
   }
-  const names = {
-    url: base.host === undefined ? 'hostname' : 'base_uri',
-    username: base.username === undefined ? 'username' : 'base_uri',
-    password: base.password === undefined ? 'password' : 'base_uri',
+  const sourceKeys = {
+    url: baseUri.host === undefined ? 'hostname' : 'base_uri',
+    username: baseUri.username === undefined ? 'username' : 'base_uri',
+    password: baseUri.password === undefined ? 'password' : 'base_uri',
     vhost: vhostKey,
     ...{cacert: 'ssl_ca_cert_file', cert: 'ssl_cert_file', key: 'ssl_key_file'},
     ...{insecure: 'ssl_insecure', timeout: 'request_timeout'},
   }
-  const more = isOn('ssl_disable_hostname_verification') ? {ignoresNames: true} : {}
-  return {layer: createLayer(values, names, place, more), warnings}
+  const options = getBoolean('ssl_disable_hostname_verification') ? {skipsHostnameCheck: true} : {}
+  return {layer: createLayer(values, sourceKeys, location, options), warnings}
 }
 
-const path = (text: string | undefined) => text && resolve(text)
+const resolvePath = (text: string | undefined) => text && resolve(text)
 
-interface Base {
+interface BaseUri {
   isTls: boolean
   host?: string | undefined
   port?: string | undefined
@@ -103,20 +103,23 @@ interface Base {
   password?: string | undefined
 }
 
-/** Splits a base URI without decoding it. Like rabbitmqadmin, it ignores the path. Unlike there, https turns on TLS. */
-function parseBase(uri: string | undefined, place: Place, warnings: string[]): Base {
+/**
+ * Splits a base URI without percent-decoding it. As in rabbitmqadmin, the path is ignored. Unlike in rabbitmqadmin,
+ * https enables TLS.
+ */
+function parseBaseUri(uri: string | undefined, location: ProfileLocation, warnings: string[]): BaseUri {
   if (uri === undefined) return {isTls: false}
   const parts = /^(?:([a-z][a-z0-9+.-]*):)?\/\/(?:(.*)@)?(\[[^\]]*\]|[^:/?#@]*)(?::(\d+))?([/?#].*)?$/i.exec(uri)
-  if (!parts) throw new ConfigError(`${describeKey('base_uri', place)} must be a URL.`)
-  const [, scheme = '', user, host, port, rest = ''] = parts
-  if (rest !== '' && rest !== '/')
-    warnings.push(`The path in ${describeKey('base_uri', place)} is ignored: use path_prefix instead.`)
-  const colon = user?.indexOf(':') ?? -1
+  if (!parts) throw new ConfigError(`${describeKey('base_uri', location)} must be a URL.`)
+  const [, scheme = '', userinfo, host, port, path = ''] = parts
+  if (path !== '' && path !== '/')
+    warnings.push(`The path in ${describeKey('base_uri', location)} is ignored: use path_prefix instead.`)
+  const colonIndex = userinfo?.indexOf(':') ?? -1
   return {
     isTls: scheme.toLowerCase() === 'https',
     host: host || undefined,
     port,
-    username: colon === -1 ? user : user?.slice(0, colon),
-    password: colon === -1 ? undefined : user?.slice(colon + 1),
+    username: colonIndex === -1 ? userinfo : userinfo?.slice(0, colonIndex),
+    password: colonIndex === -1 ? undefined : userinfo?.slice(colonIndex + 1),
   }
 }

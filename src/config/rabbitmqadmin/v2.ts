@@ -1,19 +1,19 @@
 import {resolve} from 'node:path'
 
 import {ConfigError} from '../../lib/errors.js'
-import type {Values} from '../layers.js'
+import type {SettingValues} from '../layers.js'
 import {
+  type ConvertedProfile,
   createLayer,
   describeKey,
-  type Foreign,
+  describeUnknownKeys,
   joinHostAndPort,
   normalizePrefix,
-  type Place,
+  type ProfileLocation,
   parsePort,
-  warnOfUnknownKeys,
 } from './foreign.js'
 
-const types = {
+const keyTypes = {
   base_uri: 'string',
   tls: 'boolean',
   scheme: 'string',
@@ -29,7 +29,7 @@ const types = {
   ...{non_interactive: 'boolean', quiet: 'boolean', verbose: 'boolean', table_style: 'string'},
 } as const
 
-interface Table {
+interface V2Profile {
   base_uri?: string
   tls?: boolean
   scheme?: string
@@ -45,21 +45,24 @@ interface Table {
 }
 
 /**
- * Converts a table of rabbitmqadmin 2. There the path prefix replaces `/api`, `tls` changes the default port and `scheme` does not,
- * and paths are relative to the working directory.
+ * Converts a table of a rabbitmqadmin v2 config file. In v2, the path prefix replaces `/api`, `tls` changes the default
+ * port but `scheme` does not, and file paths are relative to the working directory.
  *
- * @throws ConfigError for a wrong value
+ * @throws ConfigError (78) if a value is invalid
  */
-export function profileV2(read: Readonly<Record<string, unknown>>, place: Place): Foreign {
-  const unknown = Object.keys(read).filter((key) => !Object.hasOwn(types, key))
-  const warnings = warnOfUnknownKeys(unknown, 2, place)
-  if (unknown.includes('vhost')) warnings.push(`rabbitmqadmin 2 calls the virtual host virtual_host, not vhost.`)
-  const table = checkTypes(read, place)
+export function convertV2Profile(
+  rawTable: Readonly<Record<string, unknown>>,
+  location: ProfileLocation,
+): ConvertedProfile {
+  const unknownKeys = Object.keys(rawTable).filter((key) => !Object.hasOwn(keyTypes, key))
+  const warnings = describeUnknownKeys(unknownKeys, 2, location)
+  if (unknownKeys.includes('vhost')) warnings.push(`rabbitmqadmin 2 calls the virtual host virtual_host, not vhost.`)
+  const table = validateTypes(rawTable, location)
   const {username, password, virtual_host: vhost} = table
-  const url = `${buildAddress(table, place)}${normalizePrefix(table.path_prefix ?? '/api')}`
-  const cacert = path(table.ca_certificate_bundle_path)
-  const [cert, key] = [path(table.client_certificate_file_path), path(table.client_private_key_file_path)]
-  const values: Values = {
+  const url = `${buildOrigin(table, location)}${normalizePrefix(table.path_prefix ?? '/api')}`
+  const cacert = resolvePath(table.ca_certificate_bundle_path)
+  const [cert, key] = [resolvePath(table.client_certificate_file_path), resolvePath(table.client_private_key_file_path)]
+  const values: SettingValues = {
     url: [url],
     ...(username !== undefined && {username}),
     ...(password !== undefined && {password}),
@@ -67,37 +70,43 @@ export function profileV2(read: Readonly<Record<string, unknown>>, place: Place)
     ...(cacert && {cacert}),
     ...(cert && key && {cert, key}),
   }
-  const names = {
+  const sourceKeys = {
     url: table.base_uri === undefined ? 'hostname' : 'base_uri',
     vhost: 'virtual_host',
     cacert: 'ca_certificate_bundle_path',
     cert: 'client_certificate_file_path',
     key: 'client_private_key_file_path',
   }
-  return {layer: createLayer(values, names, place, url.endsWith('/api') ? {} : {standsForApi: true}), warnings}
+  return {
+    layer: createLayer(values, sourceKeys, location, url.endsWith('/api') ? {} : {replacesApiPath: true}),
+    warnings,
+  }
 }
 
-const path = (text: string | undefined) => text && resolve(text)
+const resolvePath = (text: string | undefined) => text && resolve(text)
 
-function checkTypes(read: Readonly<Record<string, unknown>>, place: Place): Table {
-  for (const [key, type] of Object.entries(types)) {
-    if (read[key] !== undefined && typeof read[key] !== type) {
-      const article = type === 'boolean' ? 'true or false' : `a ${type}`
-      throw new ConfigError(`${describeKey(key, place)} must be ${article}.`)
+function validateTypes(rawTable: Readonly<Record<string, unknown>>, location: ProfileLocation): V2Profile {
+  for (const [key, type] of Object.entries(keyTypes)) {
+    if (rawTable[key] !== undefined && typeof rawTable[key] !== type) {
+      const expected = type === 'boolean' ? 'true or false' : `a ${type}`
+      throw new ConfigError(`${describeKey(key, location)} must be ${expected}.`)
     }
   }
-  return read as Table
+  return rawTable as V2Profile
 }
 
-/** Takes only the scheme, host and port from a base URI. User, password and path have keys of their own. */
-function buildAddress({base_uri: uri, tls = false, scheme = 'http', hostname, port}: Table, place: Place): string {
-  if (!/^https?$/.test(scheme)) throw new ConfigError(`${describeKey('scheme', place)} must be http or https.`)
+/** Only the scheme, host and port of a base URI are used. The username, password and path have separate keys. */
+function buildOrigin(
+  {base_uri: uri, tls = false, scheme = 'http', hostname, port}: V2Profile,
+  location: ProfileLocation,
+): string {
+  if (!/^https?$/.test(scheme)) throw new ConfigError(`${describeKey('scheme', location)} must be http or https.`)
   if (uri !== undefined && !(URL.canParse(uri) && /^https?:/i.test(uri)))
-    throw new ConfigError(`${describeKey('base_uri', place)} must be a URL of http or https.`)
+    throw new ConfigError(`${describeKey('base_uri', location)} must be a URL of http or https.`)
   const base = uri === undefined ? undefined : new URL(uri)
   const usesTls = tls || base?.protocol === 'https:'
-  const usual = usesTls ? 15_671 : 15_672
+  const defaultPort = usesTls ? 15_671 : 15_672
   const host = base ? base.hostname : (hostname ?? 'localhost')
-  const number = base ? base.port || usual : (port ?? usual)
-  return `${usesTls ? 'https' : scheme}://${joinHostAndPort(host, parsePort(`${number}`, place))}`
+  const effectivePort = base ? base.port || defaultPort : (port ?? defaultPort)
+  return `${usesTls ? 'https' : scheme}://${joinHostAndPort(host, parsePort(`${effectivePort}`, location))}`
 }

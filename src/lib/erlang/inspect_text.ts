@@ -17,16 +17,16 @@ const isGraphic = (code: number) => (code >= 32 && code <= 126) || (code >= 160 
 
 const isControl = (code: number) => (code >= 7 && code <= 13) || code === 27
 
-/** Elixir prints a binary as text if all of its characters are printable. */
+/** Elixir prints a binary as a string if all of its characters are printable. */
 export function isPrintable(character: string): boolean {
   const code = character.codePointAt(0) ?? 0
   return isGraphic(code) || isControl(code) || code === 127
 }
 
-/** Elixir prints a list of numbers as text if all of them pass this test. */
-export const isCharacter = (code: number) => (code >= 32 && code <= 126) || isControl(code)
+/** Elixir prints a list of integers as a charlist if all of them pass this test. */
+export const isAsciiPrintable = (code: number) => (code >= 32 && code <= 126) || isControl(code)
 
-/** A function, because V8 compiles this pattern slowly. */
+/** Wrapped in a function, because V8 is slow to compile this pattern. */
 const isIdentifier = (text: string) => /^[\p{ID_Start}_][\p{ID_Continue}@]*[?!]?$/u.test(text)
 
 const operators = new Set(
@@ -34,13 +34,14 @@ const operators = new Set(
   <~> >>> ||| &&& ~>> === %{} <<>> ..//`.split(/\s+/),
 )
 
-/** Returns the name of an atom, with quotes if Elixir needs them. */
-export function atomText(name: string): string {
+/** Formats the name of an atom, with quotes if Elixir requires them. */
+export function formatAtomName(name: string): string {
   const isBare = operators.has(name) || (isIdentifier(name) && name === name.normalize('NFKC'))
-  return isBare ? name : `"${escapeText(name, '"')}"`
+  return isBare ? name : `"${escapeString(name, '"')}"`
 }
 
-export const escapeText = (text: string, quote: string) =>
+/** Escapes the content of an Elixir literal that is delimited by `quote`. */
+export const escapeString = (text: string, quote: string) =>
   text.replace(/#\{|./gsu, (part) => {
     if (part === '#{') return '\\#{'
     return part === quote ? `\\${quote}` : (escapes[part] ?? escapeCharacter(part))

@@ -1,146 +1,169 @@
 /**
- * Breaks lines like Erlang's pretty printer. Columns count from 0. `closers` is the number of brackets that follow the
- * last character of a term. A group that does not fit is spread over several lines, with as many short items on a line
- * as fit.
+ * A term prepared for line breaking as in Erlang's pretty printer. A group that does not fit is spread over several
+ * lines, each holding as many short items as fit. Throughout this module, columns are 0-based and `closerCount` is the
+ * number of closing brackets that directly follow a term.
  */
-export type Node = Text | Bytes | Pair | Group
+export type LayoutNode = TextNode | BytesNode | PairNode | GroupNode
 
-interface Text {
+interface TextNode {
   kind: 'text'
   content: string
   width: number
 }
 
-interface Bytes {
+interface BytesNode {
   kind: 'bytes'
   parts: string[]
   width: number
 }
 
-interface Pair {
+interface PairNode {
   kind: 'pair'
-  key: Node
-  value: Node
+  key: LayoutNode
+  value: LayoutNode
   width: number
 }
 
-/** A list, map or tuple. If the first element of a tuple is an atom, the others are indented behind it. */
-interface Group {
+/**
+ * A list, map or tuple. In a tagged tuple, whose first element is an atom, the other elements are indented past the
+ * tag.
+ */
+interface GroupNode {
   kind: 'group'
-  tagged: boolean
+  isTagged: boolean
   open: string
-  items: Node[]
+  items: LayoutNode[]
   close: string
   width: number
 }
 
 const lineWidth = 80
-/** The position after an item that must be the last one on its line. */
+/** The end column of an item that must be the last on its line. */
 const endOfLine = Number.POSITIVE_INFINITY
 
 class TooDeep extends Error {}
 
-export function flat(node: Node): string {
+/** Renders a node on a single line. */
+export function renderFlat(node: LayoutNode): string {
   switch (node.kind) {
     case 'text':
       return node.content
     case 'bytes':
       return `<<${node.parts.join()}>>`
     case 'pair':
-      return `${flat(node.key)} => ${flat(node.value)}`
+      return `${renderFlat(node.key)} => ${renderFlat(node.value)}`
     default:
-      return node.open + node.items.map(flat).join() + node.close
+      return node.open + node.items.map(renderFlat).join() + node.close
   }
 }
 
-/** Indents by the length of a tuple's first atom. If that goes too far to the right, indents by 4, and at last by 1. */
-export function arrange(root: Node, column = 0): string {
-  for (const step of [undefined, 4]) {
+/**
+ * Renders a node in lines of 80 columns. Tagged tuples are indented by the width of their tag; if that reaches too far
+ * to the right, by 4, and as a last resort by 1.
+ */
+export function renderWrapped(root: LayoutNode, column = 0): string {
+  for (const indentStep of [undefined, 4]) {
     try {
-      return place(root, column, 0, step)
+      return renderNode(root, column, 0, indentStep)
     } catch (error) {
       if (!(error instanceof TooDeep)) throw error
     }
   }
-  return place(root, column, 0, 1)
+  return renderNode(root, column, 0, 1)
 }
 
-const fits = (width: number, column: number, closers: number) => column + width + closers < lineWidth - 1
+const fits = (width: number, column: number, closerCount: number) => column + width + closerCount < lineWidth - 1
 
-const isShort = (node: Node): boolean =>
+const isShort = (node: LayoutNode): boolean =>
   node.kind === 'text' || (node.kind === 'pair' && isShort(node.key) && isShort(node.value))
 
-function place(node: Node, column: number, closers: number, step: number | undefined): string {
-  if (node.kind === 'text' || fits(node.width, column, closers)) return flat(node)
-  if (node.kind === 'bytes') return `<<${placeBytes(node.parts, column + 2, closers)}>>`
+function renderNode(node: LayoutNode, column: number, closerCount: number, indentStep: number | undefined): string {
+  if (node.kind === 'text' || fits(node.width, column, closerCount)) return renderFlat(node)
+  if (node.kind === 'bytes') return `<<${renderBytes(node.parts, column + 2, closerCount)}>>`
   if (node.kind === 'pair') {
-    const inner = column + (step ?? 4)
-    return `${place(node.key, column, closers, step)} =>${newLine(inner)}${place(node.value, inner, closers, step)}`
+    const valueColumn = column + (indentStep ?? 4)
+    return `${renderNode(node.key, column, closerCount, indentStep)} =>${newlineWithIndent(valueColumn)}${renderNode(node.value, valueColumn, closerCount, indentStep)}`
   }
-  const items = node.tagged
-    ? placeTagged(node.items, column, closers, step)
-    : placeSeries(node.items, column + node.open.length, closers, step)
+  const items = node.isTagged
+    ? renderTagged(node.items, column, closerCount, indentStep)
+    : renderItems(node.items, column + node.open.length, closerCount, indentStep)
   return node.open + items + node.close
 }
 
-function placeTagged([tag, ...rest]: Node[], column: number, closers: number, step: number | undefined): string {
+function renderTagged(
+  [tag, ...remainingItems]: LayoutNode[],
+  column: number,
+  closerCount: number,
+  indentStep: number | undefined,
+): string {
   if (!tag) return ''
-  const natural = tag.width + 2
-  const after = column + natural
-  if (step !== undefined && step < natural) {
-    if (step > 1 && column + step >= lineWidth / 2) throw new TooDeep()
-    return flat(tag) + placeFollowing(rest, column + step, after, closers, step)
+  const tagIndent = tag.width + 2
+  const columnAfterTag = column + tagIndent
+  if (indentStep !== undefined && indentStep < tagIndent) {
+    if (indentStep > 1 && column + indentStep >= lineWidth / 2) throw new TooDeep()
+    return (
+      renderFlat(tag) +
+      renderRemainingItems(remainingItems, column + indentStep, columnAfterTag, closerCount, indentStep)
+    )
   }
-  if (after + 1 >= lineWidth / 2) throw new TooDeep()
-  return `${flat(tag)},${placeSeries(rest, after, closers, step)}`
+  if (columnAfterTag + 1 >= lineWidth / 2) throw new TooDeep()
+  return `${renderFlat(tag)},${renderItems(remainingItems, columnAfterTag, closerCount, indentStep)}`
 }
 
-function placeSeries([first, ...rest]: Node[], column: number, closers: number, step: number | undefined): string {
+function renderItems(
+  [first, ...remainingItems]: LayoutNode[],
+  column: number,
+  closerCount: number,
+  indentStep: number | undefined,
+): string {
   if (!first) return ''
-  const inside = rest.length === 0 ? closers + 1 : 0
-  const end = isShort(first) && fits(first.width, column, inside) ? column + first.width : endOfLine
-  return place(first, column, inside, step) + placeFollowing(rest, column, end, closers, step)
+  const itemCloserCount = remainingItems.length === 0 ? closerCount + 1 : 0
+  const endColumn = isShort(first) && fits(first.width, column, itemCloserCount) ? column + first.width : endOfLine
+  return (
+    renderNode(first, column, itemCloserCount, indentStep) +
+    renderRemainingItems(remainingItems, column, endColumn, closerCount, indentStep)
+  )
 }
 
 /**
- * Places the items after the first: on the same line if they are short and fit, otherwise on a new line at `column`.
+ * Renders the items after the first: on the same line if they are short and fit, otherwise on a new line at `column`.
  */
-function placeFollowing(
-  items: Node[],
+function renderRemainingItems(
+  items: LayoutNode[],
   column: number,
-  position: number,
-  closers: number,
-  step: number | undefined,
+  startColumn: number,
+  closerCount: number,
+  indentStep: number | undefined,
 ): string {
-  let end = position
+  let endColumn = startColumn
   let result = ''
   items.forEach((item, index) => {
-    const inside = index === items.length - 1 ? closers + 1 : 0
-    if (isShort(item) && fits(1 + item.width, end, Math.max(inside, 1))) {
-      result += `,${flat(item)}`
-      end += 1 + item.width
+    const itemCloserCount = index === items.length - 1 ? closerCount + 1 : 0
+    if (isShort(item) && fits(1 + item.width, endColumn, Math.max(itemCloserCount, 1))) {
+      result += `,${renderFlat(item)}`
+      endColumn += 1 + item.width
     } else {
-      result += `,${newLine(column)}${place(item, column, inside, step)}`
-      end = isShort(item) && fits(item.width, column, inside) ? column + item.width : endOfLine
+      result += `,${newlineWithIndent(column)}${renderNode(item, column, itemCloserCount, indentStep)}`
+      endColumn = isShort(item) && fits(item.width, column, itemCloserCount) ? column + item.width : endOfLine
     }
   })
   return result
 }
 
-function placeBytes(parts: string[], column: number, closers: number): string {
-  const room = Math.max(8, lineWidth - 1 - column - closers)
-  let left = room
+function renderBytes(parts: string[], column: number, closerCount: number): string {
+  const availableWidth = Math.max(8, lineWidth - 1 - column - closerCount)
+  let remainingWidth = availableWidth
   let result = ''
   parts.forEach((part, index) => {
     const piece = index === parts.length - 1 ? part : `${part},`
-    if (piece.length > left) {
-      result += newLine(column)
-      left = room
+    if (piece.length > remainingWidth) {
+      result += newlineWithIndent(column)
+      remainingWidth = availableWidth
     }
     result += piece
-    left -= piece.length
+    remainingWidth -= piece.length
   })
   return result
 }
 
-const newLine = (column: number) => `\n${' '.repeat(column)}`
+const newlineWithIndent = (column: number) => `\n${' '.repeat(column)}`

@@ -1,9 +1,9 @@
 import {Atom, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
 import {isPrintable} from './text.js'
 
-/** Strings that follow each other, such as `"a" "b"`, are one string. */
+/** Adjacent string literals, such as `"a" "b"`, form one string. */
 const quotedString = String.raw`"(?:[^"\\]|\\[^])*"`
-const tokens = new RegExp(
+const tokenPattern = new RegExp(
   [
     String.raw`\s*(?:`,
     String.raw`(?<string>${quotedString}(?:\s+${quotedString})*)`,
@@ -18,132 +18,142 @@ const tokens = new RegExp(
 )
 
 /**
- * Parses a term as Erlang prints it. Terms that cannot be read back, such as functions and processes, become atoms.
- * @throws SyntaxError
+ * Parses a term as printed by Erlang. Opaque terms, such as functions and pids, become atoms.
+ *
+ * @throws SyntaxError if the text is not a term
  */
-export const parseTerm = (text: string): Term => read(text, (printed) => new Atom(printed))
+export const parseTerm = (text: string): Term => parseWith(text, (printed) => new Atom(printed))
 
 /**
- * Parses a term that a user wrote. Expressions are not evaluated.
- * @throws SyntaxError
+ * Parses a term supplied by the user. Expressions are not evaluated.
+ *
+ * @throws SyntaxError if the text is not a literal term
  */
-export const parseValue = (text: string): Term =>
-  read(text, () => {
+export const parseLiteralTerm = (text: string): Term =>
+  parseWith(text, () => {
     throw new SyntaxError('not an Erlang value')
   })
 
-function read(text: string, opaqueTerm: (printed: string) => Term): Term {
-  const next = reader(text)
-  let token = next()
+function parseWith(text: string, toOpaqueTerm: (printed: string) => Term): Term {
+  const nextToken = createTokenizer(text)
+  let token = nextToken()
 
   const shift = () => {
     const current = token
-    token = next()
+    token = nextToken()
     return current
   }
-  const expect = (mark: string) => {
+  const consume = (mark: string) => {
     if (shift().mark !== mark) throw new SyntaxError(`missing ${mark} in an Erlang term`)
   }
-  const until = <T>(close: string, item: () => T): T[] => {
+  const parseSequence = <T>(close: string, parseItem: () => T): T[] => {
     const items: T[] = []
     while (token.mark !== close) {
-      if (items.length > 0) expect(',')
-      items.push(item())
+      if (items.length > 0) consume(',')
+      items.push(parseItem())
     }
     shift()
     return items
   }
-  const term = (): Term => {
+  const parseNext = (): Term => {
     const {string, binary, number, name, opaque, word, mark} = shift()
-    if (string !== undefined) return parseCharacters(string)
-    if (binary !== undefined) return parseBytes(binary)
-    if (number !== undefined) return /\./.test(number) ? new Float(Number(number)) : integer(number)
+    if (string !== undefined) return parseCharlist(string)
+    if (binary !== undefined) return parseBinary(binary)
+    if (number !== undefined) return /\./.test(number) ? new Float(Number(number)) : parseInteger(number)
     if (word === 'true' || word === 'false') return word === 'true'
-    if (opaque !== undefined) return opaqueTerm(opaque)
-    const atom = name === undefined ? word : unescapeText(name)
+    if (opaque !== undefined) return toOpaqueTerm(opaque)
+    const atom = name === undefined ? word : unescapeString(name)
     if (atom !== undefined) return new Atom(atom)
-    if (mark === '[') return until(']', term)
-    if (mark === '{') return new Tuple(until('}', term))
-    if (mark === '#{') return new TermMap(until('}', association))
+    if (mark === '[') return parseSequence(']', parseNext)
+    if (mark === '{') return new Tuple(parseSequence('}', parseNext))
+    if (mark === '#{') return new TermMap(parseSequence('}', parseAssociation))
     throw new SyntaxError('not an Erlang term')
   }
-  const association = (): [Term, Term] => {
-    const key = term()
-    expect('=>')
-    return [key, term()]
+  const parseAssociation = (): [Term, Term] => {
+    const key = parseNext()
+    consume('=>')
+    return [key, parseNext()]
   }
-  const whole = term()
+  const result = parseNext()
   if (Object.values(token).some((part) => part !== undefined)) throw new SyntaxError('text after an Erlang term')
-  return whole
+  return result
 }
 
-/** Reads a value from nested lists of pairs, by its keys. */
-export function lookUp(term: Term, ...path: string[]): Term | undefined {
+/** Looks up a path of atom keys in nested property lists. Returns `undefined` if a key is missing. */
+export function getProplistValue(term: Term, ...path: string[]): Term | undefined {
   return path.reduce<Term | undefined>((list, key) => {
     const pairs = Array.isArray(list) ? (list as Term[]) : []
-    const found = pairs.find(
+    const entry = pairs.find(
       (pair) => pair instanceof Tuple && pair.elements[0] instanceof Atom && pair.elements[0].name === key,
     )
-    return (found as Tuple | undefined)?.elements[1]
+    return (entry as Tuple | undefined)?.elements[1]
   }, term)
 }
 
-/** Returns the text of a binary or a list of characters, and undefined for any other term. */
-export function textOf(term: Term | undefined): string | undefined {
+/** Converts a binary or a non-empty printable charlist to a string. Returns `undefined` for any other term. */
+export function termToString(term: Term | undefined): string | undefined {
   if (typeof term === 'string') return term
   const isText =
     Array.isArray(term) && term.length > 0 && term.every((item) => isInteger(item) && isPrintable(Number(item)))
   return isText ? (term as number[]).map((code) => String.fromCodePoint(code)).join('') : undefined
 }
 
-/** Converts lists of characters to binaries, so that JSON shows them as text. */
-export function withText(term: Term): Term {
-  const text = textOf(term)
+/** Recursively converts charlists to binaries, so that they appear as strings in JSON. */
+export function charlistsToBinaries(term: Term): Term {
+  const text = termToString(term)
   if (text !== undefined) return text
-  if (isList(term)) return term.map(withText)
+  if (isList(term)) return term.map(charlistsToBinaries)
   if (term instanceof Tuple) {
-    const elements = term.elements.map(withText)
-    // Such a pair is not an entry of an object, so it becomes a list.
+    const elements = term.elements.map(charlistsToBinaries)
+    // A tuple that starts with a list must not be treated as an object entry, so it becomes a list.
     return isList(term.elements[0] ?? null) ? elements : new Tuple(elements)
   }
-  return term instanceof TermMap ? new TermMap(term.entries.map(([key, value]) => [key, withText(value)])) : term
+  return term instanceof TermMap
+    ? new TermMap(term.entries.map(([key, value]) => [key, charlistsToBinaries(value)]))
+    : term
 }
 
 type Token = Partial<Record<'string' | 'binary' | 'number' | 'name' | 'opaque' | 'word' | 'mark', string>>
 
-function reader(text: string): () => Token {
-  let at = 0
+function createTokenizer(text: string): () => Token {
+  let offset = 0
   return () => {
-    tokens.lastIndex = at
-    const match = tokens.exec(text)
-    if (!match && text.slice(at).trim() !== '') throw new SyntaxError('not an Erlang term')
-    at = match ? tokens.lastIndex : text.length
+    tokenPattern.lastIndex = offset
+    const match = tokenPattern.exec(text)
+    if (!match && text.slice(offset).trim() !== '') throw new SyntaxError('not an Erlang term')
+    offset = match ? tokenPattern.lastIndex : text.length
     return match?.groups ?? {}
   }
 }
 
-const parts = new RegExp(quotedString, 'g')
-const parseCharacters = (string: string) =>
-  [...(string.match(parts) ?? [])].flatMap((part) =>
-    Array.from(unescapeText(part.slice(1, -1)), (character) => character.codePointAt(0) ?? 0),
+const quotedStringPattern = new RegExp(quotedString, 'g')
+const parseCharlist = (string: string) =>
+  [...(string.match(quotedStringPattern) ?? [])].flatMap((part) =>
+    Array.from(unescapeString(part.slice(1, -1)), (character) => character.codePointAt(0) ?? 0),
   )
 
-const segment = new RegExp(String.raw`\s*(?:(?<text>${quotedString})(?<utf8>/utf8)?|(?<byte>\d+))\s*(?:,|$)`, 'y')
+const segmentPattern = new RegExp(
+  String.raw`\s*(?:(?<text>${quotedString})(?<utf8>/utf8)?|(?<byte>\d+))\s*(?:,|$)`,
+  'y',
+)
 
-/** Parses the inside of `<<…>>`: numbers and strings. A character is one byte unless `/utf8` follows. */
-function parseBytes(inside: string): Term {
-  const parts: Buffer[] = []
-  for (let at = 0; inside.slice(at).trim() !== ''; at = segment.lastIndex) {
-    segment.lastIndex = at
-    const {text, utf8, byte} = segment.exec(inside)?.groups ?? {}
-    if (byte !== undefined) parts.push(Buffer.from([Number(byte)]))
+/**
+ * Parses the content of `<<…>>`, which consists of integers and strings. A character is one byte unless `/utf8`
+ * follows.
+ */
+function parseBinary(content: string): Term {
+  const chunks: Buffer[] = []
+  for (let offset = 0; content.slice(offset).trim() !== ''; offset = segmentPattern.lastIndex) {
+    segmentPattern.lastIndex = offset
+    const {text, utf8, byte} = segmentPattern.exec(content)?.groups ?? {}
+    if (byte !== undefined) chunks.push(Buffer.from([Number(byte)]))
     else if (text === undefined) throw new SyntaxError('not an Erlang binary')
-    else parts.push(Buffer.from(utf8 ? unescapeText(text.slice(1, -1)) : parseCharacters(text)))
+    else chunks.push(Buffer.from(utf8 ? unescapeString(text.slice(1, -1)) : parseCharlist(text)))
   }
-  return binaryTerm(Buffer.concat(parts))
+  return binaryTerm(Buffer.concat(chunks))
 }
 
-const integer = (digits: string) => (Number.isSafeInteger(Number(digits)) ? Number(digits) : BigInt(digits))
+const parseInteger = (digits: string) => (Number.isSafeInteger(Number(digits)) ? Number(digits) : BigInt(digits))
 
 const escapes: Readonly<Record<string, string>> = {
   n: '\n',
@@ -157,7 +167,9 @@ const escapes: Readonly<Record<string, string>> = {
   s: ' ',
 }
 
-const unescapeText = (text: string) =>
-  text.replace(/\\(?:x\{([\dA-Fa-f]+)\}|([0-7]{1,3})|([\s\S]))/g, (_, hex, octal, other) =>
-    hex || octal ? String.fromCodePoint(Number.parseInt(hex ?? octal, hex ? 16 : 8)) : (escapes[other] ?? other),
+const unescapeString = (text: string) =>
+  text.replace(/\\(?:x\{([\dA-Fa-f]+)\}|([0-7]{1,3})|([\s\S]))/g, (_, hex, octal, character) =>
+    hex || octal
+      ? String.fromCodePoint(Number.parseInt(hex ?? octal, hex ? 16 : 8))
+      : (escapes[character] ?? character),
   )

@@ -1,4 +1,4 @@
-/** Thrown for a pattern that may be right, but that JavaScript would read in another way. */
+/** Thrown for a pattern that may be valid PCRE, but that JavaScript would interpret differently. */
 export class UnsupportedPattern extends SyntaxError {
   constructor(part: string) {
     super(`${part} is not supported`)
@@ -6,23 +6,25 @@ export class UnsupportedPattern extends SyntaxError {
 }
 
 /**
- * Compiles a pattern as Erlang reads it, with PCRE, for texts in which each character is a byte.
- * @throws UnsupportedPattern; SyntaxError for a pattern that is malformed
+ * Compiles a PCRE pattern, as used by Erlang, to a RegExp that matches strings with one character per byte.
+ *
+ * @throws UnsupportedPattern if the pattern cannot be translated
+ * @throws SyntaxError if the pattern is malformed
  */
-export function fromPcre(pattern: string): RegExp {
-  const [start, flags] = /^\(\?([is]+)\)/.exec(pattern) ?? ['', '']
-  return new RegExp(pattern.slice(start.length).replace(different, translate), flags)
+export function compilePcre(pattern: string): RegExp {
+  const [flagGroup, flags] = /^\(\?([is]+)\)/.exec(pattern) ?? ['', '']
+  return new RegExp(pattern.slice(flagGroup.length).replace(dialectPattern, translate), flags)
 }
 
-/** The parts that PCRE and JavaScript may read in different ways. */
-const different = new RegExp(
+/** Matches the constructs that PCRE and JavaScript may interpret differently. */
+const dialectPattern = new RegExp(
   [
     String.raw`\\Q(?<quoted>.*?)(?:\\E|$)`,
     String.raw`\\(?<escaped>x[\da-f]{2}|.)`,
     String.raw`\[(?<start>\^?)(?<bracket>\]?)(?<members>(?:\[:\^?\w+:\]|\\.|[^\]\\])*)\]`,
     String.raw`(?<group>\(\?(?:P?<\w+>|'\w+'))`,
     String.raw`(?<comment>\(\?#[^)]*\))`,
-    // Verbs, conditions, recursion and options inside a pattern; possessive quantifiers; `{,3}`.
+    // Unsupported: verbs, conditionals, recursion, inline options, possessive quantifiers and `{,3}`.
     String.raw`\((?:\*|\?(?!:|<?[=!]))`,
     String.raw`(?:[*+?]|\{\d+(?:,\d*)?\})\+`,
     String.raw`\{[ ,]`,
@@ -30,28 +32,32 @@ const different = new RegExp(
   'gis',
 )
 
-function translate(found: string, ...more: unknown[]): string {
-  const {quoted, escaped, start, bracket, members, group, comment} = more.at(-1) as Record<string, string | undefined>
+function translate(match: string, ...replaceArgs: unknown[]): string {
+  const {quoted, escaped, start, bracket, members, group, comment} = replaceArgs.at(-1) as Record<
+    string,
+    string | undefined
+  >
   if (quoted !== undefined) return quoted.replaceAll(/\W/g, String.raw`\$&`)
-  if (escaped !== undefined) return anchors[escaped] ?? (escaped in sets ? `[${sets[escaped]}]` : unchanged(found))
+  if (escaped !== undefined)
+    return anchors[escaped] ?? (escaped in characterClasses ? `[${characterClasses[escaped]}]` : validateEscape(match))
   if (members !== undefined) {
-    const inside = members.replaceAll(
+    const classContent = members.replaceAll(
       /\[:(\^?\w+):\]|\\(.)/gs,
-      (part, name, letter) => sets[name ?? letter] ?? unchanged(part),
+      (part, name, letter) => characterClasses[name ?? letter] ?? validateEscape(part),
     )
-    return `[${start}${bracket && String.raw`\]`}${inside}]`
+    return `[${start}${bracket && String.raw`\]`}${classContent}]`
   }
   if (group !== undefined) return '(?:'
   if (comment !== undefined) return ''
-  throw new UnsupportedPattern(found)
+  throw new UnsupportedPattern(match)
 }
 
 const anchors: Partial<Record<string, string>> = {A: '^', Z: '$', z: '$', S: String.raw`[^\t-\r ]`}
 
 const spaces = String.raw`\t-\r `
 
-/** Members of a class, by the name or the letter that stands for them. */
-const sets: Partial<Record<string, string>> = {
+/** The contents of character classes, by POSIX name or escape letter. */
+const characterClasses: Partial<Record<string, string>> = {
   s: spaces,
   h: String.raw`\t \xa0`,
   space: spaces,
@@ -65,8 +71,11 @@ const sets: Partial<Record<string, string>> = {
   xdigit: 'A-Fa-f0-9',
 }
 
-/** Other letters, and all digits, mean something else in JavaScript, or nothing. */
-function unchanged(text: string): string {
+/**
+ * Accepts the escapes that mean the same in both dialects. Other letters, and all digits, have a different meaning in
+ * JavaScript, or none.
+ */
+function validateEscape(text: string): string {
   if (/^\\(?:[\W_bBdDfnrtw]|x.+)$/s.test(text)) return text
   throw new UnsupportedPattern(text)
 }

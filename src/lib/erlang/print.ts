@@ -1,76 +1,87 @@
 import {isUtf8} from 'node:buffer'
 
-import {arrange, flat, type Node} from './layout.js'
+import {type LayoutNode, renderFlat, renderWrapped} from './layout.js'
 import {atomName, Bytes, Float, isInteger, isList, isNumber, type Term, TermMap, Tuple} from './term.js'
-import {atomText, type Encoding, floatText, isPrintable, isPrintableWide, quote} from './text.js'
+import {formatAtom, formatFloat, isPrintable, isPrintableWide, quoteLiteral, type TermEncoding} from './text.js'
 
 /**
- * Prints a term like `io_lib:format("~p")`: lines of 80 columns, with text in Latin-1 and other characters as UTF-8
+ * Formats a term like `io_lib:format("~p")`: in lines of 80 columns, with Latin-1 as text and other characters as UTF-8
  * bytes.
  */
-export const pretty = (term: Term): string => arrange(node(term, 'latin1'))
+export const prettyPrint = (term: Term): string => renderWrapped(toNode(term, 'latin1'))
 
-/** Prints a term like the broker's `~tp`, after other text on the same line. */
-export const prettyAfter = (start: string, term: Term): string => arrange(node(term, 'wide'), start.length)
+/**
+ * Formats a term like the broker's `~tp`, indented to follow `prefix` on the same line. The result does not include the
+ * prefix.
+ */
+export const prettyPrintAfter = (prefix: string, term: Term): string =>
+  renderWrapped(toNode(term, 'wide'), prefix.length)
 
-/** Prints a term like `~tp`, without line breaks. */
-export const oneLine = (term: Term): string => flat(node(term, 'unicode'))
+/** Formats a term like `~tp`, without line breaks. */
+export const formatOnOneLine = (term: Term): string => renderFlat(toNode(term, 'unicode'))
 
-function node(term: Term, encoding: Encoding): Node {
-  if (isNumber(term)) return text(numberText(term))
-  if (typeof term === 'string') return binary(Buffer.from(term), encoding)
-  if (term instanceof Bytes) return binary(term.bytes, encoding)
-  if (isList(term)) return list(term, encoding)
-  if (term instanceof Tuple) return tuple(term, encoding)
-  if (term instanceof TermMap) return map(term, encoding)
-  return text(atomText(atomName(term) ?? '', encoding))
+function toNode(term: Term, encoding: TermEncoding): LayoutNode {
+  if (isNumber(term)) return textNode(formatNumberTerm(term))
+  if (typeof term === 'string') return binaryNode(Buffer.from(term), encoding)
+  if (term instanceof Bytes) return binaryNode(term.bytes, encoding)
+  if (isList(term)) return listNode(term, encoding)
+  if (term instanceof Tuple) return tupleNode(term, encoding)
+  if (term instanceof TermMap) return mapNode(term, encoding)
+  return textNode(formatAtom(atomName(term) ?? '', encoding))
 }
 
-export function numberText(term: number | bigint | Float): string {
+/** Formats an integer or a float as Erlang does. */
+export function formatNumberTerm(term: number | bigint | Float): string {
   if (Number.isSafeInteger(term)) return String(term)
-  // A bigint prints all digits of a large number.
-  return isInteger(term) ? BigInt(term).toString() : floatText(term instanceof Float ? term.value : Number(term))
+  // Converting to a bigint prints all digits of a large number instead of an exponent.
+  return isInteger(term) ? BigInt(term).toString() : formatFloat(term instanceof Float ? term.value : Number(term))
 }
 
-const text = (content: string): Node => ({kind: 'text', content, width: content.length})
+const textNode = (content: string): LayoutNode => ({kind: 'text', content, width: content.length})
 
-function group(open: string, close: string, items: Node[], tagged = false): Node {
-  if (items.length === 0) return text(open + close)
-  const commas = items.length - 1
-  const width = items.reduce((sum, item) => sum + item.width, open.length + commas + close.length)
-  return {kind: 'group', tagged, open, items, close, width}
+function groupNode(open: string, close: string, items: LayoutNode[], isTagged = false): LayoutNode {
+  if (items.length === 0) return textNode(open + close)
+  const commaCount = items.length - 1
+  const width = items.reduce((sum, item) => sum + item.width, open.length + commaCount + close.length)
+  return {kind: 'group', isTagged, open, items, close, width}
 }
 
-function list(terms: readonly Term[], encoding: Encoding): Node {
+function listNode(terms: readonly Term[], encoding: TermEncoding): LayoutNode {
   if (terms.length > 0 && terms.every((item) => isInteger(item) && isPrintable(Number(item)))) {
-    return text(quote(terms.map((item) => String.fromCharCode(Number(item))).join(''), '"', encoding))
+    return textNode(quoteLiteral(terms.map((item) => String.fromCharCode(Number(item))).join(''), '"', encoding))
   }
-  const items = terms.map((item) => node(item, encoding))
-  return group('[', ']', items)
+  const items = terms.map((item) => toNode(item, encoding))
+  return groupNode('[', ']', items)
 }
 
-function tuple({elements}: Tuple, encoding: Encoding): Node {
-  const items = elements.map((item) => node(item, encoding))
-  return group('{', '}', items, elements.length > 1 && atomName(elements[0] as Term) !== undefined)
+function tupleNode({elements}: Tuple, encoding: TermEncoding): LayoutNode {
+  const items = elements.map((item) => toNode(item, encoding))
+  return groupNode('{', '}', items, elements.length > 1 && atomName(elements[0] as Term) !== undefined)
 }
 
-function map(term: TermMap, encoding: Encoding): Node {
-  const items = term.entries.map(([key, value]) => pair(node(key, encoding), node(value, encoding)))
-  return group('#{', '}', items)
+function mapNode(term: TermMap, encoding: TermEncoding): LayoutNode {
+  const items = term.entries.map(([key, value]) => pairNode(toNode(key, encoding), toNode(value, encoding)))
+  return groupNode('#{', '}', items)
 }
 
-const pair = (key: Node, value: Node): Node => ({kind: 'pair', key, value, width: key.width + 4 + value.width})
+const pairNode = (key: LayoutNode, value: LayoutNode): LayoutNode => ({
+  kind: 'pair',
+  key,
+  value,
+  width: key.width + 4 + value.width,
+})
 
-function binary(bytes: Buffer, encoding: Encoding): Node {
+function binaryNode(bytes: Buffer, encoding: TermEncoding): LayoutNode {
   const content = bytes.toString()
-  const takes = encoding === 'wide' ? isPrintableWide : isPrintable
-  const isText = (characters: string) => Array.from(characters).every((one) => takes(one.codePointAt(0) ?? 0))
-  if (bytes.length === 0) return text('<<>>')
+  const isPrintableCode = encoding === 'wide' ? isPrintableWide : isPrintable
+  const isText = (characters: string) =>
+    Array.from(characters).every((character) => isPrintableCode(character.codePointAt(0) ?? 0))
+  if (bytes.length === 0) return textNode('<<>>')
   if (encoding !== 'latin1' && isUtf8(bytes) && isText(content)) {
-    return text(`<<${quote(content, '"', encoding)}${bytes.length === content.length ? '' : '/utf8'}>>`)
+    return textNode(`<<${quoteLiteral(content, '"', encoding)}${bytes.length === content.length ? '' : '/utf8'}>>`)
   }
   const latin1 = bytes.toString('latin1')
-  if (encoding === 'latin1' && isText(latin1)) return text(`<<${quote(latin1, '"', encoding)}>>`)
+  if (encoding === 'latin1' && isText(latin1)) return textNode(`<<${quoteLiteral(latin1, '"', encoding)}>>`)
   const parts = Array.from(bytes, String)
   return {kind: 'bytes', parts, width: parts.join().length + 4}
 }

@@ -1,13 +1,13 @@
 import {isUtf8} from 'node:buffer'
-import {byBytes} from '../byte_order.js'
+import {compareBytes} from '../byte_order.js'
 import {Float} from '../float.js'
 import type {Json, JsonObject} from '../json.js'
 
 /**
- * An Erlang term. Columns convert the API's JSON to terms, and every formatter prints a term as the original does.
+ * An Erlang term. Columns convert the API's JSON to terms, and every formatter prints a term as rabbitmqctl does.
  *
- * Text is an Erlang binary, whole numbers and bigints are integers, other numbers are floats, booleans are atoms and
- * arrays are lists. `null` is the empty atom `''`, which the original prints for a missing value.
+ * Strings are binaries, whole numbers and bigints are integers, other numbers are floats, booleans are atoms and arrays
+ * are lists. `null` is the empty atom `''`, which rabbitmqctl prints for a missing value.
  */
 export type Term = string | number | bigint | boolean | null | Float | Bytes | Atom | Tuple | TermMap | readonly Term[]
 
@@ -18,7 +18,7 @@ export class Bytes {
   constructor(readonly bytes: Buffer) {}
 }
 
-/** Returns text if the bytes are valid UTF-8. */
+/** Creates a binary: a string if the bytes are valid UTF-8, otherwise Bytes. */
 export const binaryTerm = (bytes: Buffer): string | Bytes => (isUtf8(bytes) ? bytes.toString() : new Bytes(bytes))
 
 export class Atom {
@@ -29,7 +29,7 @@ export class Tuple {
   constructor(readonly elements: readonly Term[]) {}
 }
 
-/** An Erlang map that keeps the order of its entries. Text keys are binaries. */
+/** An Erlang map that preserves the order of its entries. String keys are binaries. */
 export class TermMap {
   constructor(readonly entries: ReadonlyArray<readonly [Term, Term]>) {}
 }
@@ -44,9 +44,9 @@ export const atomPairs = (entries: ReadonlyArray<readonly [string, Term]>): Term
 
 /** Creates a map with sorted keys, like an Erlang map of up to 32 keys. */
 export const termMap = (object: Readonly<Record<string, Term>>) =>
-  new TermMap(Object.entries(object).sort(([one], [other]) => byBytes(one, other)))
+  new TermMap(Object.entries(object).sort(([a], [b]) => compareBytes(a, b)))
 
-/** A row of a list: column names and values in the order to print. In Erlang it is a property list. */
+/** One row of a listing: column names and values in output order. In Erlang it is a property list. */
 export type Row = ReadonlyArray<readonly [column: string, value: Term]>
 
 export const atom = (name: string) => new Atom(name)
@@ -55,37 +55,37 @@ export const atoms = (names: readonly string[]): Term => names.map(atom)
 
 /** Converts the arguments of a queue, exchange, binding or consumer to `{Name, Type, Value}`, sorted by name. */
 export const amqpTable = (table: JsonObject): Term =>
-  sortEntries(table).map(([name, value]) => new Tuple([name, ...amqpValue(value)]))
+  sortEntries(table).map(([name, value]) => new Tuple([name, ...toAmqpValue(value)]))
 
 /** Converts an object to `[{<<"key">>, value}]`. An empty object becomes a map, which is printed as `#{}`. */
 export const propertyList = (object: JsonObject): Term => {
   const entries = sortEntries(object)
-  return entries.length === 0 ? new TermMap([]) : entries.map(([key, value]) => new Tuple([key, plain(value)]))
+  return entries.length === 0 ? new TermMap([]) : entries.map(([key, value]) => new Tuple([key, jsonToTerm(value)]))
 }
 
-/** Converts an object to a list of pairs of atoms. */
-export const pairs = (object: Readonly<Record<string, string>>): Term =>
+/** Converts an object to a list of `{Key, Value}` tuples in which both elements are atoms. */
+export const toAtomTuples = (object: Readonly<Record<string, string>>): Term =>
   Object.entries(object).map((pair) => new Tuple(pair.map(atom)))
 
 /** The API does not report the size of an integer, so every integer is a `long`. */
-function amqpValue(value: Json): [type: Atom, value: Term] {
+function toAmqpValue(value: Json): [type: Atom, value: Term] {
   if (typeof value === 'string') return [atom('longstr'), value]
   if (typeof value === 'boolean') return [atom('bool'), value]
   if (value === null) return [atom('void'), atom('undefined')]
   if (typeof value === 'bigint') return [atom('long'), value]
   if (typeof value === 'number') return [atom(Number.isInteger(value) ? 'long' : 'double'), value]
   if (value instanceof Float) return [atom('double'), value]
-  if (isArray(value)) return [atom('array'), value.map((item) => new Tuple(amqpValue(item)))]
+  if (isArray(value)) return [atom('array'), value.map((item) => new Tuple(toAmqpValue(item)))]
   return [atom('table'), amqpTable(value)]
 }
 
-function plain(value: Json): Term {
+function jsonToTerm(value: Json): Term {
   if (value === null || typeof value !== 'object' || value instanceof Float) return value
-  return isArray(value) ? value.map(plain) : propertyList(value)
+  return isArray(value) ? value.map(jsonToTerm) : propertyList(value)
 }
 
 /** Sorts by UTF-8 bytes, like Erlang. */
-const sortEntries = (object: JsonObject) => Object.entries(object).sort(([one], [other]) => byBytes(one, other))
+const sortEntries = (object: JsonObject) => Object.entries(object).sort(([a], [b]) => compareBytes(a, b))
 
 const isArray = (value: Json): value is readonly Json[] => Array.isArray(value)
 
@@ -99,27 +99,27 @@ export const isFloat = (term: Term): term is number | Float =>
 
 export const isNumber = (term: Term): term is number | bigint | Float => isInteger(term) || isFloat(term)
 
-/** Returns undefined if the term is not an atom in Erlang. */
+/** Returns the name of an atom, including booleans and `null`, or `undefined` for any other term. */
 export function atomName(term: Term): string | undefined {
   if (term instanceof Atom) return term.name
   if (term === null) return ''
   return typeof term === 'boolean' ? String(term) : undefined
 }
 
-/** Returns the entries of a map or of a list of pairs, even an empty one; otherwise undefined. */
+/** Returns the entries of a map or of a possibly empty list of pairs, or `undefined` for any other term. */
 export function getPairs(term: Term): ReadonlyArray<readonly [key: Term, value: Term]> | undefined {
   if (term instanceof TermMap) return term.entries
   if (!isList(term)) return undefined
-  const pairs: [Term, Term][] = []
+  const entries: [Term, Term][] = []
   for (const item of term) {
     if (!(item instanceof Tuple) || item.elements.length !== 2) return undefined
-    pairs.push(item.elements as [Term, Term])
+    entries.push(item.elements as [Term, Term])
   }
-  return pairs
+  return entries
 }
 
 /** A row that is a map in Erlang. Such rows can have different columns. */
 export class MapRow extends Array<readonly [column: string, value: Term]> {}
 
-/** Returns the term that the original passes to its formatters. */
-export const rowTerm = (row: Row): Term => (row instanceof MapRow ? atomMap(row) : atomPairs(row))
+/** Returns the term that rabbitmqctl passes to its formatters for a row. */
+export const rowToTerm = (row: Row): Term => (row instanceof MapRow ? atomMap(row) : atomPairs(row))

@@ -1,7 +1,7 @@
 import {countOf} from '../../client/api/queue_counts.js'
 import type {RetentionLimit} from '../../client/api/retention.js'
 import type {JsonObject} from '../../lib/json.js'
-import {amount, count, duration, rate, size} from '../../lib/numbers.js'
+import {formatCount, formatDuration, formatPerSecond, formatQuantity, formatSize} from '../../lib/numbers.js'
 import {type Entry, entries} from '../../output/entries.js'
 import type {ConsumerDescription, QueueDescription} from './queue.js'
 import {type FindingStyle, findingToJson, formatApplication, formatFindings} from './text.js'
@@ -38,7 +38,7 @@ function formatMessageCounts(queue: QueueDescription['queue']): string {
   if (messages === 'unknown' || ready === 'unknown') return 'unknown'
   return messages === 0
     ? 'none'
-    : `${count(messages)}: ${count(ready)} ready, ${count(messages - ready)} held by consumers`
+    : `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(messages - ready)} held by consumers`
 }
 
 function toSummaryEntries(description: QueueDescription): Entry[] {
@@ -49,7 +49,7 @@ function toSummaryEntries(description: QueueDescription): Entry[] {
     ...(queue.auto_delete ? ['deleted after its last consumer'] : []),
   ]
   const {message_stats: stats} = queue
-  const formatRate = (details: {rate?: number} | undefined) => rate(details?.rate ?? 0)
+  const formatRate = (details: {rate?: number} | undefined) => formatPerSecond(details?.rate ?? 0)
   const summary: (Entry | undefined)[] = [
     ['type', [queue.type, ...features].join(', ')],
     ['state', formatState(description)],
@@ -80,16 +80,16 @@ function formatState({queue}: QueueDescription): string {
 
 function formatGrowth(growth: number): string {
   if (Math.abs(growth) < 0.05) return 'none in the last minute'
-  return `${growth > 0 ? '' : 'shrinks by '}${rate(Math.abs(growth))} a second in the last minute`
+  return `${growth > 0 ? '' : 'shrinks by '}${formatPerSecond(Math.abs(growth))} a second in the last minute`
 }
 
 const limitFormatters: Partial<Record<RetentionLimit, (value: number) => string>> = {
-  'max-length': (value) => `at most ${amount(value, 'message')}`,
-  'max-length-bytes': (value) => `at most ${size(value)}`,
-  'message-ttl': (value) => `each message for ${duration(value)}`,
-  'max-age': (value) => `each message for ${duration(value)}`,
-  'delivery-limit': (value) => `each message for up to ${amount(value + 1, 'delivery').replace(/ys$/, 'ies')}`,
-  expires: (value) => `itself for ${duration(value)} without use`,
+  'max-length': (value) => `at most ${formatQuantity(value, 'message')}`,
+  'max-length-bytes': (value) => `at most ${formatSize(value)}`,
+  'message-ttl': (value) => `each message for ${formatDuration(value)}`,
+  'max-age': (value) => `each message for ${formatDuration(value)}`,
+  'delivery-limit': (value) => `each message for up to ${formatQuantity(value + 1, 'delivery').replace(/ys$/, 'ies')}`,
+  expires: (value) => `itself for ${formatDuration(value)} without use`,
 }
 
 function formatRetention({retention, deadLetters}: QueueDescription): string {
@@ -135,10 +135,10 @@ function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescrip
 
 /** The broker counts unacknowledged messages per channel, and the channel may have other consumers. */
 function formatUnacked(unackedCount: number, prefetchCount: number): string {
-  if (prefetchCount === 0) return `holds ${count(unackedCount)}`
+  if (prefetchCount === 0) return `holds ${formatCount(unackedCount)}`
   return unackedCount > prefetchCount
-    ? `its channel holds ${count(unackedCount)}`
-    : `holds ${count(unackedCount)} of at most ${count(prefetchCount)}`
+    ? `its channel holds ${formatCount(unackedCount)}`
+    : `holds ${formatCount(unackedCount)} of at most ${formatCount(prefetchCount)}`
 }
 
 /** Converts a queue description to its machine-readable form, with field names in the style of the HTTP API. */

@@ -1,6 +1,6 @@
 import type {ClientApplication} from '../../client/api/clients.js'
 import type {JsonObject} from '../../lib/json.js'
-import {shellWords} from '../../lib/shell_quote.js'
+import {shellJoin} from '../../lib/shell_quote.js'
 import {red, yellow} from '../../output/colors.js'
 import {widthOf} from '../../output/entries.js'
 import type {Output} from '../../output/io.js'
@@ -92,7 +92,7 @@ export function formatApplication({name, product, user, host, connections}: Clie
 }
 
 /** Formats arguments as a shell-quoted `rmqctl` command line. */
-export const formatCommand = (args: readonly string[]) => `rmqctl ${shellWords(args)}`
+export const formatCommand = (args: readonly string[]) => `rmqctl ${shellJoin(args)}`
 
 /** Converts a finding to its machine-readable form, in which `command` is a command line or `null`. */
 export const findingToJson = ({clients, command, ...finding}: Finding): JsonObject => ({

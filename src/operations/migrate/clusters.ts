@@ -9,11 +9,11 @@ import * as users from '../../client/api/users.js'
 import {isAtLeast} from '../../client/api/versions.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {Login} from '../../client/http/options.js'
+import type {Credentials} from '../../client/http/options.js'
 import type {Recorder} from '../../client/http/recorder.js'
 import {resolveCluster} from '../../config/clusters.js'
 import {connect} from '../../config/connect.js'
-import type {ConnectionOptions} from '../../config/options.js'
+import type {ConnectionFlags} from '../../config/options.js'
 import type {Settings} from '../../config/resolve.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
@@ -43,7 +43,7 @@ export class OldCluster {
   static async connect(
     context: Context,
     name: string,
-    flags: ConnectionOptions,
+    flags: ConnectionFlags,
     recorder?: Recorder,
   ): Promise<OldCluster> {
     const settings = {...(await resolveCluster(name, flags, context)), ...(recorder && {recorder})}
@@ -59,9 +59,9 @@ export class OldCluster {
    * @param shovelCredentials defaults to the credentials of this command
    * @throws ToolError (78) if the credentials are a token, (69) if the broker reports no AMQP listener
    */
-  async createUriBuilder(amqpUrl?: string, shovelCredentials?: Login): Promise<AmqpUriBuilder> {
+  async createUriBuilder(amqpUrl?: string, shovelCredentials?: Credentials): Promise<AmqpUriBuilder> {
     const [target] = this.settings.targets
-    const credentials = shovelCredentials ?? ((await target?.login()) as Login)
+    const credentials = shovelCredentials ?? ((await target?.getCredentials()) as Credentials)
     if ('token' in credentials)
       throw new ToolError(
         `shovels need a user with a password on ${this.name}, and this command has a token: add --make-user.`,

@@ -5,7 +5,7 @@ import {Retention} from '../../client/api/retention.js'
 import {isAtLeast} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
-import {groupsOf, listed} from '../../lib/text.js'
+import {formatList, groupValues} from '../../lib/text.js'
 import {toExport} from '../definitions/apply/undo.js'
 import {exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
 import {isInVhost, type Kind} from '../definitions/kinds/kind.js'
@@ -77,7 +77,7 @@ const groupQueuesByVhost = (
   items: readonly DefinitionItem[],
   version: string,
 ): {queues: JsonObject[]; rules: PolicyRules}[] =>
-  groupsOf(
+  groupValues(
     items.filter(({kind}) => isInVhost(kind)),
     ({item}) => item.vhost,
   ).map((vhostItems) => {
@@ -187,7 +187,7 @@ function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslat
   const acceptedEntries = Object.entries(queueArguments).filter(([name]) => !rejectedArguments.includes(name))
   return {
     item: {...desired, arguments: Object.fromEntries(acceptedEntries)},
-    note: `loses ${listed(rejectedArguments)}, which RabbitMQ ${version} refuses`,
+    note: `loses ${formatList(rejectedArguments)}, which RabbitMQ ${version} refuses`,
   }
 }
 
@@ -198,7 +198,7 @@ function translatePolicy(item: JsonObject, {version}: MigrationTarget): ItemTran
   const entries = Object.entries(item.definition as JsonObject)
   const acceptedEntries = entries.filter(([setting]) => !isRejected(setting))
   if (acceptedEntries.length === entries.length) return {item}
-  const rejectionText = `${listed(entries.map(([setting]) => setting).filter(isRejected))}, which RabbitMQ ${version} refuses`
+  const rejectionText = `${formatList(entries.map(([setting]) => setting).filter(isRejected))}, which RabbitMQ ${version} refuses`
   return acceptedEntries.length > 0
     ? {item: {...item, definition: Object.fromEntries(acceptedEntries)}, note: `loses ${rejectionText}`}
     : {note: `is left out: it has only ${rejectionText}`}

@@ -7,7 +7,7 @@ import * as parameters from '../../client/api/parameters.js'
 import * as shovels from '../../client/api/shovels.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {canonical, isObject, type JsonObject} from '../../lib/json.js'
+import {isObject, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
 import type {ResourceRef} from '../messages/move/counts.js'
@@ -103,7 +103,7 @@ export async function createLinks(
           'reconnect-delay': 2,
         }
     const shovel = {vhost, component: 'shovel', name: toLinkName(name)}
-    if (!link || canonical(link.value) !== canonical(value)) return [{...shovel, value}]
+    if (!link || toCanonicalJson(link.value) !== toCanonicalJson(value)) return [{...shovel, value}]
     return isStarted(link) ? [] : [{...shovel, value: withForcedRestart(value)}]
   })
   if (changedShovels.length > 0) await bulk.create(clusters.new, 'parameters', changedShovels)

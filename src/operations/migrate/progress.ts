@@ -6,7 +6,7 @@ import * as queues from '../../client/api/queues.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {groupsOf} from '../../lib/text.js'
+import {groupValues} from '../../lib/text.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import type {MigrationLink} from './links.js'
 
@@ -71,7 +71,7 @@ export async function listQueueUsage(
     const applicationConsumers = allConsumers.filter(({channel_details: {connection_name: name = ''}}) =>
       application.connections.includes(name),
     )
-    return {application, queues: groupsOf(applicationConsumers, ({queue}) => keyOf(queue)).map(([{queue}]) => queue)}
+    return {application, queues: groupValues(applicationConsumers, ({queue}) => keyOf(queue)).map(([{queue}]) => queue)}
   })
 }
 

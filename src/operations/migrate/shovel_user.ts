@@ -3,7 +3,7 @@ import {randomBytes} from 'node:crypto'
 import * as permissions from '../../client/api/permissions.js'
 import * as users from '../../client/api/users.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {Login} from '../../client/http/options.js'
+import type {Credentials} from '../../client/http/options.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
 import {getOldClusterUri, type MigrationLink} from './links.js'
 
@@ -18,7 +18,7 @@ export async function ensureShovelUser(
   username: string,
   vhosts: Iterable<string>,
   links: readonly MigrationLink[],
-): Promise<Login> {
+): Promise<Credentials> {
   const existingUri = links.map((link) => new URL(getOldClusterUri(link))).find((uri) => uri.username === username)
   const password = existingUri?.password ?? randomBytes(24).toString('hex')
   // Without the `impersonator` tag, the broker rejects messages whose `user_id` names another user.

@@ -6,7 +6,7 @@ import * as permissions from '../../client/api/permissions.js'
 import {QueueUnavailable} from '../../client/api/queue_counts.js'
 import {listWithUnknownBindings} from '../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {canonical, type JsonObject} from '../../lib/json.js'
+import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {copyBindings, listBindingCopies} from './bindings.js'
 import {type ReplacementItem, type ResourceDefinition, temporaryObjectName} from './item.js'
 import {replaceOrRollBack} from './rollback.js'
@@ -38,7 +38,7 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem)
 const matchesDefinition = (
   {type, durable, auto_delete, internal, arguments: args}: exchanges.Exchange,
   definition: ResourceDefinition,
-) => canonical({type, durable, auto_delete, internal, arguments: args}) === canonical(definition)
+) => toCanonicalJson({type, durable, auto_delete, internal, arguments: args}) === toCanonicalJson(definition)
 
 async function saveAndDelete(client: HttpClient, item: ReplacementItem, tempExchange: ReplacementItem): Promise<void> {
   // The temporary exchange has the new type, so that the broker rejects an invalid binding before anything is deleted.

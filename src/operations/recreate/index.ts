@@ -3,7 +3,7 @@ import {assertNoNewline} from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import {InvalidName, ToolError} from '../../lib/errors.js'
-import {inParallel} from '../../lib/parallel.js'
+import {consumeConcurrently} from '../../lib/parallel.js'
 import type {Io} from '../../output/io.js'
 import {isTemporary} from '../messages/move/temporary.js'
 import {assertCanRestartShovels, blockClients, unblockClients} from './block_clients.js'
@@ -122,7 +122,7 @@ async function executeReplacements(
     }
   }
   for (const exchange of exchangeItems) if (shouldContinue()) await replace(exchange)
-  await inParallel(queueItems, replace, shouldContinue)
+  await consumeConcurrently(queueItems, replace, shouldContinue)
   if (fatalError !== undefined) throw fatalError
   const {vhost, defaultType} = run.journal
   // With a different default, clients that omit the queue type could not declare the new queues.

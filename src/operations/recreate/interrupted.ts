@@ -7,7 +7,7 @@ import {keyOf, listIfVisible, type Snapshot} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {isAccessDenied} from '../../lib/errors.js'
-import {listed} from '../../lib/text.js'
+import {formatList} from '../../lib/text.js'
 import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diagnostics/finding.js'
 import {isRmqctlObject, isTemporary} from '../messages/move/temporary.js'
 import {temporaryObjectName} from './item.js'
@@ -20,10 +20,10 @@ const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
     journals.map(({vhost, items, keptOut}) => {
       const names = items.map(({name}) => JSON.stringify(name))
       const users = keptOut.map(({user}) => user)
-      const blockedClause = users.length > 0 ? `, and ${listed(users, 3)} cannot connect` : ''
+      const blockedClause = users.length > 0 ? `, and ${formatList(users, 3)} cannot connect` : ''
       return {
         objects: [vhostSubject(vhost)],
-        message: `is half changed, since apply or convert_queues was interrupted while it replaced ${listed(names, 3)}. Until you run that command again, messages may wait in temporary queues${blockedClause}`,
+        message: `is half changed, since apply or convert_queues was interrupted while it replaced ${formatList(names, 3)}. Until you run that command again, messages may wait in temporary queues${blockedClause}`,
       }
     }),
 }

@@ -1,7 +1,7 @@
 import * as parameters from '../../client/api/parameters.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {byBytes} from '../../lib/byte_order.js'
+import {compareBytes} from '../../lib/byte_order.js'
 import {clock} from '../../lib/clock.js'
 import {HttpError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
@@ -53,7 +53,7 @@ export class ReplacementRun {
     private readonly lease: Lease,
     readonly journal: Journal,
   ) {
-    this.client = client.guardedBy(lease.assertHeld)
+    this.client = client.withGuard(lease.assertHeld)
   }
 
   /**
@@ -189,7 +189,7 @@ export async function listJournals(client: HttpClient): Promise<StoredJournal[]>
   })
   return globalParameters
     .filter(({name}) => name.startsWith(journalPrefix))
-    .sort((a, b) => byBytes(a.name, b.name))
+    .sort((a, b) => compareBytes(a.name, b.name))
     .map(({name, value}) => ({name, journal: value as unknown as Journal}))
 }
 

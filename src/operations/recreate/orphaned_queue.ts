@@ -60,7 +60,7 @@ async function assertMembersRunning(
 
 /** Tries to get a message from a queue. If there is one, that counts as a delivery of it. */
 async function probeQueue(client: HttpClient, queue: ResourceRef): Promise<'works' | 'dead' | 'silent'> {
-  const probeClient = client.within(probeTimeout)
+  const probeClient = client.withTimeout(probeTimeout)
   const probe = async () => {
     try {
       await messages.get(probeClient, queue, {count: 1, ackMode: 'keep', truncate: 1})

@@ -10,9 +10,9 @@ import {assertAvailable} from '../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
-import {canonical} from '../../lib/json.js'
+import {toCanonicalJson} from '../../lib/json.js'
 import {poll} from '../../lib/poll.js'
-import {shellWord} from '../../lib/shell_quote.js'
+import {shellQuote} from '../../lib/shell_quote.js'
 import {emptyVolume, fetchQueueLimits, findDropReason, type QueueLimits} from '../messages/move/capacity.js'
 import {fetchDepth, fetchFreshDepth, fetchMessageBytes, type ResourceRef} from '../messages/move/counts.js'
 import {TemporaryRoute, withRouteCleanup} from '../messages/move/route.js'
@@ -90,7 +90,7 @@ function matchesDefinition(queue: Queue, definition: ResourceDefinition): boolea
   const {'x-queue-type': type = queue.type, ...desiredArgs} = definition.arguments
   const {'x-queue-type': _, ...liveArgs} = queue.arguments
   const hasSameFlags = queue.durable === definition.durable && queue.auto_delete === definition.auto_delete
-  return hasSameFlags && queue.type === type && canonical(liveArgs) === canonical(desiredArgs)
+  return hasSameFlags && queue.type === type && toCanonicalJson(liveArgs) === toCanonicalJson(desiredArgs)
 }
 
 /**
@@ -190,7 +190,7 @@ function createLeftoverError(
   tempQueue: ResourceRef,
   remainingCount: number,
 ): LeftoverMessagesError {
-  const command = ['move_messages', '--vhost', shellWord(vhost), tempQueue.name, shellWord(name)].join(' ')
+  const command = ['move_messages', '--vhost', shellQuote(vhost), tempQueue.name, shellQuote(name)].join(' ')
   return new LeftoverMessagesError(
     `'${name}' was replaced, but it takes no more messages: ${remainingCount} are still in '${tempQueue.name}'. Move them later with ${command}`,
     'partial',

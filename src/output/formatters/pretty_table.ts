@@ -1,4 +1,4 @@
-import {pretty} from '../../lib/erlang/print.js'
+import {prettyPrint} from '../../lib/erlang/print.js'
 import {atomName, Float, isFloat, isList, type Row, type Term} from '../../lib/erlang/term.js'
 import {boxed} from '../box.js'
 import {bold} from '../colors.js'
@@ -7,7 +7,7 @@ import type {FormatOptions} from './formatter.js'
 
 /** Draws a box with the title `Output` around a text, or around a term as Erlang prints it. */
 export function value(term: Term, options: FormatOptions): string {
-  const text = typeof term === 'string' ? term : pretty(term)
+  const text = typeof term === 'string' ? term : prettyPrint(term)
   const content = options.terminal ? forTerminal(text) : text
   return boxed([[head('Output', options)], [expandTabs(content)]])
 }
@@ -27,7 +27,7 @@ const head = (text: string, {color}: FormatOptions) => (color ? bold(text) : tex
 function formatCell(term: Term): string {
   if (typeof term === 'string') return term
   if (isFloat(term)) return (term instanceof Float ? term.value : term).toFixed(6)
-  return isList(term) ? term.map(formatCell).join(', ') : (atomName(term) ?? pretty(term))
+  return isList(term) ? term.map(formatCell).join(', ') : (atomName(term) ?? prettyPrint(term))
 }
 
 /** Tabs would break the box, so they are replaced by spaces up to the next multiple of eight. */

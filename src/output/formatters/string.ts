@@ -1,6 +1,6 @@
 import {inspect} from '../../lib/erlang/inspect.js'
-import {numberText} from '../../lib/erlang/print.js'
-import {atomName, isInteger, isList, isNumber, type Row, rowTerm, type Term} from '../../lib/erlang/term.js'
+import {formatNumberTerm} from '../../lib/erlang/print.js'
+import {atomName, isInteger, isList, isNumber, type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
 import {cellForTerminal, forTerminal} from '../terminal.js'
 import type {FormatOptions} from './formatter.js'
 
@@ -11,14 +11,14 @@ export function value(term: Term, {terminal}: FormatOptions): string {
 }
 
 export const rows = (rows: Iterable<Row>, {terminal}: FormatOptions) =>
-  Array.from(rows, (row) => line(row.length === 0 ? '' : inspect(rowTerm(row)), terminal)).join('')
+  Array.from(rows, (row) => line(row.length === 0 ? '' : inspect(rowToTerm(row)), terminal)).join('')
 
 const line = (text: string, terminal: boolean) => `${terminal ? cellForTerminal(text) : text}\n`
 
 /** Converts a term like Elixir's `to_string`, which accepts only lists of text and characters. */
 function toText(term: Term): string | undefined {
   if (typeof term === 'string') return term
-  if (isNumber(term)) return numberText(term)
+  if (isNumber(term)) return formatNumberTerm(term)
   return isList(term) ? joinCharacters(term) : atomName(term)?.replace(/^nil$/, '')
 }
 

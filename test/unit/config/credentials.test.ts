@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
 import type {Target} from '../../../src/client/http/options.js'
-import type {ConnectionOptions} from '../../../src/config/options.js'
+import type {ConnectionFlags} from '../../../src/config/options.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {Authority} from '../../helpers/certificates.js'
 import {testContext} from '../../helpers/context.js'
@@ -24,7 +24,7 @@ type LayerName = 'flags' | '--profile' | 'environment' | 'default'
 /** Reads the settings of each layer, with more flags, variables and keys. */
 async function resolve(
   said: Partial<Record<LayerName, Said>>,
-  more: {flags?: ConnectionOptions; env?: NodeJS.ProcessEnv; keys?: string} = {},
+  more: {flags?: ConnectionFlags; env?: NodeJS.ProcessEnv; keys?: string} = {},
 ) {
   const table = (name: string, values: Said = {}) =>
     [`[${name}]`, ...Object.entries(values).map(([key, value]) => `${key} = "${value}"`)].join('\n')
@@ -40,8 +40,8 @@ async function resolve(
 
 const showLogins = async (...args: Parameters<typeof resolve>) => {
   const [target] = (await resolve(...args)).targets
-  const {login, url} = target as Target
-  const sent = await login()
+  const {getCredentials, url} = target as Target
+  const sent = await getCredentials()
   return 'token' in sent ? `token ${sent.token} ${url.host}` : `${sent.username}:${sent.password}@${url.host}`
 }
 

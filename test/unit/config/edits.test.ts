@@ -1,7 +1,7 @@
 import {parse, stringify} from 'smol-toml'
 import {describe, expect, it} from 'vitest'
-import {type Value, withoutProfile, withProfile} from '../../../src/config/file/edits.js'
-import {readStatements} from '../../../src/config/file/statements.js'
+import {type ProfileValue, removeProfile, upsertProfile} from '../../../src/config/file/edits.js'
+import {scanStatements} from '../../../src/config/file/statements.js'
 import {ToolError} from '../../../src/lib/errors.js'
 
 /** Makes numbers that look random but are the same in each run. */
@@ -73,10 +73,10 @@ describe('edits of a text', () => {
       const value = words[draw(words.length)] ?? ''
       const before: Record<string, Record<string, unknown>> = JSON.parse(JSON.stringify(parse(text)))
       const {k1: _gone, ...kept} = before[name] ?? {}
-      const edited = withProfile(
+      const edited = upsertProfile(
         text,
         name,
-        new Map<string, Value | undefined>([
+        new Map<string, ProfileValue | undefined>([
           ['k0', value],
           ['k1', undefined],
           ['k.9', [value]],
@@ -91,7 +91,7 @@ describe('edits of a text', () => {
       // A removed value may take its own comments along.
       if (!before[name]) expect(comments(edited), text).toBe(comments(text))
       const {[name]: _profile, ...others} = before
-      expect(JSON.parse(JSON.stringify(parse(withoutProfile(edited, name, 'x')))), edited).toEqual(others)
+      expect(JSON.parse(JSON.stringify(parse(removeProfile(edited, name, 'x')))), edited).toEqual(others)
       left++
     }
     expect(left).toBe(seeds.length)
@@ -99,18 +99,18 @@ describe('edits of a text', () => {
 
   it('are refused if the profile is not written as a table', () => {
     for (const text of ['[[a]]\nx = 1\n', 'a = [1]\n', 'a.b.c = 1\n'])
-      expect(() => withProfile(text, 'a', new Map([['b', 'c']]), 'The profile')).toThrow(ToolError)
+      expect(() => upsertProfile(text, 'a', new Map([['b', 'c']]), 'The profile')).toThrow(ToolError)
   })
 
   it('are refused if TOML cannot contain them', () => {
-    expect(() => withProfile('', 'a', new Map([['b', '\ud800']]), 'The profile')).toThrow(/cannot edit safely/)
+    expect(() => upsertProfile('', 'a', new Map([['b', '\ud800']]), 'The profile')).toThrow(/cannot edit safely/)
   })
 })
 
 it('the statements of a text contain all of its settings', () => {
   for (const seed of seeds) {
     const text = textOf(drawing(seed))
-    const statements = readStatements(text).map(({start, end}) => text.slice(start, end))
+    const statements = scanStatements(text).map(({start, end}) => text.slice(start, end))
     expect(stringify(parse(statements.join(text.includes('\r\n') ? '\r\n' : '\n'))), text).toEqual(
       stringify(parse(text)),
     )

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {flagLayer, type Sourced} from '../../../src/config/layers.js'
+import {createFlagLayer, type SourcedValue} from '../../../src/config/layers.js'
 import {findProxy} from '../../../src/config/proxies.js'
 
 const proxy = 'http://proxy:3128'
@@ -34,7 +34,7 @@ describe('a proxy', () => {
       expect(findProxy(new URL(url), undefined, env)?.source).toBe(variable))
   }
 
-  const said = (value: string): Sourced<string> => ({value, source: '--proxy', layer: flagLayer({})})
+  const said = (value: string): SourcedValue<string> => ({value, source: '--proxy', layer: createFlagLayer({})})
   const found = (text: string, env: NodeJS.ProcessEnv = {}) => findProxy(new URL('http://mq'), said(text), env)
 
   it('of a setting wins over the environment, for the same hosts', () => {

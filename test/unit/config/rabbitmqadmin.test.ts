@@ -4,7 +4,7 @@ import {join, resolve} from 'node:path'
 
 import {afterAll, afterEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../src/client/http/client.js'
-import type {ConnectionOptions} from '../../../src/config/options.js'
+import type {ConnectionFlags} from '../../../src/config/options.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {Authority, contents} from '../../helpers/certificates.js'
 import {json} from '../../helpers/connections.js'
@@ -28,12 +28,12 @@ afterEach(() => void said.splice(0))
 const context = testContext({HOME: home, RMQCTL_CONFIG: join(home, 'config.toml')})
 
 /** Reads the settings from a profile in rabbitmqadmin's file. */
-async function resolved(text: string, flags: ConnectionOptions = {profile: ['x']}, toml = '') {
+async function resolved(text: string, flags: ConnectionFlags = {profile: ['x']}, toml = '') {
   writeFileSync(join(home, '.rabbitmqadmin.conf'), text)
   writeFileSync(join(home, 'config.toml'), toml)
   const settings = await resolveSettings(flags, context)
   const [target] = settings.targets
-  return {...settings, target, url: target?.url.href, login: await target?.login()}
+  return {...settings, target, url: target?.url.href, login: await target?.getCredentials()}
 }
 const url = async (text: string) => (await resolved(text)).url
 
@@ -142,7 +142,7 @@ describe('a profile of rabbitmqadmin 2', () => {
   ]
   it.each(cases)('with %j has the URL %s', async (lines, href, standsForApi) => {
     const {target, url} = await resolved(`[x]\n${lines}\nquiet = true\n`)
-    expect({url, standsForApi: target?.standsForApi}).toEqual({url: href, standsForApi})
+    expect({url, standsForApi: target?.replacesApiPath}).toEqual({url: href, standsForApi})
   })
 
   it('has user, password and virtual host', async () => {

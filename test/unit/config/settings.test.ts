@@ -3,7 +3,7 @@ import {devNull, hostname, tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
-import type {ConnectionOptions} from '../../../src/config/options.js'
+import type {ConnectionFlags} from '../../../src/config/options.js'
 import {resolveSettings, type Settings} from '../../../src/config/resolve.js'
 import {ToolError} from '../../../src/lib/errors.js'
 import {Authority} from '../../helpers/certificates.js'
@@ -20,7 +20,7 @@ const write = (name: string, text: string) => {
 }
 
 /** Reads the settings with this config file. */
-const resolve = (flags: ConnectionOptions, env: NodeJS.ProcessEnv = {}, toml = '') =>
+const resolve = (flags: ConnectionFlags, env: NodeJS.ProcessEnv = {}, toml = '') =>
   resolveSettings(flags, testContext({HOME: '/nope', RMQCTL_CONFIG: write('config.toml', toml), ...env}))
 
 const failure = async (promise: Promise<Settings>) => {
@@ -38,7 +38,7 @@ describe('settings', () => {
       targets: [
         {
           url: new URL('http://localhost:15672'),
-          login: expect.any(Function),
+          getCredentials: expect.any(Function),
           tls: {rejectUnauthorized: true},
         },
       ],
@@ -51,7 +51,7 @@ describe('settings', () => {
 
   it('come from the highest layer that has them', async () => {
     const toml = '[default]\nvhost = "lower"\ntimeout = 4\n[named]\nvhost = "upper"\n[other]\nvhost = "other"'
-    const vhost = async (flags: ConnectionOptions, env: NodeJS.ProcessEnv) => (await resolve(flags, env, toml)).vhost
+    const vhost = async (flags: ConnectionFlags, env: NodeJS.ProcessEnv) => (await resolve(flags, env, toml)).vhost
     expect(await vhost({vhost: 'flag', profile: ['named']}, {RMQCTL_VHOST: 'env'})).toBe('flag')
     expect(await vhost({profile: ['named']}, {RMQCTL_VHOST: 'env'})).toBe('upper')
     expect(await vhost({}, {RMQCTL_VHOST: 'env', RMQCTL_PROFILE: 'other'})).toBe('env')
@@ -71,7 +71,7 @@ describe('settings', () => {
 })
 
 describe('a node', () => {
-  const url = async (flags: ConnectionOptions, env: NodeJS.ProcessEnv = {}, toml = '') =>
+  const url = async (flags: ConnectionFlags, env: NodeJS.ProcessEnv = {}, toml = '') =>
     (await resolve(flags, env, toml)).targets[0]?.url.href
 
   const named = async (...said: Parameters<typeof resolve>) => (await resolve(...said)).node?.name
@@ -162,10 +162,10 @@ describe('a config file', () => {
   it('names files relative to its folder', async () => {
     write('password', 's3cret\nnot this\n')
     const {targets} = await resolve({}, {}, '[default]\nusername = "alice"\npassword_file = "password"')
-    expect(await targets[0]?.login()).toMatchObject({username: 'alice', password: 's3cret'})
+    expect(await targets[0]?.getCredentials()).toMatchObject({username: 'alice', password: 's3cret'})
   })
 
-  const cases: Array<[string, ConnectionOptions, NodeJS.ProcessEnv, string, RegExp]> = [
+  const cases: Array<[string, ConnectionFlags, NodeJS.ProcessEnv, string, RegExp]> = [
     ['that is missing', {config: '/nope/x.toml'}, {}, '', /\/nope\/x\.toml of --config cannot be read \(ENOENT\)/],
     ['of the variable that is missing', {}, {RMQCTL_CONFIG: '/nope/x.toml'}, '', /of RMQCTL_CONFIG cannot be read/],
     [
@@ -216,7 +216,7 @@ describe('a config file', () => {
 })
 
 describe('a value that cannot be used', () => {
-  const cases: Array<[ConnectionOptions, NodeJS.ProcessEnv, string, RegExp]> = [
+  const cases: Array<[ConnectionFlags, NodeJS.ProcessEnv, string, RegExp]> = [
     [{url: ['mq']}, {}, 'usage', /of --url/],
     [{}, {RMQCTL_URL: 'amqp://alice:s3cret@mq'}, 'config', /amqp:\/\/mq of RMQCTL_URL/],
     [{}, {RMQCTL_TIMEOUT: '1.5'}, 'config', /RMQCTL_TIMEOUT must be a whole number/],
@@ -254,7 +254,7 @@ describe('several URLs', () => {
   it('keep their own users', async () => {
     const env = {RMQCTL_URL: 'http://alice:a,1@a,http://b', RMQCTL_USERNAME: 'bob', RMQCTL_PASSWORD: 'b1'}
     const logins = async (...args: Parameters<typeof resolve>) =>
-      Promise.all((await targets(...args)).map(({login}) => login()))
+      Promise.all((await targets(...args)).map(({getCredentials}) => getCredentials()))
     expect(await logins({}, env)).toEqual([
       {username: 'alice', password: 'a,1', source: 'RMQCTL_URL'},
       {username: 'bob', password: 'b1', source: 'RMQCTL_PASSWORD'},

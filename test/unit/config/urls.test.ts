@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {flagLayer} from '../../../src/config/layers.js'
+import {createFlagLayer} from '../../../src/config/layers.js'
 import {parseUrl} from '../../../src/config/urls.js'
 import {UsageError} from '../../../src/lib/errors.js'
 
-const read = (text: string) => parseUrl(text, flagLayer({url: [text]}))
+const read = (text: string) => parseUrl(text, createFlagLayer({url: [text]}))
 
 describe('a URL', () => {
   const good: Array<[string, string, string?, string?]> = [

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
-import {flagLayer} from '../../../src/config/layers.js'
-import {fillTemplate, namesNode, parseTemplate} from '../../../src/config/via_template.js'
+import {createFlagLayer} from '../../../src/config/layers.js'
+import {fillTemplate, hasNodePlaceholder, parseTemplate} from '../../../src/config/via_template.js'
 import {ToolError} from '../../../src/lib/errors.js'
 
-const parse = (value: string) => parseTemplate({value, source: '--via', layer: flagLayer({via: value})})
+const parse = (value: string) => parseTemplate({value, source: '--via', layer: createFlagLayer({via: value})})
 const places = {node: 'rabbit@mq1', host: 'mq1'}
 
 /** Returns the error message for a template, and the name of its exit code. */
@@ -34,7 +34,7 @@ describe('a template', () => {
 
   it('knows whether it names a node', () => {
     expect(
-      ['sudo', 'ssh {host} {command}', 'x {node}', 'sh -c {command}'].map((text) => namesNode(parse(text))),
+      ['sudo', 'ssh {host} {command}', 'x {node}', 'sh -c {command}'].map((text) => hasNodePlaceholder(parse(text))),
     ).toEqual([false, true, true, false])
   })
 

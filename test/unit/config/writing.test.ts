@@ -19,7 +19,7 @@ import {fileURLToPath} from 'node:url'
 import {parse} from 'smol-toml'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {rewrite} from '../../../src/config/file/writing.js'
+import {rewriteFile} from '../../../src/config/file/writing.js'
 import {Shutdown} from '../../../src/output/signals.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-writing-'))
@@ -35,7 +35,7 @@ const fresh = (name: string, text?: string) => {
 describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => {
   it('is created with its folders, for its owner alone', async () => {
     const file = join(fresh('deep'), 'er', 'x')
-    await rewrite(new Shutdown(), file, (text) => `${text}!`)
+    await rewriteFile(new Shutdown(), file, (text) => `${text}!`)
     expect(readFileSync(file, 'utf8')).toBe('!')
     expect(statSync(file).mode & 0o777).toBe(0o600)
     expect(statSync(join(file, '..')).mode & 0o777).toBe(0o700)
@@ -48,7 +48,7 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
       mkdirSync(join(file, '..', 'sub'))
       symlinkSync('sub/other', link)
       symlinkSync('../real', join(file, '..', 'sub', 'other'))
-      await rewrite(new Shutdown(), link, (old) => `${old}new`)
+      await rewriteFile(new Shutdown(), link, (old) => `${old}new`)
       expect(lstatSync(link).isSymbolicLink()).toBe(true)
       expect(readFileSync(file, 'utf8')).toBe(`${text ?? ''}new`)
     }
@@ -56,18 +56,18 @@ describe.skipIf(process.platform === 'win32')('a file that is rewritten', () => 
 
   it('stays unchanged, without leftovers, if the edit fails', async () => {
     const file = fresh('x', 'old')
-    await expect(rewrite(new Shutdown(), file, () => Promise.reject(new TypeError('no')))).rejects.toThrow('no')
+    await expect(rewriteFile(new Shutdown(), file, () => Promise.reject(new TypeError('no')))).rejects.toThrow('no')
     expect(readFileSync(file, 'utf8')).toBe('old')
     expect(readdirSync(join(file, '..'))).toEqual(['x'])
   })
 
   it('that cannot be written is named in the error', async () => {
-    await expect(rewrite(new Shutdown(), '/dev/null/x', (text) => text)).rejects.toThrow(
+    await expect(rewriteFile(new Shutdown(), '/dev/null/x', (text) => text)).rejects.toThrow(
       /^The file \/dev\/null\/x cannot be written \(E(NOTDIR|EXIST)\)\.$/,
     )
     const loop = fresh('loop')
     symlinkSync('loop', loop)
-    await expect(rewrite(new Shutdown(), loop, (text) => text)).rejects.toThrow(/is a circular link/)
+    await expect(rewriteFile(new Shutdown(), loop, (text) => text)).rejects.toThrow(/is a circular link/)
   })
 
   it('has the changes of six programs that write at once', async () => {
@@ -94,9 +94,9 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
   const source = new URL('../../../src/config/file/writing.ts', import.meta.url)
   writeFileSync(
     script,
-    `const {rewrite} = await import('${source}')
+    `const {rewriteFile} = await import('${source}')
     const {Shutdown} = await import('${new URL('../../output/signals.ts', source)}')
-    await rewrite(new Shutdown(), process.argv[2], async (text) => {
+    await rewriteFile(new Shutdown(), process.argv[2], async (text) => {
       process.stdout.write('held')
       for await (const _ of process.stdin);
       return text + 'slow\\n'
@@ -125,7 +125,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
       expect(await closed).toEqual([null, signal])
       expect(left(file)).toEqual(signal === 'SIGKILL' ? ['x', 'x.lock'] : ['x'])
       const lines = ['1', '2', '3', '4', '5', '6']
-      await Promise.all(lines.map((line) => rewrite(new Shutdown(), file, (text) => `${text}${line}\n`, 40_000)))
+      await Promise.all(lines.map((line) => rewriteFile(new Shutdown(), file, (text) => `${text}${line}\n`, 40_000)))
       expect(readFileSync(file, 'utf8').split('\n').sort()).toEqual(['', ...lines, 'old'])
       expect(left(file)).toEqual(['x'])
     })
@@ -134,8 +134,8 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
   it('has another name for each writer, also if they have the same process ID', async () => {
     const file = fresh('x', '')
     const addName = (text: string) => `${text}${readdirSync(`${file}.lock`)}\n`
-    await rewrite(new Shutdown(), file, addName)
-    await rewrite(new Shutdown(), file, addName)
+    await rewriteFile(new Shutdown(), file, addName)
+    await rewriteFile(new Shutdown(), file, addName)
     const [first, second] = readFileSync(file, 'utf8').split('\n')
     expect(first).not.toBe(second)
   })
@@ -143,11 +143,11 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
   it('is waited for while the writer is at work', async () => {
     const file = fresh('x', 'old\n')
     const {child, closed} = await holder(file)
-    await expect(rewrite(new Shutdown(), file, () => 'new', 50)).rejects.toMatchObject({
+    await expect(rewriteFile(new Shutdown(), file, () => 'new', 50)).rejects.toMatchObject({
       exit: 'temporary',
       message: expect.stringContaining(`remove ${file}.lock`),
     })
-    const waiting = rewrite(new Shutdown(), file, (text) => `${text}quick\n`)
+    const waiting = rewriteFile(new Shutdown(), file, (text) => `${text}quick\n`)
     child.stdin.end()
     await Promise.all([closed, waiting])
     expect(readFileSync(file, 'utf8')).toBe('old\nslow\nquick\n')
@@ -157,7 +157,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     const file = fresh('x', 'old\n')
     const {child, closed} = await holder(file)
     child.kill('SIGSTOP')
-    await rewrite(new Shutdown(), file, (text) => `${text}quick\n`, 20_000)
+    await rewriteFile(new Shutdown(), file, (text) => `${text}quick\n`, 20_000)
     child.kill('SIGCONT')
     child.stdin.end()
     expect(await closed).toEqual([0, null])
@@ -172,10 +172,10 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
     it(`${whose} is taken over when it is older than any write could take`, async () => {
       const file = fresh('x', 'old')
       leave(file, name, 60_000)
-      await rewrite(new Shutdown(), file, () => 'new', 40_000)
+      await rewriteFile(new Shutdown(), file, () => 'new', 40_000)
       expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
       leave(file, name, 0)
-      await expect(rewrite(new Shutdown(), file, () => 'newer', 100)).rejects.toMatchObject({exit: 'temporary'})
+      await expect(rewriteFile(new Shutdown(), file, () => 'newer', 100)).rejects.toMatchObject({exit: 'temporary'})
       expect(readFileSync(file, 'utf8')).toBe('new')
     })
   }
@@ -183,7 +183,7 @@ describe.skipIf(process.platform === 'win32')('the lock of a writer', {timeout: 
   it('does not block others if the writer got only as far as the folder', async () => {
     const file = fresh('x', 'old')
     mkdirSync(`${file}.lock`)
-    await rewrite(new Shutdown(), file, () => 'new', 40_000)
+    await rewriteFile(new Shutdown(), file, () => 'new', 40_000)
     expect({text: readFileSync(file, 'utf8'), left: left(file)}).toEqual({text: 'new', left: ['x']})
   })
 })

@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest'
 
-import {byBytes, byBytesOf} from '../../../src/lib/byte_order.js'
+import {compareBytes, selectByteComparator} from '../../../src/lib/byte_order.js'
 
 const texts = [
   '',
@@ -27,14 +27,14 @@ it('texts are sorted by their UTF-8 bytes', () => {
   for (const one of texts) {
     for (const other of texts) {
       const expected = Buffer.compare(Buffer.from(one), Buffer.from(other))
-      expect([one, other, Math.sign(byBytes(one, other))]).toEqual([one, other, expected])
+      expect([one, other, Math.sign(compareBytes(one, other))]).toEqual([one, other, expected])
     }
   }
 })
 
 it('texts are sorted the same with and without characters beyond U+FFFF', () => {
   for (const all of [texts, texts.filter((text) => !/\p{Surrogate}|[^\0-\uffff]/u.test(text))]) {
-    const sorted = [...all].reverse().sort(byBytesOf(all))
+    const sorted = [...all].reverse().sort(selectByteComparator(all))
     expect(sorted).toEqual([...all].sort((one, other) => Buffer.compare(Buffer.from(one), Buffer.from(other))))
   }
 })

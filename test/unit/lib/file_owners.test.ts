@@ -17,9 +17,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
-import {arrange} from '../../../src/config/endpoint_order.js'
-import {profileLayer} from '../../../src/config/layers.js'
-import {doubtOf} from '../../../src/lib/file_owners.js'
+import {orderEndpoints} from '../../../src/config/endpoint_order.js'
+import {createProfileLayer} from '../../../src/config/layers.js'
+import {findTrustProblem} from '../../../src/lib/file_owners.js'
 import {mockNetwork} from '../../helpers/mocked.js'
 import {runAs} from '../../helpers/run.js'
 
@@ -47,7 +47,7 @@ function make(path: string, mode: number, text?: string): string {
   return full
 }
 
-const why = async (file: string) => (await doubtOf(file))?.why
+const why = async (file: string) => (await findTrustProblem(file))?.reason
 
 describe.skipIf(process.platform === 'win32')('a file can be trusted', () => {
   it('that is our own, or does not exist yet', async () => {
@@ -96,7 +96,7 @@ describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => 
   it('behind links that form a circle', async () => {
     symlinkSync('b', join(folder, 'a'))
     symlinkSync('a', join(folder, 'b'))
-    expect(await doubtOf(join(folder, 'a'))).toBeUndefined()
+    expect(await findTrustProblem(join(folder, 'a'))).toBeUndefined()
   })
 
   describe.runIf(isRoot)('of another user', () => {
@@ -124,9 +124,9 @@ describe.skipIf(process.platform === 'win32')('a file cannot be trusted', () => 
 })
 
 describe.skipIf(process.platform === 'win32')('the file that stores the turn of round-robin', () => {
-  const order = {value: 'round-robin', source: '', layer: profileLayer({}, 'x', '/x')}
+  const order = {value: 'round-robin', source: '', layer: createProfileLayer({}, 'x', '/x')}
   const turn = () => join(folder, '.cache/rmqctl/turn')
-  const arranged = () => arrange(['a', 'b'], order, {HOME: folder})
+  const arranged = () => orderEndpoints(['a', 'b'], order, {HOME: folder})
 
   it('is created with mode 0600, and counts', async () => {
     const [first] = await arranged()

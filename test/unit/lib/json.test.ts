@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {Float} from '../../../src/lib/float.js'
-import {isTooDeep, parse, parseGiven, stringify} from '../../../src/lib/json.js'
+import {isTooDeep, parse, parseUserJson, stringify} from '../../../src/lib/json.js'
 
 describe('json', () => {
   const cases: Array<[string, unknown]> = [
@@ -32,9 +32,9 @@ describe('json', () => {
 
   it('refuses JSON that is nested too deeply', async () => {
     const lists = (depth: number) => '['.repeat(depth) + ']'.repeat(depth)
-    expect(await parseGiven(lists(1000))).toHaveLength(1)
-    await expect(parseGiven(lists(1001))).rejects.toThrow(SyntaxError)
-    await expect(parseGiven('{"a":'.repeat(100_000))).rejects.toThrow(SyntaxError)
+    expect(await parseUserJson(lists(1000))).toHaveLength(1)
+    await expect(parseUserJson(lists(1001))).rejects.toThrow(SyntaxError)
+    await expect(parseUserJson('{"a":'.repeat(100_000))).rejects.toThrow(SyntaxError)
     expect(isTooDeep(JSON.stringify([`"\\"${lists(2000)}`, '\\', '['.repeat(2000)]))).toBe(false)
     expect(isTooDeep(`["]","\\"",${lists(1000)}]`)).toBe(true)
   })

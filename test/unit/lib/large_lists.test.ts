@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import type {ReceivedMessage} from '../../../src/client/api/messages.js'
-import {textOf} from '../../../src/lib/erlang/parse.js'
+import {termToString} from '../../../src/lib/erlang/parse.js'
 import {RecoveryBuffer} from '../../../src/operations/messages/backup/recovery_buffer.js'
 import {block} from '../../../src/output/formatters/markdown.js'
 import {measureColumns} from '../../../src/output/width.js'
@@ -22,6 +22,6 @@ describe('more items than a function can take as arguments', () => {
   })
 
   it('are read as a list of characters', () => {
-    expect(textOf(many(97))).toHaveLength(1_000_000)
+    expect(termToString(many(97))).toHaveLength(1_000_000)
   })
 })

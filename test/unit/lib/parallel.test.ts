@@ -2,7 +2,7 @@ import {setImmediate} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {awaitAll, inParallel, parallel} from '../../../src/lib/parallel.js'
+import {awaitAll, concurrency, consumeConcurrently} from '../../../src/lib/parallel.js'
 
 describe('concurrent writes', () => {
   it('inParallel starts nothing after an error, and rejects when nothing is in flight', async () => {
@@ -13,8 +13,8 @@ describe('concurrent writes', () => {
       await setImmediate()
       done.push(item)
     }
-    await expect(inParallel(items, write)).rejects.toThrow('refused')
-    expect({done: done.length, left: items.length}).toEqual({done: parallel - 1, left: 40 - parallel})
+    await expect(consumeConcurrently(items, write)).rejects.toThrow('refused')
+    expect({done: done.length, left: items.length}).toEqual({done: concurrency - 1, left: 40 - concurrency})
   })
 
   it('awaitAll rejects with the earliest error, after the other writes', async () => {

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {secondsBetween} from '../../../src/cli/top/monitor.js'
 import {type Choice, firstChoice, isDescending, press, type Snapshot} from '../../../src/cli/top/state.js'
 import {draw} from '../../../src/cli/top/view.js'
-import {count, rate, size} from '../../../src/lib/numbers.js'
+import {formatCount, formatPerSecond, formatSize} from '../../../src/lib/numbers.js'
 import {Frame} from '../../../src/output/screen/frame.js'
 import {fit, lineText} from '../../../src/output/screen/lines.js'
 import {chart, sparkline} from '../../../src/output/screen/sparkline.js'
@@ -53,9 +53,14 @@ describe('bars', () => {
 })
 
 it('numbers are short', () => {
-  expect([count(12408), count(undefined), rate(12.44), rate(1204.4), size(62e9), size(1500)]).toEqual([
-    ...['12,408', '', '12.4', '1,204', '62 GB', '1.5 kB'],
-  ])
+  expect([
+    formatCount(12408),
+    formatCount(undefined),
+    formatPerSecond(12.44),
+    formatPerSecond(1204.4),
+    formatSize(62e9),
+    formatSize(1500),
+  ]).toEqual([...['12,408', '', '12.4', '1,204', '62 GB', '1.5 kB']])
 })
 
 const queue = (name: string, messages_ready: number) => ({vhost: '/', name, type: 'classic', messages_ready})

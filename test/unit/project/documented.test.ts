@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {connection} from '../../../src/cli/parser/flags.js'
-import {environmentLayer, type Key, keys} from '../../../src/config/layers.js'
+import {createEnvironmentLayer, type SettingKey, settingKeys} from '../../../src/config/layers.js'
 import {blockNetwork} from '../../helpers/mocked.js'
 import {pages} from '../../helpers/pages.js'
 import {run} from '../../helpers/run.js'
@@ -10,14 +10,14 @@ blockNetwork()
 
 /** A profile cannot have these settings. */
 const apart = ['config', 'profile', 'trace_http']
-const all = [...keys, ...apart]
+const all = [...settingKeys, ...apart]
 const flagOf = (key: string) => `--${key.replaceAll('_', '-')}`
 const variableOf = (key: string) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
 
 const flags = new Set([...Object.keys(connection), 'timeout', 'vhost', 'node'].map((name) => `--${name}`))
 /** Reads the setting from the environment. `1` is a valid value for numbers and switches too. */
 const isVariable = (key: string) =>
-  apart.includes(key) || environmentLayer({[variableOf(key)]: '1'}).values[key as Key] !== undefined
+  apart.includes(key) || createEnvironmentLayer({[variableOf(key)]: '1'}).values[key as SettingKey] !== undefined
 
 /** The table of settings, split into cells. */
 const section = pages['docs/configuration.md']?.split('## All settings')[1]?.split('\n## ')[0] ?? ''
@@ -29,7 +29,7 @@ describe('docs/configuration.md', () => {
   it('lists every flag, variable and profile key, and no others', () => {
     expect(wordsIn(0, /^--[a-z-]+$/).sort()).toEqual([...flags].sort())
     expect(wordsIn(1, /^[A-Z_]+$/).sort()).toEqual(all.filter(isVariable).map(variableOf).sort())
-    expect(wordsIn(2, /^[a-z_]+$/).sort()).toEqual([...keys].sort())
+    expect(wordsIn(2, /^[a-z_]+$/).sort()).toEqual([...settingKeys].sort())
   })
 
   it('lists the names of one setting in one row', () => {
@@ -51,7 +51,7 @@ it('the page about options lists each setting', async () => {
   const {stdout: block} = await run('help', 'options')
   for (const name of Object.keys(connection)) expect(block).toContain(`--${name}`)
   // A setting without a flag is listed by its variable or its key.
-  for (const key of keys.filter((each) => !flags.has(flagOf(each)))) {
+  for (const key of settingKeys.filter((each) => !flags.has(flagOf(each)))) {
     expect(block).toContain(isVariable(key) ? `${variableOf(key)}, ${key}` : key)
   }
 })

@@ -1,13 +1,13 @@
 import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
-import {exitCodes, findExit, ToolError} from '../../../lib/errors.js'
-import {shellWords} from '../../../lib/shell_quote.js'
+import {exitCodes, ToolError, toExitName} from '../../../lib/errors.js'
+import {shellJoin} from '../../../lib/shell_quote.js'
 import type {Io} from '../../../output/io.js'
 import type {Job} from './jobs.js'
 
 /** The result of a command as a row. A command that did not run has no exit code. */
 export const toRow = ({line, shown, exitCode, capture}: Job): Row => [
   ['line', line],
-  ['command', shellWords(shown)],
+  ['command', shellJoin(shown)],
   ['exit_code', exitCode ?? atom('nil')],
   ['stdout', binaryTerm(capture.bytes)],
   ['stderr', capture.stderr],
@@ -41,7 +41,7 @@ export class Printer {
       if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out.push(capture.bytes)
       if (capture.stderr) this.#complain(capture.stderr)
       if (exitCode !== exitCodes.success)
-        this.#complain(`Line ${line} failed with code ${exitCode}: ${shellWords(job.shown)}\n`)
+        this.#complain(`Line ${line} failed with code ${exitCode}: ${shellJoin(job.shown)}\n`)
     }
     this.#writeOut()
   }
@@ -74,7 +74,7 @@ export function summarizeFailures(jobs: readonly Job[], cause?: string): ToolErr
     ...(left.length > 0 ? [`not run: ${linesOf(left)}`] : []),
   ]
   const [first] = failed
-  const exit = done.length > 0 || !first ? 'partial' : findExit(first.exitCode ?? exitCodes.software)
+  const exit = done.length > 0 || !first ? 'partial' : toExitName(first.exitCode ?? exitCodes.software)
   return new ToolError(`${cause ?? 'not all commands succeeded'}; ${parts.join('; ')}.`, exit)
 }
 

@@ -1,9 +1,9 @@
 import {randomUUID} from 'node:crypto'
-import type {Login} from '../../../client/http/options.js'
+import type {Credentials} from '../../../client/http/options.js'
 import type {RecordedRequest, Recorder} from '../../../client/http/recorder.js'
 import {ToolError} from '../../../lib/errors.js'
-import {withoutSecrets} from '../../../lib/redact.js'
-import {shellWord, shellWords} from '../../../lib/shell_quote.js'
+import {redactSecrets} from '../../../lib/redact.js'
+import {shellJoin, shellQuote} from '../../../lib/shell_quote.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {cellForTerminal, escapeInQuotes} from '../../../output/terminal.js'
 import type {CommandClass, CommandConfig} from '../../parser/load.js'
@@ -26,28 +26,28 @@ export async function printCurl(Class: CommandClass, config: CommandConfig): Pro
     throw new ToolError(`${config.invocation.name} makes no requests that curl could make.`, 'usage')
 }
 
-function linesOf({requests, awaited}: Recorder, secrets: Secrets): string[] {
+function linesOf({requests, polledRequest}: Recorder, secrets: Secrets): string[] {
   // A question before a change need not be asked again. Its answer may have been 404, on which curl would fail.
   const isDecided = ({method}: RecordedRequest) => method === 'GET' && requests.some((each) => each.method !== 'GET')
-  const remark = (request: RecordedRequest) => `# asked: GET ${request.endpoint.urlOf(request)}\n`
+  const remark = (request: RecordedRequest) => `# asked: GET ${request.endpoint.buildUrl(request)}\n`
   const lines = requests.map((request) => (isDecided(request) ? remark(request) : lineOf(request, secrets)))
-  const last = awaited ? [`# repeat the last request until the answer is as expected\n`] : []
+  const last = polledRequest ? [`# repeat the last request until the answer is as expected\n`] : []
   return [...secrets.remarks, ...lines, ...last]
 }
 
 function lineOf(request: RecordedRequest, secrets: Secrets): string {
-  const {method, headers = {}, body, endpoint, login} = request
+  const {method, headers = {}, body, endpoint, credentials} = request
   const isLong = body !== undefined && body.length > longestArgument
   const words = [
     'curl -sS --fail-with-body -g --path-as-is',
     ...transport(request, secrets),
-    secrets.login(login),
+    secrets.login(credentials),
     ...(method === 'GET' ? [] : [`-X ${method}`]),
     ...Object.entries(headers).map(([name, value]) => `-H ${quotedHeader(`${name}: ${value}`)}`),
     ...(body === undefined
       ? []
       : ["-H 'content-type: application/json'", `--data-binary ${isLong ? '@-' : secrets.within(body, true)}`]),
-    secrets.within(endpoint.urlOf(request), true, 'percent-encoded'),
+    secrets.within(endpoint.buildUrl(request), true, 'percent-encoded'),
     ...(isLong ? [`<<END_OF_BODY\n${secrets.within(body, false)}\nEND_OF_BODY`] : []),
   ]
   return `${words.join(' ')}\n`
@@ -57,7 +57,7 @@ function lineOf(request: RecordedRequest, secrets: Secrets): string {
 function transport({endpoint: {target}}: RecordedRequest, secrets: Secrets): string[] {
   const {proxy, files} = target
   return [
-    ...(proxy ? [`-x ${shellWords([proxy.url.origin])}`] : ["--noproxy '*'"]),
+    ...(proxy ? [`-x ${shellJoin([proxy.url.origin])}`] : ["--noproxy '*'"]),
     ...(proxy?.authorization ? [`--proxy-user ${secrets.named('PROXY_USER', 'user:password for the proxy')}`] : []),
     ...(files?.cacert ? [`--cacert ${quoted(files.cacert.value)}`] : []),
     ...(files?.cert ? [`--cert ${quoted(files.cert.value)}`] : []),
@@ -78,7 +78,7 @@ class Secrets {
   }
 
   /** The option that logs in. Only the default password, `guest`, is shown. */
-  login(login: Login): string {
+  login(login: Credentials): string {
     if ('token' in login) return `-H "Authorization: Bearer ${this.#variable('RMQCTL_TOKEN', 'the token')}"`
     const {username, password} = login
     if (username === 'guest' && password === 'guest') return '-u guest:guest'
@@ -96,10 +96,10 @@ class Secrets {
     const marked = (name: string, secret: string) =>
       `${mark}${this.#variable('RMQCTL_SECRET', `${name}, ${notation}`, secret)}${mark}`
     // The hash may come from the broker, so that the user cannot know it.
-    const named = withoutSecrets(json, '', (name, secret) => (name === 'password_hash' ? secret : marked(name, secret)))
+    const named = redactSecrets(json, '', (name, secret) => (name === 'password_hash' ? secret : marked(name, secret)))
     const parts = escapeInQuotes(this.redactor.text(named, marked)).split(mark)
     // Every second part is a variable.
-    const quote = isWord ? shellWord : (text: string) => text.replace(/[\\$`]/g, '\\$&')
+    const quote = isWord ? shellQuote : (text: string) => text.replace(/[\\$`]/g, '\\$&')
     return parts.map((part, at) => (at % 2 === 0 ? quote(part) : isWord ? `"${part}"` : part)).join('')
   }
 
@@ -113,11 +113,11 @@ class Secrets {
 }
 
 /** Quotes a word, and escapes control characters. */
-const quoted = (word: string) => (cellForTerminal(word) === word ? shellWord(word) : quotedBytes(Buffer.from(word)))
+const quoted = (word: string) => (cellForTerminal(word) === word ? shellQuote(word) : quotedBytes(Buffer.from(word)))
 
 /** Quotes a header, whose characters up to U+00FF are its bytes. */
 const quotedHeader = (header: string) =>
-  /^[\x20-\x7e]*$/.test(header) ? shellWord(header) : quotedBytes(Buffer.from(header, 'latin1'))
+  /^[\x20-\x7e]*$/.test(header) ? shellQuote(header) : quotedBytes(Buffer.from(header, 'latin1'))
 
 /** Writes bytes as bash and zsh read them: `$'\\x1b'`. */
 const quotedBytes = (bytes: Buffer) =>

@@ -1,6 +1,6 @@
 import type {Recorder} from '../../../client/http/recorder.js'
-import {withoutSecrets} from '../../../lib/redact.js'
-import {shellWords} from '../../../lib/shell_quote.js'
+import {redactSecrets} from '../../../lib/redact.js'
+import {shellJoin} from '../../../lib/shell_quote.js'
 import type {Recording} from '../../base/base.js'
 import type {Entry} from '../../parser/manifest.js'
 
@@ -15,19 +15,19 @@ export function explanation(name: string, {limitation}: Entry, {route, call, rec
   const stdin = call.stdin === undefined ? [] : ['The password goes to its standard input.']
   return [
     `${name} is served by the node's own tool, reached by ${call.source}, ${call.why}:`,
-    shellWords(call.shown),
+    shellJoin(call.shown),
     ...stdin,
   ].join('\n')
 }
 
-function requestsOf({requests, awaited}: Recorder): string[] {
+function requestsOf({requests, polledRequest}: Recorder): string[] {
   const lines = requests.map((request) => {
     const {method, body, endpoint} = request
     const note = method === 'GET' ? '' : '  (not sent)'
-    return `${method} ${endpoint.urlOf(request)}${note}${body === undefined ? '' : `\n    ${shortened(withoutSecrets(body))}`}`
+    return `${method} ${endpoint.buildUrl(request)}${note}${body === undefined ? '' : `\n    ${shortened(redactSecrets(body))}`}`
   })
-  return awaited
-    ? [...lines, `GET ${awaited.endpoint.urlOf(awaited)}  (repeated until the answer is as expected)`]
+  return polledRequest
+    ? [...lines, `GET ${polledRequest.endpoint.buildUrl(polledRequest)}  (repeated until the answer is as expected)`]
     : lines
 }
 

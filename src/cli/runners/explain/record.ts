@@ -21,7 +21,7 @@ export async function recordCommand(
   const recording: Recording = {recorder}
   const command = createCommand(Class, {invocation, context: capture.context, recording})
   try {
-    await Promise.race([command.start(), recorder.over])
+    await Promise.race([command.start(), recorder.pollingDetected])
     return recording
   } catch (error) {
     return {...recording, error}

@@ -1,5 +1,5 @@
 import {readProfiles} from '../../../config/profiles.js'
-import {findGivenConfig} from '../../../config/sources.js'
+import {findExplicitConfig} from '../../../config/sources.js'
 import {ConfigError} from '../../../lib/errors.js'
 import type {Context} from '../../../output/context.js'
 
@@ -8,8 +8,8 @@ import type {Context} from '../../../output/context.js'
  * @throws ConfigError (78) if there is none, or if one of the patterns matches none
  */
 export async function matchProfiles(asked: readonly string[], context: Context, config?: string): Promise<string[]> {
-  const profiles = await readProfiles(findGivenConfig({config}, context.env), context)
-  const known = [...new Set([...profiles.tables.keys(), ...((await profiles.others())?.names ?? [])])]
+  const profiles = await readProfiles(findExplicitConfig({config}, context.env), context)
+  const known = [...new Set([...profiles.tables.keys(), ...((await profiles.loadRabbitmqadminConfig())?.names ?? [])])]
   const [without, wanted] = [true, false].map((isWithout) =>
     asked.filter((each) => each.startsWith('!') === isWithout).map((each) => toRegExp(withoutSign(each))),
   ) as [RegExp[], RegExp[]]

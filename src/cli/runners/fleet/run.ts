@@ -1,10 +1,10 @@
 import {isUtf8} from 'node:buffer'
 import {Readable} from 'node:stream'
 import {buffer} from 'node:stream/consumers'
-import {withoutCluster} from '../../../config/clusters.js'
-import {exitCodes, findExit, ToolError, UsageError} from '../../../lib/errors.js'
+import {omitClusterVariables} from '../../../config/clusters.js'
+import {exitCodes, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
 import {type Json, parse, stringify} from '../../../lib/json.js'
-import {inParallel} from '../../../lib/parallel.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
 import {Capture} from '../../../output/capture.js'
 import type {Context} from '../../../output/context.js'
 import type {Io} from '../../../output/io.js'
@@ -90,7 +90,7 @@ export async function runFleet(Class: CommandClass, {invocation, context}: Comma
   if (isChange && options.get('yes') !== true)
     throw new ToolError(`nothing was changed: this is for ${profiles.join(', ')}. Add --yes to do it.`, 'differs')
   // A variable must not send the login of one cluster to the others.
-  const isolated = withoutCluster(context)
+  const isolated = omitClusterVariables(context)
   const openStdin = shareStdin(io)
   const members = profiles.map((profile) => {
     const own = {...invocation, options: new Map([...options, ['profile', [profile]]])}
@@ -106,7 +106,7 @@ async function runAll({io, shutdown}: Context, members: readonly Member[]): Prom
   const ended = () => members.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
   const release = shutdown.addHook(() => io.error(`Interrupted. Done: ${ended().join(', ') || 'none'}.`))
   const describe = () => `${ended().length} of ${members.length} clusters have answered`
-  await io.withProgress({kind: 'work', describe}, () => inParallel([...members], (member) => member.run()))
+  await io.withProgress({kind: 'work', describe}, () => consumeConcurrently([...members], (member) => member.run()))
   release()
 }
 
@@ -160,5 +160,5 @@ function summarize(members: readonly Member[]): ToolError | undefined {
   const text = isDiffering
     ? ''
     : `${failed.length} of ${members.length} clusters failed: ${failed.map(({profile}) => profile).join(', ')}.`
-  return new ToolError(text, findExit(exitCode), {exitCode, layout: isDiffering ? 'bare' : 'inline'})
+  return new ToolError(text, toExitName(exitCode), {exitCode, layout: isDiffering ? 'bare' : 'inline'})
 }

@@ -2,8 +2,8 @@ import {isCoreApplication} from '../../../client/api/erlang_applications.js'
 import {type NodeAlarm, toAlarms} from '../../../client/api/nodes.js'
 import type {NodeDetails, NodeStatus, StatusOverview} from '../../../client/api/status.js'
 import {isAtLeast} from '../../../client/api/versions.js'
-import {byBytes} from '../../../lib/byte_order.js'
-import {lookUp, parseTerm, textOf} from '../../../lib/erlang/parse.js'
+import {compareBytes} from '../../../lib/byte_order.js'
+import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.js'
 import {sortListeners} from '../listeners.js'
 
 /** RabbitMQ uses fewer file descriptors than the system allows: 19903 of 20000. */
@@ -20,9 +20,9 @@ export class Facts {
     this.node = status.node
     this.overview = status.overview
     const environment = status.environment === undefined ? [] : parseTerm(status.environment)
-    const raft = textOf(lookUp(environment, 'ra', 'data_dir'))
+    const raft = termToString(getProplistValue(environment, 'ra', 'data_dir'))
     this.files = {
-      plugins: textOf(lookUp(environment, 'rabbit', 'enabled_plugins_file')),
+      plugins: termToString(getProplistValue(environment, 'rabbit', 'enabled_plugins_file')),
       raft: raft && `${raft}/${status.node.name}`,
     }
   }
@@ -105,7 +105,7 @@ export class Facts {
 
   get plugins(): string[] {
     const names = (this.node.applications ?? []).map(({name}) => name)
-    return names.filter((name) => !isCoreApplication(name, this.version)).sort(byBytes)
+    return names.filter((name) => !isCoreApplication(name, this.version)).sort(compareBytes)
   }
 
   get alarms(): NodeAlarm[] {

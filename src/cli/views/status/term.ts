@@ -1,4 +1,4 @@
-import {addressTerm} from '../../../lib/erlang/address.js'
+import {parseAddress} from '../../../lib/erlang/address.js'
 import {atom, atomPairs, atoms, type Term, Tuple} from '../../../lib/erlang/term.js'
 import {fromJson} from '../../../output/columns.js'
 import {memoryList} from '../memory.js'
@@ -29,7 +29,7 @@ export function statusTerm(facts: Facts): Term {
       'listeners',
       facts.listeners.map(
         ({node, protocol, ip_address, port}) =>
-          new Tuple([atom('listener'), atom(node), atom(protocol), [], addressTerm(ip_address), port, []]),
+          new Tuple([atom('listener'), atom(node), atom(protocol), [], parseAddress(ip_address), port, []]),
       ),
     ],
     ['vm_memory_calculation_strategy', mem_calculation_strategy && atom(mem_calculation_strategy)],

@@ -6,7 +6,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {inParallel} from '../../../lib/parallel.js'
+import {consumeConcurrently} from '../../../lib/parallel.js'
 import type {Io} from '../../../output/io.js'
 import {kinds, operatorPolicy, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
 import {type Kind, keyOf, toDefinition} from '../kinds/kind.js'
@@ -136,7 +136,7 @@ async function raiseLimits(client: HttpClient, changes: readonly Change[]): Prom
 
 /** Records a result for the changes whose objects no longer match the plan. */
 async function revalidate(client: HttpClient, changes: readonly Change[]): Promise<void> {
-  if (client.isRehearsal || changes.length === 0) return
+  if (client.isRecording || changes.length === 0) return
   await revalidateChanges(client, changes).catch((error) => {
     for (const change of changes) recordFailure(change, error)
   })
@@ -144,7 +144,7 @@ async function revalidate(client: HttpClient, changes: readonly Change[]): Promi
 
 /** Fails the changes that would lose more data than the plan shows. */
 async function revalidateLosses(client: HttpClient, changes: readonly Change[], options: ApplyOptions): Promise<void> {
-  if (client.isRehearsal || options.allowsLoss || changes.length === 0) return
+  if (client.isRecording || options.allowsLoss || changes.length === 0) return
   await revalidateQueueLosses(client, changes).catch((error) => {
     for (const change of changes) recordFailure(change, error)
   })
@@ -208,7 +208,7 @@ async function applyStage(
   const applyOne = async (change: Change) => {
     if (!(await tryChange(change, () => applyChange(client, change, isAdministrator)))) isBrokerUnreachable = true
   }
-  await inParallel(remainingChanges, applyOne, () => !isBrokerUnreachable && !signal.aborted)
+  await consumeConcurrently(remainingChanges, applyOne, () => !isBrokerUnreachable && !signal.aborted)
 }
 
 /** Changes that the broker rejects get no result, so that they are retried individually to obtain the reason. */

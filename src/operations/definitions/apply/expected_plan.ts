@@ -1,5 +1,5 @@
 import {ToolError} from '../../../lib/errors.js'
-import {canonical, type Json, type JsonObject, parseGiven} from '../../../lib/json.js'
+import {type Json, type JsonObject, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
 import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'
 
@@ -12,12 +12,13 @@ import {toPlanJson} from '../report/report.js'
 export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: Comparison): Promise<void> {
   let expected: JsonObject
   try {
-    expected = (await parseGiven(reviewedJson)) as JsonObject
+    expected = (await parseUserJson(reviewedJson)) as JsonObject
     if (expected.format !== 1 || !Array.isArray(expected.changes)) throw new SyntaxError()
   } catch {
     throw new ToolError('the file of --expect is no plan: make one with diff --formatter json.', 'dataError')
   }
-  const isSamePlan = (a: JsonObject, b: JsonObject) => canonical(toComparablePlan(a)) === canonical(toComparablePlan(b))
+  const isSamePlan = (a: JsonObject, b: JsonObject) =>
+    toCanonicalJson(toComparablePlan(a)) === toCanonicalJson(toComparablePlan(b))
   const expectedLossKeys = new Set(((expected.losses ?? []) as JsonObject[]).map(toQueueKey))
   const actual = toPlanJson(cluster, plan)
   // `outage` is compared, so that a plan that was reviewed as preserving a queue's messages cannot discard them.
@@ -29,7 +30,7 @@ export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: 
   throw new ToolError('nothing was changed: the plan differs from the one of --expect. Run diff to see it.', 'differs')
 }
 
-const toQueueKey = ({vhost, name}: JsonObject) => canonical([vhost, name] as Json)
+const toQueueKey = ({vhost, name}: JsonObject) => toCanonicalJson([vhost, name] as Json)
 
 const toComparablePlan = ({cluster, changes}: JsonObject): JsonObject => ({
   cluster: cluster ?? '',

@@ -9,5 +9,5 @@ export function recordFailure(change: Change, error: unknown): void {
   change.result = 'failed'
   // The broker's reason is more specific than the request, which may have included other objects.
   change.error = error instanceof HttpError && error.reason !== '' ? error.reason : error.message
-  change.hasStarted ||= isPartialFailure(error) || UnknownOutcome.findBehind(error) !== undefined
+  change.hasStarted ||= isPartialFailure(error) || UnknownOutcome.findInCauses(error) !== undefined
 }

@@ -1,6 +1,6 @@
 import {randomUUID} from 'node:crypto'
 
-import {canonical, type JsonObject} from '../../../lib/json.js'
+import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
 import {temporaryPolicyPrefix} from '../kinds/policies.js'
 import type {Change} from '../plan/plan.js'
@@ -47,7 +47,7 @@ const groupByPriority = (changes: readonly Change[]): Change[][] =>
 function mayChangeCoverage({action, item, live}: Change): boolean {
   if (action !== 'update' || !live) return false
   const coverage = ({pattern, priority, 'apply-to': applyTo, definition}: JsonObject) =>
-    canonical([pattern, priority, applyTo, Object.keys(definition as JsonObject).sort()] as never)
+    toCanonicalJson([pattern, priority, applyTo, Object.keys(definition as JsonObject).sort()] as never)
   return coverage(item) !== coverage(live)
 }
 

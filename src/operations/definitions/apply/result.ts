@@ -1,7 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {withoutSecrets} from '../../../lib/redact.js'
+import {redactSecrets} from '../../../lib/redact.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {user} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
@@ -36,7 +36,7 @@ export async function verifyChanges(client: HttpClient, comparison: Comparison, 
 
 /** Returns a client that authenticates with the current user's new password, if it has one. */
 const withNewPassword = (client: HttpClient, {name, password}: JsonObject) =>
-  password === undefined ? client : client.as({username: String(name), password: String(password)})
+  password === undefined ? client : client.withCredentials({username: String(name), password: String(password)})
 
 /**
  * Redacts secrets from the errors of changes. The broker quotes values that it rejects, sometimes in a notation in
@@ -52,6 +52,6 @@ export function redactErrors(redactor: Redactor, changes: readonly Change[], sec
     )
     change.error = redactor.isQuotedIn(redactedError)
       ? 'the broker refuses it. Its reason is not shown, because it quotes a secret.'
-      : withoutSecrets(redactedError)
+      : redactSecrets(redactedError)
   }
 }

@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {canonical, type JsonObject} from '../../../lib/json.js'
+import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
 import {queue, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
@@ -20,7 +20,7 @@ export async function revalidateChanges(client: HttpClient, changes: readonly Ch
     const liveItems = new Map((await kind.list(client, vhosts)).map((item) => [keyOf(kind, item), item]))
     for (const change of group) {
       const liveItem = liveItems.get(keyOf(kind, change.item))
-      if (canonical(liveItem) === canonical(change.live)) continue
+      if (toCanonicalJson(liveItem) === toCanonicalJson(change.live)) continue
       if (isAlreadyApplied(change, liveItem)) change.result = 'done'
       else failChange(change, 'it has changed since the plan was made')
     }

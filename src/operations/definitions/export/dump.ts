@@ -1,7 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {byBytes} from '../../../lib/byte_order.js'
+import {compareBytes} from '../../../lib/byte_order.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import {login, withoutSecrets} from '../../../lib/redact.js'
+import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, exchange, kinds, queue, user, vhost} from '../kinds/index.js'
 import {isDefaultValue, isInVhost, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
@@ -31,7 +31,7 @@ export async function dump(client: HttpClient, onlyVhost?: string): Promise<Dump
       live
         .list(kind)
         .map((item) => ({kind, item}))
-        .sort((a, b) => byBytes(keyOf(kind, a.item), keyOf(kind, b.item))),
+        .sort((a, b) => compareBytes(keyOf(kind, a.item), keyOf(kind, b.item))),
     )
   const items = liveItems
     .filter(({kind, item}) => isUserDefined(kind, item, live))
@@ -127,8 +127,8 @@ class ReferenceFactory {
   /** Replaces the secrets in a value, such as passwords in URIs, with references. */
   replaceSecrets(value: Json, purpose: string, name = ''): Json {
     if (typeof value === 'string') {
-      const text = withoutSecrets(escapeReferences(value), name, (secretName, secret) => {
-        if (secretName !== login)
+      const text = redactSecrets(escapeReferences(value), name, (secretName, secret) => {
+        if (secretName !== userinfoSecretName)
           return this.create(purpose.endsWith(secretName) ? purpose : `${purpose}_${secretName}`).text
         const [user = '', ...password] = secret.split(':')
         return password.length === 0 ? user : `${user}:${this.create(`${purpose}_password`).text}`

@@ -1,5 +1,5 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
+import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {isEmpty} from './values.js'
 
 /** The top-level lists of a definitions file, in the order in which RabbitMQ exports them. */
@@ -110,7 +110,7 @@ export const toDefinition = (kind: Kind, item: JsonObject): JsonObject => kind.t
 export const keyOf = (kind: Kind, item: JsonObject): string =>
   kind.identity.reduce((key, field) => {
     const value = item[field]
-    return `${key}\0${typeof value === 'string' ? value : canonical(value)}`
+    return `${key}\0${typeof value === 'string' ? value : toCanonicalJson(value)}`
   }, kind.plural)
 
 /** Returns the name that `--only` and `owns` match: the destination for a binding, the user for a permission. */
@@ -119,4 +119,4 @@ export const nameOf = (item: JsonObject): string => String(item.destination ?? i
 /** Whether a field can be omitted from a file because its value is the default or empty. */
 export const isDefaultValue = ({schema}: Kind, name: string, value: Json): boolean =>
   isEmpty(value) ||
-  canonical(value) === canonical((schema.properties as Record<string, {default?: Json}>)[name]?.default)
+  toCanonicalJson(value) === toCanonicalJson((schema.properties as Record<string, {default?: Json}>)[name]?.default)

@@ -4,7 +4,7 @@ import * as limits from '../../../client/api/limits.js'
 import * as session from '../../../client/api/session.js'
 import * as users from '../../../client/api/users.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
+import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 import {omitUndefined, toMap} from './values.js'
 
@@ -98,7 +98,8 @@ const toPasswordFields = ({password, password_hash, hashing_algorithm}: JsonObje
 /** Writes only what differs. Limits are written first, because a new password or new tags may lock the caller out. */
 async function update(client: HttpClient, item: JsonObject, live: JsonObject): Promise<void> {
   const name = String(item.name)
-  const differs = (field: string) => item[field] !== undefined && canonical(item[field]) !== canonical(live[field])
+  const differs = (field: string) =>
+    item[field] !== undefined && toCanonicalJson(item[field]) !== toCanonicalJson(live[field])
   const hasNewPassword =
     item.password === undefined
       ? differs('password_hash') || differs('hashing_algorithm')
@@ -111,7 +112,7 @@ async function update(client: HttpClient, item: JsonObject, live: JsonObject): P
 }
 
 async function putLimits(client: HttpClient, name: string, desired: JsonObject, live: JsonObject): Promise<void> {
-  const differs = (limit: string) => canonical(desired[limit]) !== canonical(live[limit])
+  const differs = (limit: string) => toCanonicalJson(desired[limit]) !== toCanonicalJson(live[limit])
   for (const limit of Object.keys(live)) if (!(limit in desired)) await limits.clearForUser(client, name, limit)
   const changedLimits = Object.entries(desired).filter(([limit]) => differs(limit))
   if (changedLimits.length > 0) await limits.setForUser(client, name, Object.fromEntries<Json>(changedLimits))

@@ -1,5 +1,5 @@
-import {byBytes} from '../../../lib/byte_order.js'
-import {canonical, isObject, type Json, type JsonObject} from '../../../lib/json.js'
+import {compareBytes} from '../../../lib/byte_order.js'
+import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 
 /**
  * Converts `[["max-length", 3]]` to `{"max-length": 3}`, recursively: rabbitmqctl 3.x exports some maps as lists of
@@ -39,7 +39,7 @@ export interface Difference {
 export function compare(desired: JsonObject, live: JsonObject): Difference[] {
   return Object.entries(desired).flatMap(([name, to]) => {
     const from = live[name]
-    if (to === from || canonical(to) === canonical(from)) return []
+    if (to === from || toCanonicalJson(to) === toCanonicalJson(from)) return []
     if (isObject(to) && isObject(from)) return compareMaps(name, to, from)
     return [{path: name, ...(from !== undefined && {from}), to}]
   })
@@ -47,9 +47,9 @@ export function compare(desired: JsonObject, live: JsonObject): Difference[] {
 
 /** A nested map must match exactly: keys that only `from` has are to be removed. */
 function compareMaps(name: string, to: JsonObject, from: JsonObject): Difference[] {
-  const keys = [...new Set([...Object.keys(from), ...Object.keys(to)])].sort(byBytes)
+  const keys = [...new Set([...Object.keys(from), ...Object.keys(to)])].sort(compareBytes)
   return keys
-    .filter((key) => canonical(from[key]) !== canonical(to[key]))
+    .filter((key) => toCanonicalJson(from[key]) !== toCanonicalJson(to[key]))
     .map((key) => ({
       path: `${name}.${key}`,
       ...(key in from && {from: from[key] as Json}),
@@ -63,4 +63,4 @@ export const isEmpty = (value: Json): boolean =>
 
 /** Formats a value for display: a non-empty string without quotes, anything else as JSON. */
 export const formatValue = (value: Json): string =>
-  typeof value === 'string' && value !== '' ? value : canonical(value)
+  typeof value === 'string' && value !== '' ? value : toCanonicalJson(value)

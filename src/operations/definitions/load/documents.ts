@@ -1,7 +1,15 @@
 import {readdir, stat} from 'node:fs/promises'
 import {join, sep} from 'node:path'
 import {ToolError} from '../../../lib/errors.js'
-import {findMistake, isObject, isTooDeep, type JsonObject, parse, parseNumber, placeIn} from '../../../lib/json.js'
+import {
+  findSyntaxError,
+  formatPosition,
+  isObject,
+  isTooDeep,
+  type JsonObject,
+  parse,
+  parseNumber,
+} from '../../../lib/json.js'
 import {NotText, readTextFile} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
 import type {Io} from '../../../output/io.js'
@@ -75,7 +83,7 @@ async function readJson(file: string, text: string): Promise<DefinitionsDocument
     return {file, value: requireObject(file, value), lineOf: (path) => findLineInJson(text, path)}
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
-    const {place: position, reason} = await findMistake(text)
+    const {position, reason} = await findSyntaxError(text)
     throw fileError(file, position, `${reason}.`)
   }
 }
@@ -86,7 +94,7 @@ async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
   return lossless.parse(text, undefined, {
     parseNumber,
     onDuplicateKey({key, position: offset}) {
-      throw fileError(file, placeIn(text, offset), `the key ${JSON.stringify(key)} is there twice.`)
+      throw fileError(file, formatPosition(text, offset), `the key ${JSON.stringify(key)} is there twice.`)
     },
   })
 }

@@ -1,7 +1,7 @@
 /** Formats the objects of definitions files and their source locations for messages. */
 
 import {isObject, type JsonObject} from '../../../lib/json.js'
-import {suggestion} from '../../../lib/suggestion.js'
+import {findClosestMatch} from '../../../lib/suggestion.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, isInVhost, type Kind} from '../kinds/kind.js'
 import type {DefinitionsDocument, DocumentPath} from './documents.js'
@@ -31,7 +31,7 @@ export const describeItemWithVhost = ({kind, item}: {kind: Kind; item: JsonObjec
 export function describeField(definitions: JsonObject, path: DocumentPath): string {
   const lastSegment = path.at(-1)
   const suggestedField =
-    typeof lastSegment === 'string' ? suggestion(lastSegment, listFieldsAt(path.slice(0, -1))) : undefined
+    typeof lastSegment === 'string' ? findClosestMatch(lastSegment, listFieldsAt(path.slice(0, -1))) : undefined
   const hint = suggestedField && suggestedField !== lastSegment ? ` (did you mean ${suggestedField}?)` : ''
   const [category, index] = path
   if (typeof index !== 'number') return `${path.join('.')}${hint}`

@@ -1,5 +1,5 @@
 import {ToolError} from '../../../lib/errors.js'
-import {canonical, type JsonObject} from '../../../lib/json.js'
+import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import type {Context} from '../../../output/context.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
@@ -259,7 +259,7 @@ class DesiredStateBuilder {
       for (const typo of findTypos(kind, item))
         desired.notes.push(`${await where()}: ${describeItem(desiredItem)}: ${typo}`)
     if (isOverriding) this.#recordOverride(desiredItem, listChangedFields(item, existingItem.item))
-    else if (existingItem && canonical(existingItem.item) !== canonical(item)) {
+    else if (existingItem && toCanonicalJson(existingItem.item) !== toCanonicalJson(item)) {
       const hint = existingItem.file === document.file ? '' : '. To replace them, name the later file with --override'
       const location = await existingItem.where()
       await this.#addProblem(

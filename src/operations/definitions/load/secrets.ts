@@ -1,5 +1,5 @@
-import {canonical, isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import {login, withoutSecrets} from '../../../lib/redact.js'
+import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import type {Redactor} from '../../../output/redactor.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories} from '../kinds/kind.js'
@@ -37,7 +37,7 @@ export class SecretFields {
       const [name = '', ...subpath] = field.split('.')
       const fieldValue = markedItem[name]
       const value = subpath.length > 0 && isObject(fieldValue) ? fieldValue[subpath.join('.')] : fieldValue
-      return canonical(value).includes(sentinel)
+      return toCanonicalJson(value).includes(sentinel)
     }
   }
 }
@@ -78,8 +78,8 @@ export function findSecrets(document: JsonObject): {path: DocumentPath; text: st
     if (Array.isArray(value)) for (const [index, item] of value.entries()) visit(item, [...path, index])
     else if (isObject(value)) for (const [name, item] of Object.entries(value)) visit(item, [...path, name])
     else if (typeof value === 'string')
-      withoutSecrets(value, findFieldName(document, path), (name, secret) => {
-        secrets.push({path, text: name === login ? secret.replace(/^[^:]*:?/, '') : secret})
+      redactSecrets(value, findFieldName(document, path), (name, secret) => {
+        secrets.push({path, text: name === userinfoSecretName ? secret.replace(/^[^:]*:?/, '') : secret})
         return ''
       })
   }

@@ -2,7 +2,7 @@ import * as permissions from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {shellWord} from '../../../lib/shell_quote.js'
+import {shellQuote} from '../../../lib/shell_quote.js'
 import {binding, exchange, permission, queue} from '../kinds/index.js'
 import type {AccessLevel} from '../kinds/kind.js'
 import type {Change} from './plan.js'
@@ -47,7 +47,7 @@ export async function assertAccess(client: HttpClient, changes: readonly Change[
     (change) => requiresVhostPermission(change) && !isPermitted(change, grants),
   )
   if (!changeWithoutPermission) return
-  const [quotedVhost, quotedUser] = [String(changeWithoutPermission.item.vhost), caller.name].map(shellWord)
+  const [quotedVhost, quotedUser] = [String(changeWithoutPermission.item.vhost), caller.name].map(shellQuote)
   throw new ToolError(
     `to delete queues, exchanges and bindings, even an administrator needs permissions in their virtual host: set_permissions -p ${quotedVhost} ${quotedUser} '.*' '.*' '.*'. Nothing was changed.`,
     'noPermission',

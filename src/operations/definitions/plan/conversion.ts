@@ -9,8 +9,8 @@ import {classicArguments} from '../../../client/api/queue_arguments.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {canonical, type Json, type JsonObject} from '../../../lib/json.js'
-import {groupBy, listed} from '../../../lib/text.js'
+import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {formatList, groupBy} from '../../../lib/text.js'
 import {formatApplication} from '../../diagnostics/text.js'
 import {isTemporary} from '../../messages/move/temporary.js'
 import {operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
@@ -204,7 +204,7 @@ function describeDeclarationChanges({name, version, defaultType}: VhostInfo, new
 }
 
 const formatQueueNames = (items: readonly JsonObject[]): string =>
-  listed(items.map(({name}) => quote(String(name))).sort(), 5)
+  formatList(items.map(({name}) => quote(String(name))).sort(), 5)
 
 /** Converts a classic queue item to a quorum queue item, dropping the arguments that only classic queues support. */
 export function toQuorumQueue(item: JsonObject): JsonObject {
@@ -235,7 +235,8 @@ export function deriveQuorumPolicies(convertedQueues: readonly JsonObject[], rul
     const isAlreadyCovered =
       unsupportedSettings.length === 0 &&
       (quorumPolicy?.['apply-to'] === 'quorum_queues' || classicPolicy['apply-to'] !== 'classic_queues')
-    if (isAlreadyCovered || canonical(supportedSettings) === canonical(quorumPolicy?.definition ?? {})) continue
+    if (isAlreadyCovered || toCanonicalJson(supportedSettings) === toCanonicalJson(quorumPolicy?.definition ?? {}))
+      continue
     const copyName = `${classicPolicy.name}-quorum`
     copies.set(classicPolicy, {
       ...(classicPolicy as unknown as JsonObject),

@@ -2,7 +2,7 @@
 
 import {ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {counted, groupBy} from '../../../lib/text.js'
+import {groupBy, pluralize} from '../../../lib/text.js'
 import {binding, exchange, permission, queue, user, vhost} from '../kinds/index.js'
 import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
@@ -113,7 +113,7 @@ function formatMissingDependencies(
   return Promise.all(
     [...groups].slice(0, 20).map(async ([missing, [firstPair, ...otherPairs]]) => {
       const {each} = firstPair as (typeof pairs)[number]
-      const verbPhrase = otherPairs.length > 0 ? ` and ${counted(otherPairs.length, 'other object')} need` : ' needs'
+      const verbPhrase = otherPairs.length > 0 ? ` and ${pluralize(otherPairs.length, 'other object')} need` : ' needs'
       return `${await each.where()}: ${describeItem(each)}${verbPhrase} the ${missing}`
     }),
   )

@@ -10,7 +10,7 @@ import {findText} from '../../../client/api/environment.js'
 import {classicArguments} from '../../../client/api/queue_arguments.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {lookUp, parseTerm} from '../../../lib/erlang/parse.js'
+import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
 import type {JsonObject} from '../../../lib/json.js'
 
 /** Determines which consumers in a virtual host would stop working if their queues became quorum queues. */
@@ -39,7 +39,8 @@ export class ConsumerCompatibility {
       groupByApplication(clients.flatMap(({connection}) => connectionsByName.get(connection) ?? [])),
     ])
     const hasRelaxedChecks =
-      settings !== undefined && lookUp(parseTerm(settings), 'rabbit', 'quorum_relaxed_checks_on_redeclaration') === true
+      settings !== undefined &&
+      getProplistValue(parseTerm(settings), 'rabbit', 'quorum_relaxed_checks_on_redeclaration') === true
     const globalQosConnections = new Set(listWithGlobalPrefetch(version, connections, liveChannels))
     return new ConsumerCompatibility(version, new Map(applicationEntries), globalQosConnections, hasRelaxedChecks)
   }

@@ -1,5 +1,5 @@
 import type {Count} from '../../../client/api/queue_counts.js'
-import {byBytes} from '../../../lib/byte_order.js'
+import {compareBytes} from '../../../lib/byte_order.js'
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import {binding, kinds, permission, user, vhost} from '../kinds/index.js'
 import {isDefaultValue, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
@@ -140,7 +140,7 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
 
 /** Sorts by the creation order of kinds, then by key, so that equal plans print identically. */
 const byKindAndName = (a: Change, b: Change) =>
-  kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || byBytes(keyOf(a.kind, a.item), keyOf(b.kind, b.item))
+  kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || compareBytes(keyOf(a.kind, a.item), keyOf(b.kind, b.item))
 
 const toDeletion = ({kind, item}: DefinitionItem): Change => ({
   action: 'delete',

@@ -3,7 +3,7 @@ import type {NamedPolicy} from '../../../client/api/policies.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
 import {Retention, type RetentionLimit} from '../../../client/api/retention.js'
-import {canonical} from '../../../lib/json.js'
+import {toCanonicalJson} from '../../../lib/json.js'
 import {type Difference, omitUndefined} from '../kinds/values.js'
 
 /**
@@ -62,7 +62,7 @@ export function findQueueLoss(
   return losses.sort((a, b) => rank(b) - rank(a))[0]
 }
 
-const serializeSettings = ({policies}: QueueWithPolicies) => canonical(policies.map(({definition}) => definition))
+const serializeSettings = ({policies}: QueueWithPolicies) => toCanonicalJson(policies.map(({definition}) => definition))
 
 interface RetentionChange {
   isReplaced: boolean

@@ -1,7 +1,7 @@
 import {describeMessages} from '../../../client/api/queue_counts.js'
-import {canonical, isObject, type Json} from '../../../lib/json.js'
-import {withoutSecrets} from '../../../lib/redact.js'
-import {counted} from '../../../lib/text.js'
+import {isObject, type Json, toCanonicalJson} from '../../../lib/json.js'
+import {redactSecrets} from '../../../lib/redact.js'
+import {pluralize} from '../../../lib/text.js'
 import {cellForTerminal} from '../../../output/terminal.js'
 import {type Difference, formatValue} from '../kinds/values.js'
 import {type Change, keepsMessages} from '../plan/plan.js'
@@ -11,13 +11,13 @@ import type {QueueLoss} from '../plan/queue_losses.js'
 export function redactDifference({isSecret, item}: Change, {path, from, to}: Difference): Difference {
   const name = path === 'value' ? String(item.name) : (path.split('.').at(-1) ?? '')
   const [before, after] = [from, to].map((value) => (value === undefined ? undefined : redactCredentials(value, name)))
-  if (isSecret(path) || /password/.test(path) || canonical(before) === canonical(after)) return {path}
+  if (isSecret(path) || /password/.test(path) || toCanonicalJson(before) === toCanonicalJson(after)) return {path}
   return {path, ...(before !== undefined && {from: before}), ...(after !== undefined && {to: after})}
 }
 
 /** Redacts the credentials in each string of a value, judging each by the name of its field. */
 function redactCredentials(value: Json, name: string): Json {
-  if (typeof value === 'string') return withoutSecrets(value, /^[a-z][a-z0-9+.-]*:\/\//i.test(value) ? 'url' : name)
+  if (typeof value === 'string') return redactSecrets(value, /^[a-z][a-z0-9+.-]*:\/\//i.test(value) ? 'url' : name)
   if (Array.isArray(value)) return value.map((item) => redactCredentials(item, name))
   if (!isObject(value)) return value
   return Object.fromEntries(Object.entries(value).map(([field, item]) => [field, redactCredentials(item, field)]))
@@ -83,17 +83,17 @@ function describeEffects(change: Change): string[] {
     isQueue && !preservesMessages && live !== undefined && messages === 0 && live.type !== 'classic'
   const losses = [
     ...(messages ? [`${preservesMessages ? 'keeps' : 'loses'} ${describeMessages(messages)}`] : []),
-    ...(consumers ? [`disconnects ${counted(consumers, 'consumer')}`] : []),
+    ...(consumers ? [`disconnects ${pluralize(consumers, 'consumer')}`] : []),
   ]
   return [
     ...(queues > 0
-      ? [isVhost ? `deletes ${counted(queues, 'queue')}` : `in effect on ${counted(queues, 'queue')}`]
+      ? [isVhost ? `deletes ${pluralize(queues, 'queue')}` : `in effect on ${pluralize(queues, 'queue')}`]
       : []),
     ...(losses.length > 0 ? [losses.join(', ')] : []),
     ...formatOutage(outage),
     ...(mayHaveMessages ? [`may hold messages, as a ${live?.type} queue`] : []),
     ...(bindings.length > 0
-      ? [`${counted(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`]
+      ? [`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`]
       : []),
     ...(blockedUsers.length > 0 ? [`keeps out clients of ${blockedUsers.join(', ')} meanwhile`] : []),
     ...risks,

@@ -1,6 +1,6 @@
-import {byBytes} from '../../../lib/byte_order.js'
+import {compareBytes} from '../../../lib/byte_order.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
-import {counted, groupBy} from '../../../lib/text.js'
+import {groupBy, pluralize} from '../../../lib/text.js'
 import {cellForTerminal} from '../../../output/terminal.js'
 import {isInVhost, type Kind} from '../kinds/kind.js'
 import {omitUndefined} from '../kinds/values.js'
@@ -38,7 +38,9 @@ export const listRequiredFlags = ({changes, losses}: Plan): RequiredFlag[] =>
 /** Returns the entries of a plan, grouped by virtual host name. Cluster-wide objects come last, under `cluster`. */
 export function groupPlanEntries({changes, losses}: Plan): Map<string, PlanEntry[]> {
   const groups = groupBy(changes, ({kind, item}) => (isInVhost(kind) ? `vhost ${item.vhost}` : 'cluster'))
-  const names = [...groups.keys()].sort((a, b) => Number(a === 'cluster') - Number(b === 'cluster') || byBytes(a, b))
+  const names = [...groups.keys()].sort(
+    (a, b) => Number(a === 'cluster') - Number(b === 'cluster') || compareBytes(a, b),
+  )
   return new Map(
     names.map((name) => [
       cellForTerminal(name.replace(/^vhost /, '')),
@@ -140,7 +142,7 @@ export function formatSummary(
     [...counts, ...incompleteCounts].join(', ') || (changes.length === 0 ? 'There is nothing to change' : ''),
     ...(unchanged > 0 ? [`${unchanged} unchanged`] : []),
     ...(unmanaged > 0
-      ? [`${counted(unmanaged, 'other object')} on the broker ${unmanaged === 1 ? 'stays' : 'stay'}`]
+      ? [`${pluralize(unmanaged, 'other object')} on the broker ${unmanaged === 1 ? 'stays' : 'stay'}`]
       : []),
   ]
   return [
@@ -149,10 +151,10 @@ export function formatSummary(
       (protectedItem) => `The ${describeItem(protectedItem)} stays, although no file lists it: it is protected.`,
     ),
     ...(builtIn > 0
-      ? [`${counted(builtIn, 'object')} of the files left alone, which RabbitMQ or a job makes itself.`]
+      ? [`${pluralize(builtIn, 'object')} of the files left alone, which RabbitMQ or a job makes itself.`]
       : []),
     ...(dangling > 0
-      ? [`${counted(dangling, 'binding')} of the export left out, whose queue or exchange it does not have.`]
+      ? [`${pluralize(dangling, 'binding')} of the export left out, whose queue or exchange it does not have.`]
       : []),
     ...formatOverrides(overrides),
     ...(missingFlags.length > 0 ? [`To apply this, add ${missingFlags.map((flag) => `--${flag}`).join(' ')}.`] : []),

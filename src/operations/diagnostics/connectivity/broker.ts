@@ -6,12 +6,12 @@ import * as statistics from '../../../client/api/statistics.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import * as vhosts from '../../../client/api/vhosts.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import type {Time} from '../../../client/http/deadline.js'
-import {Endpoint, usualLimits} from '../../../client/http/endpoint.js'
-import type {Login, Target} from '../../../client/http/options.js'
-import {type Answer, isHtml, toError} from '../../../client/http/response.js'
+import type {TimeBudget} from '../../../client/http/deadline.js'
+import {defaultLimits, Endpoint} from '../../../client/http/endpoint.js'
+import type {Credentials, Target} from '../../../client/http/options.js'
+import {type HttpResponse, isHtml, toResponseError} from '../../../client/http/response.js'
 import {connect, createHooks} from '../../../config/connect.js'
-import type {NamedNode, Settings} from '../../../config/resolve.js'
+import type {Settings, TargetNode} from '../../../config/resolve.js'
 import {HttpError} from '../../../lib/errors.js'
 import type {Io} from '../../../output/io.js'
 import {type ConnectivityCheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
@@ -29,20 +29,20 @@ export async function checkBroker(
   settings: Settings,
   timeoutMs: number,
 ): Promise<ConnectivityCheckResult[]> {
-  const endpoint = new Endpoint(target, {...usualLimits, connectMs: timeoutMs}, createHooks(io, settings))
+  const endpoint = new Endpoint(target, {...defaultLimits, connectMs: timeoutMs}, createHooks(io, settings))
   const request = {
     method: 'GET',
     path: '/api/overview?columns=node,rabbitmq_version,erlang_version&disable_stats=true',
   } as const
   const sentAt = Date.now()
-  const timeBudget = {share: timeoutMs, left: timeoutMs, total: timeoutMs}
-  let response: Answer
+  const timeBudget = {endpointMs: timeoutMs, remainingMs: timeoutMs, totalMs: timeoutMs}
+  let response: HttpResponse
   let pathResult: ConnectivityCheckResult
   try {
-    const credentials = await endpoint.prepareLogin()
+    const credentials = await endpoint.resolveCredentials()
     const attempt = await endpoint.send(request, timeBudget, credentials)
-    if (!attempt.answer) return [errorToResult('http', attempt.error)]
-    response = attempt.answer
+    if (!attempt.response) return [errorToResult('http', attempt.error)]
+    response = attempt.response
     pathResult = await checkEncodedSlash(endpoint, timeBudget, credentials)
   } catch (error) {
     return [errorToResult('user', error)]
@@ -56,7 +56,7 @@ export async function checkBroker(
     const userResults = pathResult.verdict === 'ok' ? await checkUser(io, target, settings) : []
     return [httpResult, versionResult, clockResult, pathResult, ...userResults]
   }
-  const error = toError(request, response)
+  const error = toResponseError(request, response)
   return HttpError.is(error, 401, 403)
     ? [httpResult, clockResult, errorToResult('user', error)]
     : [errorToResult('http', error)]
@@ -65,17 +65,17 @@ export async function checkBroker(
 /** Some reverse proxies decode `%2F` in a path, so that names containing a slash never reach the broker. */
 async function checkEncodedSlash(
   endpoint: Endpoint,
-  timeBudget: Time,
-  credentials: Login,
+  timeBudget: TimeBudget,
+  credentials: Credentials,
 ): Promise<ConnectivityCheckResult> {
-  const altered = await endpoint.findAlteredPath({method: 'GET', path: '/api/vhosts/%2F'}, timeBudget, credentials)
+  const altered = await endpoint.probePath({method: 'GET', path: '/api/vhosts/%2F'}, timeBudget, credentials)
   return altered?.error
     ? errorToResult('path', altered.error)
     : okResult('path', 'names with a slash reach the broker unchanged')
 }
 
 /** Returns `undefined` if the response is not from RabbitMQ. */
-function checkVersion(response: Answer): ConnectivityCheckResult | undefined {
+function checkVersion(response: HttpResponse): ConnectivityCheckResult | undefined {
   if (response.status !== 200 || isHtml(response)) return undefined
   let overview: {node?: unknown; rabbitmq_version?: unknown; erlang_version?: unknown} | null
   try {
@@ -97,7 +97,7 @@ function checkVersion(response: Answer): ConnectivityCheckResult | undefined {
  * Tolerates small differences: the `Date` header has a resolution of one second and can be a second old, and the
  * request takes time.
  */
-function checkClock({header}: Answer, sentAt: number): ConnectivityCheckResult {
+function checkClock({header}: HttpResponse, sentAt: number): ConnectivityCheckResult {
   const serverTime = Date.parse(header('date'))
   if (Number.isNaN(serverTime))
     return warningResult('clock', 'the answer has no date', 'nothing to do, unless you use tokens')
@@ -143,7 +143,7 @@ async function checkStatistics(client: HttpClient): Promise<ConnectivityCheckRes
 }
 
 /** Every other command fails if the selected node is not in the cluster. */
-async function checkNode(client: HttpClient, {name, source}: NamedNode): Promise<ConnectivityCheckResult> {
+async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<ConnectivityCheckResult> {
   try {
     await nodes.assertRunning(client, name)
     return okResult('node', `${name} runs in this cluster`)

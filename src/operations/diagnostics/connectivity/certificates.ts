@@ -2,7 +2,7 @@ import {X509Certificate} from 'node:crypto'
 import {isIP} from 'node:net'
 import type {Duplex} from 'node:stream'
 import {checkServerIdentity, connect, type DetailedPeerCertificate, rootCertificates, type TLSSocket} from 'node:tls'
-import {explainConnectionError} from '../../../client/http/connection_errors.js'
+import {translateConnectionError} from '../../../client/http/connection_errors.js'
 import type {Target} from '../../../client/http/options.js'
 import {TimedOut} from '../../../lib/errors.js'
 import {type ConnectivityCheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
@@ -24,9 +24,9 @@ export async function checkTls(target: Target, timeoutMs: number, tunnel?: Duple
   try {
     socket = await handshake(target, address, timeoutMs, tunnel)
   } catch (error) {
-    const errorContext = {url, name: url.origin, isKnown: false, sent: false, answered: false}
-    const limits = {connectMs: timeoutMs, idleMs: timeoutMs, bytes: 0}
-    return [errorToResult('tls', explainConnectionError(error, {...errorContext, limits}))]
+    const errorContext = {url, label: url.origin, hasRespondedBefore: false, wasSent: false, hasHeaders: false}
+    const limits = {connectMs: timeoutMs, idleMs: timeoutMs, maxResponseBytes: 0}
+    return [errorToResult('tls', translateConnectionError(error, {...errorContext, limits}))]
   }
   const certificate = socket.getPeerCertificate(true)
   const proxySuffix = proxy ? `, behind the proxy ${proxy.url.origin} of ${proxy.source}` : ''
@@ -59,8 +59,8 @@ async function handshake(
   timeoutMs: number,
   tunnel?: Duplex,
 ): Promise<TLSSocket> {
-  const {unlock, checkServerIdentity: _names, ...options} = tls
-  const passphrase = options.passphrase ?? (await unlock?.())
+  const {getPassphrase, checkServerIdentity: _names, ...options} = tls
+  const passphrase = options.passphrase ?? (await getPassphrase?.())
   return new Promise((resolve, reject) => {
     const socket = connect({
       ...options,

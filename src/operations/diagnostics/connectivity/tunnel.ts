@@ -1,6 +1,6 @@
 import type {Duplex} from 'node:stream'
 import type {HttpProxy, Target} from '../../../client/http/options.js'
-import {authorize, connectToProxy} from '../../../client/http/proxied.js'
+import {connectToProxy, proxyAuthHeaders} from '../../../client/http/proxied.js'
 
 /**
  * Opens a `CONNECT` tunnel to an HTTPS server through an HTTP proxy. Returns `undefined` if the proxy refuses or fails.
@@ -16,7 +16,7 @@ export async function openTunnel(
     const {statusCode, socket} = await pool.connect({
       origin: proxy.url.origin,
       path,
-      headers: {host: path, ...authorize(proxy)},
+      headers: {host: path, ...proxyAuthHeaders(proxy)},
     })
     if (statusCode === 200) return socket
     socket.destroy()

@@ -1,7 +1,7 @@
 import {groupByApplication} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
 import type {ChannelSnapshot} from '../../../client/api/history.js'
-import {amount, roughly} from '../../../lib/numbers.js'
+import {formatApproximateDuration, formatQuantity} from '../../../lib/numbers.js'
 import {groupBy} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
 import {type DiagnosticRule, type FindingSubject, vhostSubject} from '../finding.js'
@@ -71,7 +71,7 @@ export const stuckConsumerRule: DiagnosticRule<ClusterView> = {
           queues.length > 0
             ? queues.map((name): FindingSubject => ({kind: 'queue', vhost, name}))
             : [vhostSubject(vhost)],
-        message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${amount(unackedCount, 'message')} for ${isLowerBound ? 'at least ' : ''}${roughly(inactiveMs)} and acknowledged none`,
+        message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${formatQuantity(unackedCount, 'message')} for ${isLowerBound ? 'at least ' : ''}${formatApproximateDuration(inactiveMs)} and acknowledged none`,
         clients: cluster.findApplications([connection]),
         ...(connection !== undefined && {command: ['close_connection', connection, 'stuck consumer']}),
       }
@@ -90,7 +90,7 @@ export const manyConnectionsRule: DiagnosticRule<ClusterView> = {
         .filter(({connections}) => connections.length >= leakThreshold)
         .map((client) => ({
           objects: [vhostSubject(vhost)],
-          message: `has ${amount(client.connections.length, 'connection')} of the same application from the same host`,
+          message: `has ${formatQuantity(client.connections.length, 'connection')} of the same application from the same host`,
           clients: [client],
           command: [
             'list_connections',

@@ -1,6 +1,6 @@
 import type {Alarm} from '../../../client/api/health.js'
 import type {MonitoredNode} from '../../../client/api/monitor.js'
-import {size} from '../../../lib/numbers.js'
+import {formatSize} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster.js'
 import type {DiagnosticRule} from '../finding.js'
 import {isBlocked} from './clients.js'
@@ -31,9 +31,9 @@ export const alarmRule: DiagnosticRule<ClusterView> = {
 function formatResourceUsage(resource: Alarm['resource'], node?: MonitoredNode): string {
   const {mem_used: used, mem_limit: memoryLimit, disk_free: free, disk_free_limit: diskFreeLimit} = node ?? {}
   if (resource === 'memory' && used !== undefined && memoryLimit !== undefined)
-    return ` (${size(used)} used, ${size(memoryLimit)} allowed)`
+    return ` (${formatSize(used)} used, ${formatSize(memoryLimit)} allowed)`
   if (resource === 'disk' && free !== undefined && diskFreeLimit !== undefined)
-    return ` (${size(free)} free, ${size(diskFreeLimit)} needed)`
+    return ` (${formatSize(free)} free, ${formatSize(diskFreeLimit)} needed)`
   return ''
 }
 

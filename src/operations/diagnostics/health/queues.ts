@@ -1,6 +1,6 @@
 import type {QueueSnapshot} from '../../../client/api/history.js'
 import {isAvailable} from '../../../client/api/queue_counts.js'
-import {amount, rate} from '../../../lib/numbers.js'
+import {formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster.js'
 import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'
 
@@ -42,7 +42,7 @@ export const queueFullRule: DiagnosticRule<ClusterView> = {
         : 'refuses new messages'
       return {
         objects: queueSubjects(queue),
-        message: `has reached its limit of ${amount(maxLength, 'message')}${queue.consumers ? '' : ' without a consumer'}, and ${overflowText}`,
+        message: `has reached its limit of ${formatQuantity(maxLength, 'message')}${queue.consumers ? '' : ' without a consumer'}, and ${overflowText}`,
         clients: cluster.findConsumingApplications([queue]),
         command: describeQueueArgs(queue),
       }
@@ -90,7 +90,7 @@ export const growingQueueRule: DiagnosticRule<ClusterView> = {
       if (consumeRate <= 0 || newest.sample / consumeRate < maxBacklogSeconds) return []
       return {
         objects: queueSubjects(queue),
-        message: `has ${amount(newest.sample, 'message')} and grows: ${rate(publishRate)} a second arrive, and its consumers take ${rate(consumeRate)}`,
+        message: `has ${formatQuantity(newest.sample, 'message')} and grows: ${formatPerSecond(publishRate)} a second arrive, and its consumers take ${formatPerSecond(consumeRate)}`,
         clients: cluster.findConsumingApplications([queue]),
         command: describeQueueArgs(queue),
       }
@@ -117,7 +117,7 @@ export const noConsumerRule: DiagnosticRule<ClusterView> = {
       .sort((a, b) => Number(b.messages) - Number(a.messages))
       .map((queue) => ({
         objects: queueSubjects(queue),
-        message: `has ${amount(Number(queue.messages), 'message')} and no consumer`,
+        message: `has ${formatQuantity(Number(queue.messages), 'message')} and no consumer`,
         command: describeQueueArgs(queue),
       })),
 }

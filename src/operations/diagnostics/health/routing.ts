@@ -1,6 +1,6 @@
 import type {ChannelSnapshot, QueueSnapshot} from '../../../client/api/history.js'
-import {count, rate} from '../../../lib/numbers.js'
-import {groupBy, groupsOf} from '../../../lib/text.js'
+import {formatCount, formatPerSecond} from '../../../lib/numbers.js'
+import {groupBy, groupValues} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
 import {type DiagnosticRule, type FindingSubject, queueCommandArgs, vhostSubject} from '../finding.js'
 
@@ -41,7 +41,7 @@ export const unroutableRule: DiagnosticRule<ClusterView> = {
           suspectExchanges.length > 0
             ? suspectExchanges.map(({name}): FindingSubject => ({kind: 'exchange', vhost, name}))
             : [vhostSubject(vhost)],
-        message: `${suspectExchanges.length > 1 ? 'get' : 'gets'} ${rate(totalDropRate)} messages a second that reach no queue`,
+        message: `${suspectExchanges.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} messages a second that reach no queue`,
         clients: cluster.findApplications(vhostChannels.map(({connection_details: connection}) => connection?.name)),
         // `trace_tail` prints the routing keys, which are needed to add a binding.
         command:
@@ -65,10 +65,10 @@ export const deadLettersRule: DiagnosticRule<ClusterView> = {
       const deadEnd = findDeadEnd(cluster, queue)
       return deadEnd ? [{end: deadEnd, name: queue.name}] : []
     })
-    return groupsOf(deadEnds, ({end: deadEnd}) => JSON.stringify(deadEnd)).map((group) => {
+    return groupValues(deadEnds, ({end: deadEnd}) => JSON.stringify(deadEnd)).map((group) => {
       const [{end: deadEnd}] = group
       const [firstName = '', ...otherNames] = group.map(({name}) => name).sort()
-      const othersSuffix = otherNames.length > 0 ? ` and ${count(otherNames.length)} more` : ''
+      const othersSuffix = otherNames.length > 0 ? ` and ${formatCount(otherNames.length)} more` : ''
       return {
         objects: [deadEnd.object],
         message: `${deadEnd.problem}, so the dead letters of queue ${JSON.stringify(firstName)}${othersSuffix} are lost`,

@@ -1,7 +1,7 @@
 import {listWithGlobalPrefetch} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
 import {keyOf} from '../../../client/api/snapshot.js'
-import {agree, groupsOf} from '../../../lib/text.js'
+import {groupValues, selectPlural} from '../../../lib/text.js'
 import {listMirroredQueues, toQueueFindings} from './queues.js'
 import type {UpgradeRule} from './rule.js'
 
@@ -39,7 +39,7 @@ export const globalPrefetchOnMirrorsRule: UpgradeRule = {
   find({cluster, from}) {
     const {connections: allConnections, channels} = cluster.snapshot
     const names = new Set<string | undefined>(listWithGlobalPrefetch(from, allConnections, channels))
-    const consumerGroups = groupsOf(
+    const consumerGroups = groupValues(
       cluster.snapshot.consumers.filter(({channel_details: channel}) => names.has(channel.connection_name)),
       ({queue}) => keyOf(queue),
     )
@@ -53,7 +53,7 @@ export const globalPrefetchOnMirrorsRule: UpgradeRule = {
       cluster,
       listMirroredQueues(cluster).filter((queue) => connectionsByQueue.has(keyOf(queue))),
       (queues) => ({
-        message: `${agree(queues, 'has', 'have')} consumers with one prefetch limit for a whole channel (global), which quorum queues refuse before 4.3: limit each consumer instead, as Celery does from 5.5 on`,
+        message: `${selectPlural(queues, 'has', 'have')} consumers with one prefetch limit for a whole channel (global), which quorum queues refuse before 4.3: limit each consumer instead, as Celery does from 5.5 on`,
         clients: cluster.findApplications(queues.flatMap((queue) => connectionsByQueue.get(keyOf(queue)) ?? [])),
       }),
     )

@@ -6,9 +6,9 @@ import * as session from '../../../client/api/session.js'
 import {findIfVisible, takeSnapshot} from '../../../client/api/snapshot.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {lookUp, parseTerm} from '../../../lib/erlang/parse.js'
+import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, TermMap} from '../../../lib/erlang/term.js'
-import {listed} from '../../../lib/text.js'
+import {formatList} from '../../../lib/text.js'
 import {ClusterView} from '../cluster.js'
 import type {UpgradeContext} from './rule.js'
 
@@ -44,7 +44,7 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
     unsynchronisedQueues: isAtLeast(from, '4.0') || snapshot.nodes.length === 1 ? [] : await listUnsynchronised(client),
     skippedChecks:
       inaccessible.length > 0
-        ? [`user '${currentUser.name}' may not see ${listed(inaccessible)}: ask again with the administrator tag`]
+        ? [`user '${currentUser.name}' may not see ${formatList(inaccessible)}: ask again with the administrator tag`]
         : [],
   }
 }
@@ -55,8 +55,8 @@ function parseSettings(
 ): Pick<UpgradeContext, 'maxMessageBytes' | 'permittedFeatures'> {
   if (environmentText === undefined) return {}
   const environment = parseTerm(environmentText)
-  const maxMessageSize = lookUp(environment, 'rabbit', 'max_message_size')
-  const permits = lookUp(environment, 'rabbit', 'permit_deprecated_features')
+  const maxMessageSize = getProplistValue(environment, 'rabbit', 'max_message_size')
+  const permits = getProplistValue(environment, 'rabbit', 'permit_deprecated_features')
   return {
     maxMessageBytes: maxMessageSize === undefined ? undefined : Number(maxMessageSize),
     permittedFeatures: new Set(

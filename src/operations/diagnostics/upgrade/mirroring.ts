@@ -1,7 +1,7 @@
 import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import {type NamedPolicy, withoutMirroring} from '../../../client/api/policies.js'
 import {retentionLimits} from '../../../client/api/retention.js'
-import {agree, groupsOf, listed} from '../../../lib/text.js'
+import {formatList, groupValues, selectPlural} from '../../../lib/text.js'
 import {ClusterView} from '../cluster.js'
 import type {Finding} from '../finding.js'
 import {formatSubjects} from '../text.js'
@@ -55,13 +55,13 @@ function toMirroringFindings(
   return groups.map((objects) => ({
     ...advice,
     objects,
-    message: `${agree(objects, 'has', 'have')} ha-mode, so ${consequence}: ${advice.message}`,
+    message: `${selectPlural(objects, 'has', 'have')} ha-mode, so ${consequence}: ${advice.message}`,
   }))
 }
 
 function groupMirroringPolicies(kind: 'policy' | 'operator policy', policies: readonly NamedPolicy[]) {
   const withHaMode = policies.filter(({definition}) => 'ha-mode' in definition)
-  return groupsOf(withHaMode, ({vhost}) => vhost).map((group) => group.map(({vhost, name}) => ({kind, vhost, name})))
+  return groupValues(withHaMode, ({vhost}) => vhost).map((group) => group.map(({vhost, name}) => ({kind, vhost, name})))
 }
 
 /** The removal command affects all virtual hosts, so it is not suggested if any queue could lose messages. */
@@ -71,7 +71,7 @@ function buildRemovalAdvice(cluster: ClusterView): Pick<Finding, 'message' | 'co
     const {vhost, name, settings} = affectedQueue
     const queue = formatSubjects([{kind: 'queue', vhost, name}])
     return {
-      message: `without the ha-* keys, ${queue} would get a new ${listed(settings)} and may lose messages, so adjust the policies before you run ${removeCommand}`,
+      message: `without the ha-* keys, ${queue} would get a new ${formatList(settings)} and may lose messages, so adjust the policies before you run ${removeCommand}`,
       command: ['list_policies', '-p', vhost],
     }
   }

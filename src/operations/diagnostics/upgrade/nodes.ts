@@ -1,5 +1,5 @@
 import {isAtLeast} from '../../../client/api/versions.js'
-import {agree, groupsOf} from '../../../lib/text.js'
+import {groupValues, selectPlural} from '../../../lib/text.js'
 import type {UpgradeRule} from './rule.js'
 import {minErlangVersion, oldestSeries, seriesOf} from './versions.js'
 
@@ -47,7 +47,7 @@ export const featureFlagsRule: UpgradeRule = {
     return [
       {
         objects: disabled.map(({name}) => ({kind: 'feature flag', name})),
-        message: `${agree(disabled, 'is', 'are')} disabled: enable all stable feature flags before each upgrade, or the new node does not start`,
+        message: `${selectPlural(disabled, 'is', 'are')} disabled: enable all stable feature flags before each upgrade, or the new node does not start`,
         command: ['enable_feature_flag', 'all'],
       },
     ]
@@ -137,7 +137,7 @@ export const ramNodesRule: UpgradeRule = {
     return [
       {
         objects: nodes.map(({name}) => ({kind: 'node', name})),
-        message: `${agree(nodes, 'keeps', 'keep')} metadata in memory only, which 4.3 does not have: make ${agree(nodes, 'it a disc node', 'them disc nodes')}`,
+        message: `${selectPlural(nodes, 'keeps', 'keep')} metadata in memory only, which 4.3 does not have: make ${selectPlural(nodes, 'it a disc node', 'them disc nodes')}`,
         command: ['change_cluster_node_type', 'disc'],
       },
     ]
@@ -153,9 +153,9 @@ export const delayedMessagesRule: UpgradeRule = {
   source: 'https://github.com/rabbitmq/rabbitmq-delayed-message-exchange',
   find({cluster}) {
     const exchanges = cluster.snapshot.exchanges.filter(({type}) => type === delayedExchangeType)
-    return groupsOf(exchanges, ({vhost}) => vhost).map((group) => ({
+    return groupValues(exchanges, ({vhost}) => vhost).map((group) => ({
       objects: group.map(({vhost, name}) => ({kind: 'exchange', vhost, name})),
-      message: `${agree(group, 'delays', 'delay')} messages with a plugin that does not exist for 4.3: use queues with a TTL and a dead-letter exchange`,
+      message: `${selectPlural(group, 'delays', 'delay')} messages with a plugin that does not exist for 4.3: use queues with a TTL and a dead-letter exchange`,
       command: ['list_bindings', '-p', group[0].vhost],
     }))
   },
@@ -186,7 +186,7 @@ export const thirdPartyPluginsRule: UpgradeRule = {
     return [
       {
         objects: thirdPartyPlugins.map((name) => ({kind: 'plugin', name})),
-        message: `${agree(thirdPartyPlugins, 'does', 'do')} not come with RabbitMQ: look for ${agree(thirdPartyPlugins, 'a version', 'versions')} for ${seriesOf(to)}`,
+        message: `${selectPlural(thirdPartyPlugins, 'does', 'do')} not come with RabbitMQ: look for ${selectPlural(thirdPartyPlugins, 'a version', 'versions')} for ${seriesOf(to)}`,
         command: ['plugins', 'list', '--enabled'],
       },
     ]

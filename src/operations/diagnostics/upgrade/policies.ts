@@ -1,6 +1,6 @@
 import {findUnsupportedSettings, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
-import {agree, groupsOf, listed} from '../../../lib/text.js'
+import {formatList, groupValues, selectPlural} from '../../../lib/text.js'
 import type {Finding} from '../finding.js'
 import {listMirroredQueues} from './queues.js'
 import {crossesVersion, type UpgradeRule} from './rule.js'
@@ -9,7 +9,7 @@ const toPolicyFindings = (
   policies: readonly NamedPolicy[],
   describe: (policies: readonly [NamedPolicy, ...NamedPolicy[]]) => Pick<Finding, 'message' | 'command'>,
 ) =>
-  groupsOf(policies, ({vhost}) => vhost).map((group) => ({
+  groupValues(policies, ({vhost}) => vhost).map((group) => ({
     objects: group.map(({vhost, name}) => ({kind: 'policy', vhost, name}) as const),
     ...describe(group),
   }))
@@ -25,7 +25,7 @@ export const locatorPoliciesRule: UpgradeRule = {
       : toPolicyFindings(
           cluster.snapshot.policies.filter(({definition}) => 'queue-master-locator' in definition),
           (policies) => ({
-            message: `${agree(policies, 'has', 'have')} queue-master-locator: 4.3 keeps such policies, but does not let you set or import them. Use queue-leader-locator`,
+            message: `${selectPlural(policies, 'has', 'have')} queue-master-locator: 4.3 keeps such policies, but does not let you set or import them. Use queue-leader-locator`,
             command: ['list_policies', '-p', policies[0].vhost],
           }),
         ),
@@ -56,7 +56,7 @@ export const inapplicablePoliciesRule: UpgradeRule = {
       )
       return lostKeys.length > 0 ? [{policy, type, isConverted, foreign: unsupportedKeys, lost: lostKeys}] : []
     })
-    return groupsOf(affected, ({policy, type, isConverted}) =>
+    return groupValues(affected, ({policy, type, isConverted}) =>
       JSON.stringify([policy.vhost, policy.name, type, isConverted]),
     ).map(
       ([
@@ -71,11 +71,11 @@ export const inapplicablePoliciesRule: UpgradeRule = {
         objects: [{kind: 'policy', vhost, name}],
         ...(isConverted
           ? {
-              message: `has no effect on quorum queues, because it has ${listed(unsupportedKeys)}: convert_queues adds a policy with its ${listed(lostKeys)}`,
+              message: `has no effect on quorum queues, because it has ${formatList(unsupportedKeys)}: convert_queues adds a policy with its ${formatList(lostKeys)}`,
               command: ['convert_queues', '-p', vhost, '--dry-run'],
             }
           : {
-              message: `will have no effect on ${type} queues, because it has ${listed(unsupportedKeys)}: set ${listed(lostKeys)} in another policy`,
+              message: `will have no effect on ${type} queues, because it has ${formatList(unsupportedKeys)}: set ${formatList(lostKeys)} in another policy`,
               command: ['list_policies', '-p', vhost],
             }),
       }),

@@ -2,13 +2,13 @@ import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {listRejectedArguments} from '../../../client/api/queue_arguments.js'
 import {isAtLeast} from '../../../client/api/versions.js'
-import {byBytes} from '../../../lib/byte_order.js'
-import {agree, groupsOf, listed} from '../../../lib/text.js'
+import {compareBytes} from '../../../lib/byte_order.js'
+import {formatList, groupValues, selectPlural} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
 import {type Finding, queueCommandArgs} from '../finding.js'
 import type {UpgradeContext, UpgradeRule} from './rule.js'
 
-const compareQueues = (a: Queue, b: Queue) => byBytes(a.vhost, b.vhost) || byBytes(a.name, b.name)
+const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name)
 
 /**
  * Groups queues by virtual host and returns one finding per group, with the applications that consume from its queues.
@@ -18,7 +18,7 @@ export const toQueueFindings = (
   queues: readonly Queue[],
   describe: (queues: readonly [Queue, ...Queue[]]) => Pick<Finding, 'message' | 'command'> & Partial<Finding>,
 ) =>
-  groupsOf(queues.toSorted(compareQueues), ({vhost}) => vhost).map((group) => ({
+  groupValues(queues.toSorted(compareQueues), ({vhost}) => vhost).map((group) => ({
     objects: group.map(({vhost, name}) => ({kind: 'queue', vhost, name}) as const),
     clients: cluster.findConsumingApplications(group),
     ...describe(group),
@@ -72,7 +72,7 @@ export const transientQueuesRule: UpgradeRule = {
       upgrade.cluster,
       queues.filter((queue) => !isCeleryQueue(queue)),
       (group) => ({
-        message: `${agree(group, 'is', 'are')} ${transientProblem}: ${advice}`,
+        message: `${selectPlural(group, 'is', 'are')} ${transientProblem}: ${advice}`,
         command: queueCommandArgs('delete_queue', group[0], '--if-empty', '--if-unused'),
       }),
     )
@@ -86,7 +86,7 @@ export const celeryQueuesRule: UpgradeRule = {
   source: `${transientSource}, https://github.com/celery/celery/pull/10290`,
   find: (upgrade) =>
     toQueueFindings(upgrade.cluster, listTransientQueues(upgrade).filter(isCeleryQueue), (queues) => ({
-      message: `${agree(queues, 'is', 'are')} ${transientProblem}: set control_queue_exclusive and event_queue_exclusive in Celery 5.6 or later`,
+      message: `${selectPlural(queues, 'is', 'are')} ${transientProblem}: set control_queue_exclusive and event_queue_exclusive in Celery 5.6 or later`,
     })),
 }
 
@@ -109,7 +109,7 @@ export const mirroredQueuesRule: UpgradeRule = {
   source: 'https://www.rabbitmq.com/docs/3.13/ha, release notes of 4.0.1',
   find: ({cluster}) =>
     toQueueFindings(cluster, listMirroredQueues(cluster), (queues) => ({
-      message: `${agree(queues, 'is', 'are')} mirrored, but 4.0 has no mirrors, and nobody can use ${agree(queues, 'it while its node is', 'them while their node is')} down: turn ${agree(queues, 'it into a quorum queue', 'them into quorum queues')}, at the latest on 3.13`,
+      message: `${selectPlural(queues, 'is', 'are')} mirrored, but 4.0 has no mirrors, and nobody can use ${selectPlural(queues, 'it while its node is', 'them while their node is')} down: turn ${selectPlural(queues, 'it into a quorum queue', 'them into quorum queues')}, at the latest on 3.13`,
       command: ['convert_queues', '-p', queues[0].vhost],
     })),
 }
@@ -120,7 +120,7 @@ export const unsynchronisedMirrorsRule: UpgradeRule = {
   source: 'https://www.rabbitmq.com/docs/3.13/ha#unsynchronised-mirrors',
   find: ({cluster, unsynchronisedQueues = []}) =>
     toQueueFindings(cluster, unsynchronisedQueues, ([{vhost, name}, ...otherQueues]) => ({
-      message: `${agree([name, ...otherQueues], 'has a mirror that lacks', 'have mirrors that lack')} messages: while the node of the queue restarts, nobody can use it, or messages are lost`,
+      message: `${selectPlural([name, ...otherQueues], 'has a mirror that lacks', 'have mirrors that lack')} messages: while the node of the queue restarts, nobody can use it, or messages are lost`,
       command: queueCommandArgs('sync_queue', {vhost, name}),
     })),
 }
@@ -146,7 +146,7 @@ const findRejectedArguments = (
   isSelected: (queue: Queue) => boolean,
   consequence: (queues: readonly Queue[]) => string,
 ) =>
-  groupsOf(
+  groupValues(
     upgrade.cluster.snapshot.queues.filter(isSelected).flatMap((queue) => {
       const names = listRejectedArgumentNames(queue, upgrade)
       return names.length > 0 ? [{queue, names}] : []
@@ -157,7 +157,7 @@ const findRejectedArguments = (
       upgrade.cluster,
       group.map(({queue}) => queue),
       (queues) => ({
-        message: `${agree(queues, 'has', 'have')} ${listed(group[0].names)}, and 4.3 creates no ${queues[0].type} queue with that: ${consequence(queues)}`,
+        message: `${selectPlural(queues, 'has', 'have')} ${formatList(group[0].names)}, and 4.3 creates no ${queues[0].type} queue with that: ${consequence(queues)}`,
       }),
     ),
   )
@@ -183,7 +183,7 @@ export const outdatedArgumentsRule: UpgradeRule = {
       upgrade,
       (queue) => !isShortLived(queue),
       (queues) =>
-        `${agree(queues, 'it stays', 'they stay')}, but nobody can create ${agree(queues, 'it', 'them')} again in the same way`,
+        `${selectPlural(queues, 'it stays', 'they stay')}, but nobody can create ${selectPlural(queues, 'it', 'them')} again in the same way`,
     ),
 }
 
@@ -199,7 +199,7 @@ export const deliveryLimitRule: UpgradeRule = {
         (queue) => queue.type === 'quorum' && cluster.retention(queue).get('delivery-limit') === undefined,
       ),
       (queues) => ({
-        message: `${agree(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that comes back more often is dropped, or sent to the dead-letter exchange`,
+        message: `${selectPlural(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that comes back more often is dropped, or sent to the dead-letter exchange`,
         command: ['list_policies', '-p', queues[0].vhost],
       }),
     ),

@@ -1,4 +1,4 @@
-import {listed} from '../../../lib/text.js'
+import {formatList} from '../../../lib/text.js'
 import {crossesVersion, type UpgradeRule} from './rule.js'
 
 const defaultMaxMessageBytes = 16 * 1024 ** 2
@@ -46,7 +46,7 @@ export const removedSettingsRule: UpgradeRule = {
     return [
       {
         objects: [],
-        message: `whether rabbitmq.conf has settings with which a new node does not start: ${listed(removed)}`,
+        message: `whether rabbitmq.conf has settings with which a new node does not start: ${formatList(removed)}`,
       },
     ]
   },

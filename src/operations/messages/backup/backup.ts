@@ -2,7 +2,7 @@ import {findRestoreBlocker} from '../../../client/api/message_losses.js'
 import type {ReceivedMessage} from '../../../client/api/messages.js'
 import * as session from '../../../client/api/session.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {counted} from '../../../lib/text.js'
+import {pluralize} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
 import {flushDurably} from '../../../output/delivery.js'
 import type {Io} from '../../../output/io.js'
@@ -64,7 +64,7 @@ async function reportInterruption(io: Io, drain: Drain, name: string): Promise<v
   io.error(
     removed === 0
       ? `No message was taken: all ${remainderText}`
-      : `${counted(removed, 'message')} ${removed === 1 ? 'was' : 'were'} taken. All others ${remainderText}`,
+      : `${pluralize(removed, 'message')} ${removed === 1 ? 'was' : 'were'} taken. All others ${remainderText}`,
   )
   if (!recovered) return
   const {count, file, lines} = recovered

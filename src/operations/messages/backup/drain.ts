@@ -3,8 +3,8 @@ import {getProperties} from '../../../client/api/message_losses.js'
 import * as messages from '../../../client/api/messages.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {HttpError, TooLarge, ToolError, UnknownOutcome} from '../../../lib/errors.js'
-import {canonical, type Json} from '../../../lib/json.js'
-import {counted} from '../../../lib/text.js'
+import {type Json, toCanonicalJson} from '../../../lib/json.js'
+import {pluralize} from '../../../lib/text.js'
 import {RecoveryBuffer} from './recovery_buffer.js'
 
 type Received = messages.ReceivedMessage
@@ -109,11 +109,11 @@ export class Drain {
     const {name, ackMode} = this.options
     this.#removalRequest = messages.get(this.client, this.options, {count, ackMode})
     const removedMessages = await this.#removalRequest.catch((error) => {
-      const isOutcomeUnknown = UnknownOutcome.findBehind(error) || (error instanceof HttpError && error.status >= 500)
+      const isOutcomeUnknown = UnknownOutcome.findInCauses(error) || (error instanceof HttpError && error.status >= 500)
       if (!isOutcomeUnknown) throw this.#addProgressToError(error)
-      const {message, exit} = (UnknownOutcome.findBehind(error)?.cause ?? error) as ToolError
+      const {message, exit} = (UnknownOutcome.findInCauses(error)?.cause ?? error) as ToolError
       throw new ToolError(
-        `${message} The last ${count === 1 ? 'message' : counted(count, 'message')} of the output may still be in '${name}' too: look there before you use them.`,
+        `${message} The last ${count === 1 ? 'message' : pluralize(count, 'message')} of the output may still be in '${name}' too: look there before you use them.`,
         exit,
       )
     })
@@ -143,7 +143,7 @@ function fingerprintMessage(message: Received): string {
   const {headers, ...properties} = getProperties(message)
   const {exchange, routing_key, payload} = message
   const content = [exchange, routing_key, payload, properties, messages.omitDeliveryCounts(headers)] as Json
-  return createHash('sha256').update(canonical(content)).digest('base64')
+  return createHash('sha256').update(toCanonicalJson(content)).digest('base64')
 }
 
 const increment = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1)

@@ -8,7 +8,7 @@ import {backlogLimits, Retention} from '../../../client/api/retention.js'
 import {Routing} from '../../../client/api/routing.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {duration, size} from '../../../lib/numbers.js'
+import {formatDuration, formatSize} from '../../../lib/numbers.js'
 import {fetchFreshDepth} from './counts.js'
 
 /** A queue, which need not exist yet, with the limits that its arguments and policies set. */
@@ -149,11 +149,11 @@ export async function findLossReason(
   const {name, vhost, retention} = queue
   const expires = retention.limit('expires')
   if (isIdle && Number.isFinite(expires))
-    return `'${name}' is deleted with its messages when nobody has used it for ${duration(expires)}`
+    return `'${name}' is deleted with its messages when nobody has used it for ${formatDuration(expires)}`
   const ttl = retention.limit('message-ttl')
   const reason =
     isIdle && Number.isFinite(ttl)
-      ? `'${name}' has no consumer and deletes messages after ${duration(ttl)}`
+      ? `'${name}' has no consumer and deletes messages after ${formatDuration(ttl)}`
       : await findDropReason(queue, incoming, current)
   if (reason === undefined || (await fetchDeadLetterPredicate(client, vhost))(queue)) return undefined
   return reason
@@ -180,7 +180,7 @@ export async function findDropReason(
   const [maxBytes, bytes] = [retention.limit('max-length-bytes'), await sumBytesIfLimited(retention, incoming, current)]
   if (!mayExceed(bytes, maxBytes)) return undefined
   const effect = bytes === 'unknown' ? ', and their size is unknown' : ' and would drop the rest'
-  return `'${name}' keeps at most ${size(maxBytes)} of messages${effect}`
+  return `'${name}' keeps at most ${formatSize(maxBytes)} of messages${effect}`
 }
 
 /** Returns whether the incoming and current messages together may exceed `max-length-bytes`. */

@@ -1,5 +1,5 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {counted} from '../../../lib/text.js'
+import {pluralize} from '../../../lib/text.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Io} from '../../../output/io.js'
 import {fetchDeadLetterPredicate, fetchMinCapacity} from './capacity.js'
@@ -78,9 +78,11 @@ export function formatRequeueResult(
 ) {
   const stayed = countsByQueue.get(source.name) ?? 0
   const stayedText =
-    takenCount === undefined ? counted(stayed, 'message') : `${stayed} of the ${counted(takenCount, 'message')} taken`
+    takenCount === undefined
+      ? pluralize(stayed, 'message')
+      : `${stayed} of the ${pluralize(takenCount, 'message')} taken`
   const requeuedCounts = [...countsByQueue].filter(([name, count]) => name !== source.name && count > 0)
-  const lines = requeuedCounts.map(([name, count]) => `${counted(count, 'message')} went back to '${name}'\n`)
+  const lines = requeuedCounts.map(([name, count]) => `${pluralize(count, 'message')} went back to '${name}'\n`)
   return {
     text: `${lines.join('')}${stayedText} stayed in '${source.name}'\n`,
     object: fromJson({queues: Object.fromEntries(requeuedCounts), stayed}),

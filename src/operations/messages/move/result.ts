@@ -1,7 +1,7 @@
 import {describeMessages} from '../../../client/api/queue_counts.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {counted} from '../../../lib/text.js'
+import {pluralize} from '../../../lib/text.js'
 import type {Cancellation} from './cancellation.js'
 import {fetchCountIfKnown, type ResourceRef} from './counts.js'
 import type {MoveResult} from './move.js'
@@ -48,17 +48,17 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
         ? `no binding of '${name}' matches the others, or a queue takes no more`
         : 'a queue takes no more'
     throw new ToolError(
-      `only ${moved} of ${counted(total, 'message')} could be moved, because ${reason}. The others are still in '${source.name}'.`,
+      `only ${moved} of ${pluralize(total, 'message')} could be moved, because ${reason}. The others are still in '${source.name}'.`,
       'partial',
     )
   }
   const remaining = total - moved
   const isInterrupted = cancellation.report(
-    `${moved} of ${counted(total, 'message')} were moved${target}${remaining > 0 ? `, and ${remaining} are still in '${source.name}'` : ''}.`,
+    `${moved} of ${pluralize(total, 'message')} were moved${target}${remaining > 0 ? `, and ${remaining} are still in '${source.name}'` : ''}.`,
     remaining <= 0,
   )
   if (isInterrupted) return undefined
   if (isStarved)
-    return `At most ${counted(moved, 'message')} moved: somebody else has taken messages of '${source.name}' too`
-  return `${counted(moved, 'message')} moved`
+    return `At most ${pluralize(moved, 'message')} moved: somebody else has taken messages of '${source.name}' too`
+  return `${pluralize(moved, 'message')} moved`
 }

@@ -4,7 +4,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {clock} from '../../../lib/clock.js'
 import {HttpError, isTransient, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {isDefined, poll} from '../../../lib/poll.js'
-import {shellWord} from '../../../lib/shell_quote.js'
+import {shellQuote} from '../../../lib/shell_quote.js'
 import {fetchDepth, isSameDepth, type QueueDepth, type ResourceRef} from './counts.js'
 import {MoveInProgressError, type TemporaryRoute} from './route.js'
 import {generateTemporaryName} from './temporary.js'
@@ -66,7 +66,7 @@ export async function moveChunk(client: HttpClient, chunk: ChunkOptions): Promis
   const wasDisrupted = await shovels.start(client, shovel.vhost, shovel.name, toShovelDefinition(chunk)).then(
     () => false,
     (error) => {
-      if (!UnknownOutcome.findBehind(error)) throw error
+      if (!UnknownOutcome.findInCauses(error)) throw error
       return true
     },
   )
@@ -180,7 +180,7 @@ async function removeIdleShovel(
 
 const moveInProgressError = (cause: ToolError, {vhost, name}: ResourceRef) =>
   new MoveInProgressError(
-    `${cause.message} The broker goes on with the move when it is back. To end it then, run delete_shovel --vhost ${shellWord(vhost)} ${name}`,
+    `${cause.message} The broker goes on with the move when it is back. To end it then, run delete_shovel --vhost ${shellQuote(vhost)} ${name}`,
     'partial',
     {cause},
   )

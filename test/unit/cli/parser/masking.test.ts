@@ -4,7 +4,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
-import {withoutSecrets} from '../../../../src/lib/redact.js'
+import {redactSecrets} from '../../../../src/lib/redact.js'
 import {management, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {run, runAs} from '../../../helpers/run.js'
@@ -64,7 +64,7 @@ describe('a secret in JSON, in any notation', () => {
     '"x"',
     '{"n":12345678901234567890,"has_password":true}',
   ])
-    it(`is not found in ${value}`, () => expect(withoutSecrets(value)).toBe(value))
+    it(`is not found in ${value}`, () => expect(redactSecrets(value)).toBe(value))
 
   it('is masked if a batch prints the line', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'rmqctl-secrets-'))
@@ -165,6 +165,6 @@ it('does not backtrack catastrophically on a malicious text', () => {
   const long = ['://', 'a=', 'pass', '"', "'", '{"', '://a:b', '{', '"\\', 'a '].map((part) => part.repeat(50_000))
   // CPU time does not depend on the load of the machine.
   const before = process.cpuUsage()
-  for (const text of long) withoutSecrets(text)
+  for (const text of long) redactSecrets(text)
   expect(process.cpuUsage(before).user / 1e6).toBeLessThan(20)
 })

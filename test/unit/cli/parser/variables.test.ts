@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest'
 
 import {connection, consent, general} from '../../../../src/cli/parser/flags.js'
 import {withoutVariable} from '../../../../src/cli/parser/variables.js'
-import {keys} from '../../../../src/config/layers.js'
+import {settingKeys} from '../../../../src/config/layers.js'
 import {pages} from '../../../helpers/pages.js'
 import {runProcess, sharedProcess} from '../../../helpers/process.js'
 import {stubBroker, temporaryFile} from '../../../helpers/stub_broker.js'
@@ -114,7 +114,7 @@ describe('the variable of each global option', () => {
       ?.split('\n')
       .find((line) => line.split('|')[1]?.includes(`\`--${option}\``))
     expect(row?.split('|')[2]?.trim()).toMatch(/^(none)?$/)
-    expect(keys).not.toContain(option.replaceAll('-', '_'))
+    expect(settingKeys).not.toContain(option.replaceAll('-', '_'))
     expect((await runShared(['config', 'path'], {env: {[variableOf(option)]: '1'}})).stderr).toContain(
       variableOf(option),
     )

@@ -65,7 +65,7 @@ describe('requests', () => {
   it('send user and password in UTF-8, or those of another user', async () => {
     const http = await client({}, '', {username: 'älice', password: 'pä:ss'})
     await http.get('/whoami')
-    const bob = http.as({username: 'bob', password: ''})
+    const bob = http.withCredentials({username: 'bob', password: ''})
     expect(bob.url).toBe(http.url)
     await bob.get('/whoami')
     const basic = (text: string) => `Basic ${Buffer.from(text, 'utf8').toString('base64')}`
@@ -74,7 +74,9 @@ describe('requests', () => {
 
   it('send a token, which errors mention', async () => {
     const body = JSON.stringify({error: 'not_authorized', reason: 'Not_Authorized'})
-    const http = await client({status: 401, body}, '', {login: async () => ({token: 's3cret', source: '--token'})})
+    const http = await client({status: 401, body}, '', {
+      getCredentials: async () => ({token: 's3cret', source: '--token'}),
+    })
     const {exit, message} = await failure(http.get('/whoami'))
     expect(seen.map(({authorization}) => authorization)).toEqual(['Bearer s3cret'])
     expect(exit).toBe('noPermission')
@@ -91,7 +93,8 @@ describe('requests', () => {
       socket.pipe(connect(port, '127.0.0.1')).pipe(socket)
     })
     const client = open(`http://127.0.0.1:${proxy}`)
-    for (const each of [client, client.as({username: 'a', password: 'b'}), client]) await each.get('/overview')
+    for (const each of [client, client.withCredentials({username: 'a', password: 'b'}), client])
+      await each.get('/overview')
     expect(accepted).toBe(1)
   })
 
@@ -130,7 +133,7 @@ describe('a secret', () => {
   })
 
   it('is not sent at all if the user name has a colon', async () => {
-    const http = (await client()).as({username: 'a:b', password: 's3cret'})
+    const http = (await client()).withCredentials({username: 'a:b', password: 's3cret'})
     expect(await failure(http.get('/overview'))).toMatchObject({
       exit: 'config',
       message: expect.stringMatching(/colon/),

@@ -5,8 +5,8 @@ import {connect, type Socket} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it, vi} from 'vitest'
-import {arrange} from '../../../../src/config/endpoint_order.js'
-import {flagLayer, type Sourced} from '../../../../src/config/layers.js'
+import {orderEndpoints} from '../../../../src/config/endpoint_order.js'
+import {createFlagLayer, type SourcedValue} from '../../../../src/config/layers.js'
 import {HttpError, TimedOut} from '../../../../src/lib/errors.js'
 import {Authority, contents} from '../../../helpers/certificates.js'
 import {fakeClock, nextDiagnostic} from '../../../helpers/clock.js'
@@ -92,7 +92,7 @@ describe('several endpoints', () => {
     const client = open(await urls(refuses, good, good))
     await client.get('/overview')
     await client.put('/x', {})
-    await client.as({username: 'a', password: 'b'}).get('/x')
+    await client.withCredentials({username: 'a', password: 'b'}).get('/x')
     expect(arrived).toEqual(['GET b', 'PUT b', 'GET b'])
     expect(client.url).toMatch(/^http:\/\/127/)
   })
@@ -226,17 +226,21 @@ describe('the time of several endpoints', () => {
 
 describe('the order', () => {
   const all = ['a', 'b', 'c']
-  const said = (value: string): Sourced<string> => ({value, source: '--endpoint-order', layer: flagLayer({})})
+  const said = (value: string): SourcedValue<string> => ({
+    value,
+    source: '--endpoint-order',
+    layer: createFlagLayer({}),
+  })
 
   it('is as given by default', async () => {
-    expect(await arrange(all, undefined, {})).toEqual(all)
-    expect(await arrange(all, said('given'), {})).toEqual(all)
+    expect(await orderEndpoints(all, undefined, {})).toEqual(all)
+    expect(await orderEndpoints(all, said('given'), {})).toEqual(all)
   })
 
   it('random starts with each endpoint at some time', async () => {
     const firsts = new Set<string | undefined>()
     for (let run = 0; run < 100; run++) {
-      const order = await arrange(all, said('random'), {})
+      const order = await orderEndpoints(all, said('random'), {})
       expect([...order].sort()).toEqual(all)
       firsts.add(order[0])
     }
@@ -245,10 +249,10 @@ describe('the order', () => {
 
   it('round-robin starts with the next endpoint in each run, counted in the cache folder', async () => {
     const env = {XDG_CACHE_HOME: join(folder, 'cache')}
-    const [first = ''] = await arrange(all, said('round-robin'), env)
+    const [first = ''] = await orderEndpoints(all, said('round-robin'), env)
     const at = all.indexOf(first)
     const orders = []
-    for (let run = 0; run < 3; run++) orders.push((await arrange(all, said('round-robin'), env)).join(''))
+    for (let run = 0; run < 3; run++) orders.push((await orderEndpoints(all, said('round-robin'), env)).join(''))
     const rotations = ['abc', 'bca', 'cab']
     expect(orders).toEqual([1, 2, 3].map((turn) => rotations[(at + turn) % 3]))
     expect(readFileSync(join(folder, 'cache/rmqctl/turn'), 'utf8')).toMatch(/^\d+\n$/)
@@ -258,12 +262,12 @@ describe('the order', () => {
     writeFileSync(join(folder, 'file'), '')
     const firsts = new Set<string | undefined>()
     const env = {XDG_CACHE_HOME: join(folder, 'file')}
-    for (let run = 0; run < 100; run++) firsts.add((await arrange(all, said('round-robin'), env))[0])
+    for (let run = 0; run < 100; run++) firsts.add((await orderEndpoints(all, said('round-robin'), env))[0])
     expect(firsts.size).toBe(3)
   })
 
   it('with an unknown name is refused', async () => {
-    await expect(arrange(all, said('best'), {})).rejects.toMatchObject({
+    await expect(orderEndpoints(all, said('best'), {})).rejects.toMatchObject({
       exit: 'usage',
       message: '--endpoint-order must be given, random or round-robin.',
     })

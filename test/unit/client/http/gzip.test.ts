@@ -13,7 +13,7 @@ const packed = gzipSync(JSON.stringify(value))
  *
  * @param host the default is this machine, under an address that rmqctl does not recognise as such
  */
-async function compressed(bytes: Uint8Array, limits: {bytes?: number} = {}, host = '0.0.0.0') {
+async function compressed(bytes: Uint8Array, limits: {maxResponseBytes?: number} = {}, host = '0.0.0.0') {
   const asked: unknown[] = []
   const port = await servers.client((request, response) => {
     asked.push(request.headers['accept-encoding'])
@@ -49,7 +49,7 @@ describe('a compressed answer', () => {
   it('is limited by its decompressed size', async () => {
     const bomb = gzipSync(Buffer.alloc(1_000_000, 'x'))
     expect(bomb.length).toBeLessThan(10_000)
-    const {http: client, asked} = await compressed(bomb, {bytes: 10_000})
+    const {http: client, asked} = await compressed(bomb, {maxResponseBytes: 10_000})
     const error = await failure(client.get('/queues'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.01 MB/)})
     expect(asked).toHaveLength(1)

@@ -2,7 +2,7 @@ import type {RequestListener} from 'node:http'
 
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import type {HttpClient} from '../../../../src/client/http/client.js'
-import {finishChange} from '../../../../src/client/http/unknown_outcomes.js'
+import {recoverChange} from '../../../../src/client/http/unknown_outcomes.js'
 import {TimedOut, ToolError, UnknownOutcome} from '../../../../src/lib/errors.js'
 import {fakeClock} from '../../../helpers/clock.js'
 import {connections, failure, json} from '../../../helpers/connections.js'
@@ -85,11 +85,11 @@ describe('a change whose answer is lost', () => {
       await client.get('/x')
       return fate
     }
-    expect(await client.put('/x', {}, {ifLost: looked('done')})).toBe(201)
+    expect(await client.put('/x', {}, {outcomeIfLost: looked('done')})).toBe(201)
     losses = [drop]
-    expect(await client.put('/x', {}, {ifLost: looked('undone')})).toBe(204)
+    expect(await client.put('/x', {}, {outcomeIfLost: looked('undone')})).toBe(204)
     losses = [drop]
-    expect(await failure(client.delete('/x', {ifLost: looked('unknown')}))).toBeInstanceOf(UnknownOutcome)
+    expect(await failure(client.delete('/x', {outcomeIfLost: looked('unknown')}))).toBeInstanceOf(UnknownOutcome)
     expect(arrived).toEqual(['PUT a', 'GET b', 'PUT b', 'GET a', 'PUT a', 'DELETE a', 'GET b'])
   })
 
@@ -113,7 +113,7 @@ describe('a change whose answer is lost', () => {
     const late = async () => {
       throw new TimedOut('deadline', 'x')
     }
-    expect(await failure(finishChange(lost, {method: 'PUT', moveOn: late, again: late}))).toBe(lost)
+    expect(await failure(recoverChange(lost, {method: 'PUT', waitAndFailOver: late, resend: late}))).toBe(lost)
   })
 
   it('is given up if no answer ever comes, within its time limit', async () => {

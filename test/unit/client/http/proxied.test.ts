@@ -173,7 +173,7 @@ describe('a request through a proxy', () => {
 
   it('has the same limits for the answer', async () => {
     const port = await servers.client((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
-    const client = open('http://mq.example', {proxy: await proxied(port)}, {bytes: 1000})
+    const client = open('http://mq.example', {proxy: await proxied(port)}, {maxResponseBytes: 1000})
     expect((await failure(client.get('/queues'))).message).toMatch(/sent more than 0\.001 MB/)
   })
 })

@@ -50,7 +50,7 @@ describe('a connection', () => {
         )
       }),
     )
-    expect(await open(`http://127.0.0.1:${port}`).text('/auth')).toBe('äb')
+    expect(await open(`http://127.0.0.1:${port}`).getText('/auth')).toBe('äb')
   })
 
   const broken: Array<[string, (socket: Socket) => void, RegExp]> = [
@@ -119,7 +119,7 @@ describe('a connection', () => {
 
   it('with an answer beyond the limit is an error', async () => {
     const port = await servers.client((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
-    const error = await failure(open(`http://127.0.0.1:${port}`, {}, {bytes: 1000}).get('/queues'))
+    const error = await failure(open(`http://127.0.0.1:${port}`, {}, {maxResponseBytes: 1000}).get('/queues'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.001 MB/)})
   })
 })
@@ -133,7 +133,7 @@ describe('the time', () => {
     })
     const client = open(`http://127.0.0.1:${port}`, {timeout: 1})
     await client.get('/overview')
-    const error = await failure(client.as({username: 'a', password: 'b'}).get('/overview'))
+    const error = await failure(client.withCredentials({username: 'a', password: 'b'}).get('/overview'))
     expect(error).toBeInstanceOf(TimedOut)
     expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
     expect(error.message).toMatch(/did not answer within 1 seconds?\.$/)

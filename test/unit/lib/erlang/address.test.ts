@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {addressTerm, addressText} from '../../../../src/lib/erlang/address.js'
+import {formatAddressTuple, parseAddress} from '../../../../src/lib/erlang/address.js'
 import {tuple} from '../../output/terms.js'
 
 describe('an address', () => {
@@ -13,8 +13,8 @@ describe('an address', () => {
     ['1:2:3:4:5:6:7:8', 1, 2, 3, 4, 5, 6, 7, 8],
   ] as const) {
     it(`reads ${text} as a tuple, and prints it back`, () => {
-      expect(addressTerm(text)).toEqual(tuple(...elements))
-      expect(addressText(elements)).toBe(text)
+      expect(parseAddress(text)).toEqual(tuple(...elements))
+      expect(formatAddressTuple(elements)).toBe(text)
     })
   }
 
@@ -23,10 +23,10 @@ describe('an address', () => {
     ['64:ff9b::192.0.2.33', 0x64, 0xff9b, 0, 0, 0, 0, 0xc000, 0x221],
     ['FE80::A', 0xfe80, 0, 0, 0, 0, 0, 0, 10],
   ] as const) {
-    it(`reads ${text} as a tuple`, () => expect(addressTerm(text)).toEqual(tuple(...elements)))
+    it(`reads ${text} as a tuple`, () => expect(parseAddress(text)).toEqual(tuple(...elements)))
   }
 
   for (const text of ['', 'localhost', '1.2.3', '1.2.3.256', ':::', '1:2', 'undefined']) {
-    it(`does not read ${JSON.stringify(text)}`, () => expect(addressTerm(text)).toBe(text))
+    it(`does not read ${JSON.stringify(text)}`, () => expect(parseAddress(text)).toBe(text))
   }
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {decodeTerm, encodeTerm} from '../../../../src/lib/erlang/external_term.js'
-import {parseValue} from '../../../../src/lib/erlang/parse.js'
-import {pretty} from '../../../../src/lib/erlang/print.js'
+import {parseLiteralTerm} from '../../../../src/lib/erlang/parse.js'
+import {prettyPrint} from '../../../../src/lib/erlang/print.js'
 
 /** Written by `term_to_binary` of Erlang/OTP 27. */
 const written: Array<[text: string, hex: string]> = [
@@ -28,16 +28,16 @@ const written: Array<[text: string, hex: string]> = [
 describe('a term of Erlang in its external format', () => {
   for (const [text, hex] of written) {
     it(`is written and read: ${text}`, () => {
-      expect(encodeTerm(parseValue(text)).toString('hex')).toBe(hex)
-      expect(pretty(decodeTerm(Buffer.from(hex, 'hex')))).toBe(text)
+      expect(encodeTerm(parseLiteralTerm(text)).toString('hex')).toBe(hex)
+      expect(prettyPrint(decodeTerm(Buffer.from(hex, 'hex')))).toBe(text)
     })
   }
 
   it('is read in the form of older releases', () => {
-    expect(pretty(decodeTerm(Buffer.from('83640003666f6f', 'hex')))).toBe('foo')
-    expect(pretty(decodeTerm(Buffer.from('837303666f6f', 'hex')))).toBe('foo')
+    expect(prettyPrint(decodeTerm(Buffer.from('83640003666f6f', 'hex')))).toBe('foo')
+    expect(prettyPrint(decodeTerm(Buffer.from('837303666f6f', 'hex')))).toBe('foo')
     const float = Buffer.concat([Buffer.from([131, 99]), Buffer.from('1.50000000000000000000e+00'.padEnd(31, '\0'))])
-    expect(pretty(decodeTerm(float))).toBe('1.5')
+    expect(prettyPrint(decodeTerm(float))).toBe('1.5')
   })
 
   it('uses the long form if needed', () => {
@@ -46,9 +46,9 @@ describe('a term of Erlang in its external format', () => {
       expect(decodeTerm(encodeTerm(list))).toEqual(list)
     }
     const name = `'${'ä'.repeat(200)}'`
-    expect(pretty(decodeTerm(encodeTerm(parseValue(name))))).toBe('ä'.repeat(200))
+    expect(prettyPrint(decodeTerm(encodeTerm(parseLiteralTerm(name))))).toBe('ä'.repeat(200))
     const tuple = `{${Array.from({length: 300}, () => 'a').join()}}`
-    expect(pretty(decodeTerm(encodeTerm(parseValue(tuple)))).replace(/\s/g, '')).toBe(tuple)
+    expect(prettyPrint(decodeTerm(encodeTerm(parseLiteralTerm(tuple)))).replace(/\s/g, '')).toBe(tuple)
     const big = 7n ** 900n
     expect(decodeTerm(encodeTerm(big))).toBe(big)
     expect(decodeTerm(encodeTerm(-big))).toBe(-big)
@@ -73,10 +73,10 @@ describe('a term on the command line', () => {
     ['<<"a", 98, "c"/utf8>>', '<<"abc">>'],
     [' [ 1 , 2 ] ', '[1,2]'],
   ] as const) {
-    it(text, () => expect(pretty(parseValue(text))).toBe(printed))
+    it(text, () => expect(prettyPrint(parseLiteralTerm(text))).toBe(printed))
   }
 
   for (const text of ['', 'a b', '1+1', 'Foo', '{a,', '<<1:16>>', '<<a>>', '#Ref<0.1.2.3>', '<0.1.0>', '[1|2]', '"x']) {
-    it(`is refused: ${text || 'nothing'}`, () => expect(() => parseValue(text)).toThrow(SyntaxError))
+    it(`is refused: ${text || 'nothing'}`, () => expect(() => parseLiteralTerm(text)).toThrow(SyntaxError))
   }
 })

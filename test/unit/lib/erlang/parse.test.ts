@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {lookUp, parseTerm, textOf, withText} from '../../../../src/lib/erlang/parse.js'
-import {pretty} from '../../../../src/lib/erlang/print.js'
+import {charlistsToBinaries, getProplistValue, parseTerm, termToString} from '../../../../src/lib/erlang/parse.js'
+import {prettyPrint} from '../../../../src/lib/erlang/print.js'
 import {Atom, Float, Tuple} from '../../../../src/lib/erlang/term.js'
 
 describe('a term of Erlang, read and printed again', () => {
@@ -19,11 +19,11 @@ describe('a term of Erlang, read and printed again', () => {
     '12345678901234567890',
     '1.0e-7',
   ]) {
-    it(text, () => expect(pretty(parseTerm(text))).toBe(text))
+    it(text, () => expect(prettyPrint(parseTerm(text))).toBe(text))
   }
 
   it('joins the parts of a long string', () => {
-    expect(textOf(parseTerm('"one "\n     "two"'))).toBe('one two')
+    expect(termToString(parseTerm('"one "\n     "two"'))).toBe('one two')
   })
 
   it('reads functions, pids and references as atoms', () => {
@@ -41,16 +41,16 @@ describe('a value within a term', () => {
   const term = parseTerm('[{ra,[{data_dir,"/var"}]},{rabbit,[{a,<<"b">>},{c,0.5},{d,[]}]}]')
 
   it('is found by its path', () => {
-    expect(textOf(lookUp(term, 'ra', 'data_dir'))).toBe('/var')
-    expect(textOf(lookUp(term, 'rabbit', 'a'))).toBe('b')
-    expect(lookUp(term, 'rabbit', 'c')).toEqual(new Float(0.5))
-    expect(lookUp(term, 'rabbit', 'c', 'e')).toBeUndefined()
-    expect(lookUp(term, 'none', 'a')).toBeUndefined()
-    expect(textOf(lookUp(term, 'rabbit', 'd'))).toBeUndefined()
+    expect(termToString(getProplistValue(term, 'ra', 'data_dir'))).toBe('/var')
+    expect(termToString(getProplistValue(term, 'rabbit', 'a'))).toBe('b')
+    expect(getProplistValue(term, 'rabbit', 'c')).toEqual(new Float(0.5))
+    expect(getProplistValue(term, 'rabbit', 'c', 'e')).toBeUndefined()
+    expect(getProplistValue(term, 'none', 'a')).toBeUndefined()
+    expect(termToString(getProplistValue(term, 'rabbit', 'd'))).toBeUndefined()
   })
 
   it('is text if it consists of characters', () => {
-    expect(withText(parseTerm('[{a,"b"},{c,[1,2]},#{d => "e"}]'))).toMatchObject([
+    expect(charlistsToBinaries(parseTerm('[{a,"b"},{c,[1,2]},#{d => "e"}]'))).toMatchObject([
       new Tuple([new Atom('a'), 'b']),
       new Tuple([new Atom('c'), [1, 2]]),
       {entries: [[new Atom('d'), 'e']]},

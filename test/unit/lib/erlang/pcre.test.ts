@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {fromPcre} from '../../../../src/lib/erlang/pcre.js'
+import {compilePcre} from '../../../../src/lib/erlang/pcre.js'
 
 describe('a pattern of Erlang', () => {
   for (const [pattern, matching, other] of [
@@ -14,14 +14,14 @@ describe('a pattern of Erlang', () => {
     ['a{', 'a{', 'a'],
   ] as const) {
     it(`is read as Erlang reads it: ${pattern}`, () => {
-      expect(fromPcre(pattern).test(matching)).toBe(true)
-      expect(fromPcre(pattern).test(other)).toBe(false)
+      expect(compilePcre(pattern).test(matching)).toBe(true)
+      expect(compilePcre(pattern).test(other)).toBe(false)
     })
   }
 
   for (const pattern of ['(a)\\1', 'a++', '(?>a)', '(?R)', '(*FAIL)', 'a(?i)b', 'a{,2}', '\\R', '[[:^alpha:]]', '(']) {
     it(`is refused, because JavaScript would read it in another way: ${pattern}`, () => {
-      expect(() => fromPcre(pattern)).toThrow(SyntaxError)
+      expect(() => compilePcre(pattern)).toThrow(SyntaxError)
     })
   }
 })

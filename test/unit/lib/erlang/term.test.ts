@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {amqpTable, atoms, Float, pairs, propertyList} from '../../../../src/lib/erlang/term.js'
+import {amqpTable, atoms, Float, propertyList, toAtomTuples} from '../../../../src/lib/erlang/term.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
 import {cell} from '../../../../src/output/cell.js'
 import {atom, map, tuple} from '../../output/terms.js'
@@ -57,6 +57,6 @@ describe('propertyList', () => {
 describe('atoms and pairs', () => {
   it('are printed without quotes', () => {
     expect(cell(atoms(['monitoring', 'administrator']))).toBe('[monitoring, administrator]')
-    expect(cell(pairs({'rabbit@host1': 'running'}))).toBe('[{rabbit@host1, running}]')
+    expect(cell(toAtomTuples({'rabbit@host1': 'running'}))).toBe('[{rabbit@host1, running}]')
   })
 })

@@ -64,7 +64,7 @@ describe('a lease', () => {
   it('is lost if another run has written the journal during a suspension, so that no change is sent', async () => {
     const lease = await takeLease(0)
     suspend(5001)
-    await expect(client.guardedBy(lease.assertHeld).delete('/queues/%2F/orders')).rejects.toThrow(LeaseLostError)
+    await expect(client.withGuard(lease.assertHeld).delete('/queues/%2F/orders')).rejects.toThrow(LeaseLostError)
     expect(broker.writes).toEqual([renewal, renewal])
   })
 
