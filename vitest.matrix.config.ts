@@ -2,20 +2,20 @@ import {availableParallelism} from 'node:os'
 
 import {defineConfig} from 'vitest/config'
 
-import {comparedReleases, type Release, releases} from './test/helpers/broker/releases.js'
+import {type BrokerVersion, comparedReleases, matrixVersions} from './test/helpers/broker/releases.js'
 import {onBroker, reporters} from './vitest.config.js'
 
 /** The suites, with the versions that each runs on. */
-const suites: Record<string, readonly Release[]> = {
-  safety: releases,
-  cluster: releases,
-  integration: releases,
+const suites: Record<string, readonly BrokerVersion[]> = {
+  safety: matrixVersions,
+  cluster: matrixVersions,
+  integration: matrixVersions,
   parity: comparedReleases,
-  system: releases,
+  system: matrixVersions,
 }
 
 /** The files that run on fewer versions than their suite, because their subject is the same on all or exists only on some. */
-const onlyOn: Record<string, readonly Release[]> = {
+const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/cut_requests': ['4.2.5'],
   'safety/faults': ['4.2.5'],
   'safety/interrupted_conversions': ['4.3'],
@@ -57,12 +57,12 @@ const onlyOn: Record<string, readonly Release[]> = {
   'system/watch': ['3.10.8'],
 }
 
-const excludedOn = (release: Release) =>
+const excludedOn = (release: BrokerVersion) =>
   Object.entries(onlyOn)
     .filter(([, only]) => !only.includes(release))
     .map(([file]) => `test/${file}.test.ts`)
 
-const project = (suite: string, release: Release) => ({
+const project = (suite: string, release: BrokerVersion) => ({
   test: {
     ...onBroker,
     name: `${release} ${suite}`,

@@ -1,19 +1,19 @@
 /**
- * Runs vitest with the projects of the matrix. It only translates versions into `--project`.
+ * Runs vitest with the projects of the matrix. It only translates versions into `--project` flags.
  *
- * Usage: npm run test:matrix [-- VERSION … FILE … OPTION …]
+ * Usage: npm run test:matrix [-- VERSION … FILE … FLAG …]
  */
 import {spawnSync} from 'node:child_process'
 
-import {releases} from '../test/helpers/broker/releases.js'
+import {matrixVersions} from '../test/helpers/broker/releases.js'
 
 const args = process.argv.slice(2)
-const unknown = args.find((arg) => /^\d+(\.\d+)+$/.test(arg) && !releases.includes(arg))
-if (unknown) {
-  console.error(`The matrix has no RabbitMQ ${unknown}. Its versions are ${releases.join(', ')}.`)
+const unknownVersion = args.find((arg) => /^\d+(\.\d+)+$/.test(arg) && !matrixVersions.includes(arg))
+if (unknownVersion) {
+  console.error(`The matrix has no RabbitMQ ${unknownVersion}. Its versions are ${matrixVersions.join(', ')}.`)
   process.exit(1)
 }
 
-const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'vitest.matrix.config.ts']
-const translated = args.map((arg) => (releases.includes(arg) ? `--project=${arg} *` : arg))
-process.exitCode = spawnSync(process.execPath, [...vitest, ...translated], {stdio: 'inherit'}).status ?? 1
+const vitestArgs = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'vitest.matrix.config.ts']
+const translatedArgs = args.map((arg) => (matrixVersions.includes(arg) ? `--project=${arg} *` : arg))
+process.exitCode = spawnSync(process.execPath, [...vitestArgs, ...translatedArgs], {stdio: 'inherit'}).status ?? 1

@@ -6,68 +6,71 @@
  */
 import {existsSync, rmSync, writeFileSync} from 'node:fs'
 
-import {codenameOf} from '../test/helpers/broker/apt.js'
-import {createDebianTree} from '../test/helpers/broker/chroot.js'
-import {locate, NoInstallation} from '../test/helpers/broker/locate.js'
-import {outputOf, run, SourceUnavailable, thisMachine, which} from '../test/helpers/broker/machine.js'
-import {debianSuites, type Release, releases} from '../test/helpers/broker/releases.js'
+import {findCodename} from '../test/helpers/broker/apt.js'
+import {createDebianChroot} from '../test/helpers/broker/chroot.js'
+import {InstallationNotFound, locateInstallation} from '../test/helpers/broker/locate.js'
+import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from '../test/helpers/broker/machine.js'
+import {type BrokerVersion, debianSuites, matrixVersions} from '../test/helpers/broker/releases.js'
 
 const services = ['nginx', 'apache2', 'haproxy']
 const programs = ['ansible', 'bash', 'curl', 'debootstrap', 'fish', 'hyperfine', 'python3', 'tmux', 'zsh']
 const packages = [...services, ...programs, 'python3-kombu', 'python3-pika']
 
-/** Debian asks this script whether a new package may start its service. */
-const policy = '/usr/sbin/policy-rc.d'
-const machine = thisMachine()
+/** Debian runs this script to decide whether a newly installed package may start its service. */
+const policyScript = '/usr/sbin/policy-rc.d'
+const machine = detectMachine()
 
 const isInstalled = (name: string) =>
-  outputOf(machine, ['dpkg-query', '--show', '--showformat', '${db:Status-Status}', name]) === 'installed'
+  captureOutput(machine, ['dpkg-query', '--show', '--showformat', '${db:Status-Status}', name]) === 'installed'
 
 function aptGet(...args: string[]) {
-  run(machine, ['apt-get', '-q', '-o', 'DPkg::Lock::Timeout=300', ...args], {env: {DEBIAN_FRONTEND: 'noninteractive'}})
+  runProgram(machine, ['apt-get', '-q', '-o', 'DPkg::Lock::Timeout=300', ...args], {
+    env: {DEBIAN_FRONTEND: 'noninteractive'},
+  })
 }
 
 /** Installs the missing packages, and neither starts nor enables their services. */
 function installPackages() {
   if (!which('apt-get', machine)) return console.error(`Install these with your package manager: ${packages.join(' ')}`)
-  const missing = packages.filter((name) => !isInstalled(name))
-  if (missing.length === 0) return
-  if (!machine.isRoot) throw new SourceUnavailable(`only root can install ${missing.join(', ')}`)
-  const hadPolicy = existsSync(policy)
-  if (!hadPolicy) writeFileSync(policy, '#!/bin/sh\nexit 101\n', {mode: 0o755})
+  const missingPackages = packages.filter((name) => !isInstalled(name))
+  if (missingPackages.length === 0) return
+  if (!machine.isRoot) throw new SourceUnavailable(`only root can install ${missingPackages.join(', ')}`)
+  const hadPolicy = existsSync(policyScript)
+  if (!hadPolicy) writeFileSync(policyScript, '#!/bin/sh\nexit 101\n', {mode: 0o755})
   try {
     aptGet('update')
-    aptGet('install', '--yes', '--no-install-recommends', ...missing)
+    aptGet('install', '--yes', '--no-install-recommends', ...missingPackages)
   } finally {
-    if (!hadPolicy) rmSync(policy, {force: true})
+    if (!hadPolicy) rmSync(policyScript, {force: true})
   }
-  const added = services.filter((name) => missing.includes(name))
-  if (added.length > 0 && existsSync('/run/systemd/system')) run(machine, ['systemctl', 'disable', ...added])
+  const newServices = services.filter((name) => missingPackages.includes(name))
+  if (newServices.length > 0 && existsSync('/run/systemd/system'))
+    runProgram(machine, ['systemctl', 'disable', ...newServices])
 }
 
-/** Installs a version, or says why it cannot and sets the exit code. */
-function installBroker(release: Release) {
-  const suite = debianSuites[release]
-  const needsTree = suite !== undefined && suite !== codenameOf(machine)
+/** Installs a RabbitMQ version, or reports why it cannot and sets the exit code. */
+function installBroker(version: BrokerVersion) {
+  const suite = debianSuites[version]
+  const needsChroot = suite !== undefined && suite !== findCodename(machine)
   try {
-    if (needsTree && machine.isRoot) createDebianTree(suite, console.error, machine)
-    console.error(`RabbitMQ ${locate(console.error, release).version} is ready.`)
+    if (needsChroot && machine.isRoot) createDebianChroot(suite, console.error, machine)
+    console.error(`RabbitMQ ${locateInstallation(console.error, version).version} is ready.`)
   } catch (error) {
-    if (!(error instanceof NoInstallation || error instanceof SourceUnavailable)) throw error
-    // The second line of a NoInstallation advises to run this script.
+    if (!(error instanceof InstallationNotFound || error instanceof SourceUnavailable)) throw error
+    // The second line of an `InstallationNotFound` message advises running this script.
     const reason =
-      needsTree && !machine.isRoot ? `only root can install Debian ${suite}.` : error.message.split('\n')[0]
-    console.error(`RabbitMQ ${release} is not installed: ${reason}`)
+      needsChroot && !machine.isRoot ? `only root can install Debian ${suite}.` : error.message.split('\n')[0]
+    console.error(`RabbitMQ ${version} is not installed: ${reason}`)
     process.exitCode = 1
   }
 }
 
 try {
-  const chosen = process.argv.slice(2)
-  const unknown = chosen.find((each) => !releases.includes(each))
-  if (unknown) throw new SourceUnavailable(`${unknown} is not one of ${releases.join(', ')}`)
+  const requestedVersions = process.argv.slice(2)
+  const unknownVersion = requestedVersions.find((version) => !matrixVersions.includes(version))
+  if (unknownVersion) throw new SourceUnavailable(`${unknownVersion} is not one of ${matrixVersions.join(', ')}`)
   installPackages()
-  for (const release of chosen.length > 0 ? chosen : releases) installBroker(release)
+  for (const version of requestedVersions.length > 0 ? requestedVersions : matrixVersions) installBroker(version)
 } catch (error) {
   if (!(error instanceof SourceUnavailable)) throw error
   console.error(`Cannot set up the tests: ${error.message}.`)

@@ -2,17 +2,17 @@ import {spawnSync} from 'node:child_process'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 
-import {api} from '../../test/helpers/broker/api.js'
+import {callApi} from '../../test/helpers/broker/api.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
-import {time} from './hyperfine.js'
-import {peakOf} from './peak.js'
-import {environment, original, program} from './subjects.js'
-import {mb, table, times} from './table.js'
+import {timeCommands} from './hyperfine.js'
+import {measurePeakMemoryMb} from './peak.js'
+import {buildEnv, buildRabbitmqctlArgv, program} from './subjects.js'
+import {formatMegabytes, formatRatio, formatTable} from './table.js'
 
 const vhost = 'bench'
 
-/** Queues that are each bound to one exchange, in a virtual host of their own. */
-const definitionsOf = (size: number) => ({
+/** Creates definitions of a virtual host with `size` queues, each bound to the same exchange. */
+const createDefinitions = (size: number) => ({
   rabbitmq_version: '3.10.8',
   vhosts: [{name: vhost}],
   exchanges: [
@@ -33,42 +33,50 @@ const definitionsOf = (size: number) => ({
   })),
 })
 
-/** What can only be done once, since the second time there is nothing to do. */
-function timeOnce([file = '', ...words]: readonly string[], env: NodeJS.ProcessEnv): {median: number} {
+/** Times a single run, for commands that have nothing to do the second time. */
+function timeOnce([file = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): {median: number} {
   const start = performance.now()
-  const {status} = spawnSync(file, words, {env, stdio: ['ignore', 'ignore', 'inherit']})
-  if (status !== 0) throw new Error(`${words.join(' ')} ended with ${status}.`)
+  const {status} = spawnSync(file, args, {env, stdio: ['ignore', 'ignore', 'inherit']})
+  if (status !== 0) throw new Error(`${args.join(' ')} ended with ${status}.`)
   return {median: (performance.now() - start) / 1000}
 }
 
-/** Measures `apply` beside rabbitmqctl's import of the same file, and `diff` beside its export. */
-export async function definitions(broker: Broker, node: string, size: number): Promise<string> {
-  const env = environment(broker.url, broker.folder)
+/** Measures `apply` against rabbitmqctl's import of the same file, and `diff` against its export. */
+export async function measureDefinitions(broker: Broker, nodePath: string, size: number): Promise<string> {
+  const env = buildEnv(broker.url, broker.folder)
   const file = join(broker.folder, 'definitions.json')
-  writeFileSync(file, JSON.stringify(definitionsOf(size)))
-  const ours = (command: string) => [node, program, command, file] as const
-  const empty = () => api(broker, 'DELETE', `/vhosts/${vhost}`)
-  await empty()
-  const imported = timeOnce(original(broker, 'import_definitions', file), env)
-  await empty()
-  const memory = peakOf(ours('apply'), env)
-  await empty()
-  const applied = timeOnce(ours('apply'), env)
-  const copy = join(broker.folder, 'export.json')
-  const again = time({theirs: original(broker, 'export_definitions', copy), ours: [...ours('diff')]}, {runs: 5, env})
-  const peak = peakOf(ours('diff'), env)
-  await empty()
-  const row = (name: string, own: {median: number}, other: {median: number}, bytes: number) => [
+  writeFileSync(file, JSON.stringify(createDefinitions(size)))
+  const buildRmqctlArgv = (command: string) => [nodePath, program, command, file] as const
+  const deleteVhost = () => callApi(broker, 'DELETE', `/vhosts/${vhost}`)
+  await deleteVhost()
+  const importTiming = timeOnce(buildRabbitmqctlArgv(broker, 'import_definitions', file), env)
+  await deleteVhost()
+  const applyMemoryMb = measurePeakMemoryMb(buildRmqctlArgv('apply'), env)
+  await deleteVhost()
+  const applyTiming = timeOnce(buildRmqctlArgv('apply'), env)
+  const exportFile = join(broker.folder, 'export.json')
+  const diffTimings = timeCommands(
+    {theirs: buildRabbitmqctlArgv(broker, 'export_definitions', exportFile), ours: [...buildRmqctlArgv('diff')]},
+    {runs: 5, env},
+  )
+  const diffMemoryMb = measurePeakMemoryMb(buildRmqctlArgv('diff'), env)
+  await deleteVhost()
+  const formatRow = (
+    name: string,
+    rmqctlTiming: {median: number},
+    rabbitmqctlTiming: {median: number},
+    megabytes: number,
+  ) => [
     name,
-    ...[own, other].map(({median}) => `${median.toFixed(1)} s`),
-    times(own.median, other.median),
-    mb(bytes),
+    ...[rmqctlTiming, rabbitmqctlTiming].map(({median}) => `${median.toFixed(1)} s`),
+    formatRatio(rmqctlTiming.median, rabbitmqctlTiming.median),
+    formatMegabytes(megabytes),
   ]
-  return table(
+  return formatTable(
     ['', 'rmqctl', 'rabbitmqctl', 'rmqctl : rabbitmqctl', 'memory of rmqctl'],
     [
-      row('`apply` to an empty virtual host, `import_definitions`', applied, imported, memory),
-      row('`diff` without differences, `export_definitions`', again.ours, again.theirs, peak),
+      formatRow('`apply` to an empty virtual host, `import_definitions`', applyTiming, importTiming, applyMemoryMb),
+      formatRow('`diff` without differences, `export_definitions`', diffTimings.ours, diffTimings.theirs, diffMemoryMb),
     ],
   )
 }

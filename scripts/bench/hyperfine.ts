@@ -6,75 +6,74 @@ import {join} from 'node:path'
 import {requireProgram} from '../../test/helpers/programs.js'
 
 export interface Timing {
-  /** seconds */
+  /** Wall-clock time in seconds. */
   median: number
-  /** processor time in seconds; it depends less on other work of the machine */
+  /** CPU time in seconds, which depends less on machine load. */
   cpu: number
 }
 
-export interface Run {
+export interface TimingOptions {
   runs: number
   env: NodeJS.ProcessEnv
-  /** A folder to remove before each run. */
-  without?: string
+  /** A directory to remove before each run. */
+  removeBeforeRun?: string
 }
 
-/**
- * @returns the version of hyperfine
- * @throws Error if it is not installed
- */
-export function readyHyperfine(): string {
+/** @throws Error if hyperfine is not installed */
+export function getHyperfineVersion(): string {
   return spawnSync(requireProgram('hyperfine'), ['--version'], {encoding: 'utf8'}).stdout.trim()
 }
 
-/** Quotes a word, because hyperfine splits its commands as a shell would. */
-const quoted = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`
+/** hyperfine splits its commands as a shell would. */
+const shellQuote = (arg: string) => `'${arg.replaceAll("'", `'\\''`)}'`
 
-/** The commands take turns in so many rounds, so that other work on the machine slows all of them. */
-const rounds = 5
+/** The commands are interleaved over this many rounds, so that background load affects all of them. */
+const roundCount = 5
 
 /** Times command lines with hyperfine. Each must exit with 0. */
-export function time<Name extends string>(
+export function timeCommands<Name extends string>(
   commands: Record<Name, string[]>,
-  {runs, env, without}: Run,
+  {runs, env, removeBeforeRun}: TimingOptions,
 ): Record<Name, Timing> {
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-bench-'))
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-bench-'))
   try {
-    const report = join(folder, 'report.json')
+    const reportFile = join(directory, 'report.json')
     const names = Object.keys(commands) as Name[]
-    const lines = names.flatMap((name) => ['--command-name', name, commands[name].map(quoted).join(' ')])
-    // The second warm-up call fills the compile cache.
-    const options = [
+    const commandArgs = names.flatMap((name) => ['--command-name', name, commands[name].map(shellQuote).join(' ')])
+    // The second warm-up run fills the compile cache.
+    const flags = [
       '--shell=none',
       '--warmup=2',
-      `--runs=${Math.max(2, Math.ceil(runs / rounds))}`,
+      `--runs=${Math.max(2, Math.ceil(runs / roundCount))}`,
       '--style=none',
-      `--export-json=${report}`,
+      `--export-json=${reportFile}`,
     ]
-    if (without) options.push('--prepare', `rm -rf ${quoted(without)}`)
-    const all = Array.from({length: rounds}, () => {
-      const {status} = spawnSync('hyperfine', [...options, ...lines], {env, stdio: ['ignore', 'ignore', 'inherit']})
+    if (removeBeforeRun) flags.push('--prepare', `rm -rf ${shellQuote(removeBeforeRun)}`)
+    const roundResults = Array.from({length: roundCount}, () => {
+      const {status} = spawnSync('hyperfine', [...flags, ...commandArgs], {env, stdio: ['ignore', 'ignore', 'inherit']})
       if (status !== 0) throw new Error(`hyperfine ended with ${status}.`)
-      return (JSON.parse(readFileSync(report, 'utf8')) as {results: Result[]}).results
+      return (JSON.parse(readFileSync(reportFile, 'utf8')) as {results: HyperfineResult[]}).results
     })
-    const timings = names.map((name, at) => {
-      const own = all.map((results) => results[at] as Result)
+    const timings = names.map((name, index) => {
+      const commandResults = roundResults.map((results) => results[index] as HyperfineResult)
       return [
         name,
-        {median: median(own.flatMap(({times}) => times)), cpu: median(own.map(({user, system}) => user + system))},
+        {
+          median: median(commandResults.flatMap(({times}) => times)),
+          cpu: median(commandResults.map(({user, system}) => user + system)),
+        },
       ]
     })
     return Object.fromEntries(timings) as Record<Name, Timing>
   } finally {
-    rmSync(folder, {recursive: true})
+    rmSync(directory, {recursive: true})
   }
 }
 
-interface Result {
+interface HyperfineResult {
   times: number[]
   user: number
   system: number
 }
 
-const median = (numbers: number[]) =>
-  numbers.toSorted((one, other) => one - other)[Math.floor(numbers.length / 2)] as number
+const median = (numbers: number[]) => numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] as number

@@ -1,7 +1,7 @@
 import {createServer} from 'node:http'
 import {parentPort, workerData} from 'node:worker_threads'
 
-/** Gives every request the same answer: the headers of a broker's answer, with a longer body. */
+/** Sends the same response to every request: the headers of a broker's response, with a longer body. */
 const {headers, body} = workerData
 const bytes = Buffer.from(body)
 const server = createServer((_request, response) => {

@@ -2,67 +2,73 @@ import {spawnSync} from 'node:child_process'
 import {join} from 'node:path'
 
 import type {Broker} from '../../test/helpers/broker/index.js'
-import {type Timing, time} from './hyperfine.js'
-import {majorOf, type Node} from './nodes.js'
-import {peakOf} from './peak.js'
-import {declare, environment, original, program, tenLines} from './subjects.js'
-import {mb, ms, table, times} from './table.js'
+import {type Timing, timeCommands} from './hyperfine.js'
+import {majorVersion, type NodejsRuntime} from './nodes.js'
+import {measurePeakMemoryMb} from './peak.js'
+import {buildEnv, buildRabbitmqctlArgv, declareQueues, program, writeBaselineScript} from './subjects.js'
+import {formatAsMs, formatMegabytes, formatRatio, formatTable} from './table.js'
 
-const words = ['list_queues', 'name', 'messages']
+const listArgs = ['list_queues', 'name', 'messages']
 
 /**
- * Measures one call on each Node.js, beside a script of ten lines and rabbitmqctl. The first call has an empty cache
- * folder, as in a container or a CI step.
+ * Measures one invocation on each Node.js version, against a ten-line script and rabbitmqctl. The first call starts
+ * with an empty cache directory, as in a container or a CI step.
  */
-export async function startUp(broker: Broker, nodes: readonly Node[]): Promise<string> {
-  const env = environment(broker.url, broker.folder)
-  const script = tenLines(broker)
-  const without = join(broker.folder, 'no_cache')
-  await declare(broker, 0, 1)
-  const rows = nodes.map((node) => {
-    const {file} = node
-    const {bare, ten, first, ours, rabbitmqctl} = time(
+export async function measureStartup(broker: Broker, runtimes: readonly NodejsRuntime[]): Promise<string> {
+  const env = buildEnv(broker.url, broker.folder)
+  const script = writeBaselineScript(broker)
+  const coldCacheDirectory = join(broker.folder, 'no_cache')
+  await declareQueues(broker, 0, 1)
+  const rows = runtimes.map((runtime) => {
+    const {file} = runtime
+    const {bare, ten, first, ours, rabbitmqctl} = timeCommands(
       {
         bare: [file, '-e', '0'],
         ten: [file, script],
-        first: ['env', `XDG_CACHE_HOME=${without}`, file, program, ...words],
-        ours: [file, program, ...words],
-        rabbitmqctl: original(broker, ...words),
+        first: ['env', `XDG_CACHE_HOME=${coldCacheDirectory}`, file, program, ...listArgs],
+        ours: [file, program, ...listArgs],
+        rabbitmqctl: buildRabbitmqctlArgv(broker, ...listArgs),
       },
-      {runs: 20, env, without},
+      {runs: 20, env, removeBeforeRun: coldCacheDirectory},
     )
-    const ratio = (one: Timing, other: Timing) => `${times(one.median, other.median)} (${times(one.cpu, other.cpu)})`
-    const memory = mb(peakOf([file, program, ...words], env))
+    const formatRatios = (measured: Timing, baseline: Timing) =>
+      `${formatRatio(measured.median, baseline.median)} (${formatRatio(measured.cpu, baseline.cpu)})`
+    const memory = formatMegabytes(measurePeakMemoryMb([file, program, ...listArgs], env))
     return [
-      majorOf(node),
-      ...[bare, ten, first, ours, rabbitmqctl].map(({median}) => ms(median)),
-      ratio(first, ten),
-      ratio(ours, ten),
-      ratio(ours, rabbitmqctl),
+      majorVersion(runtime),
+      ...[bare, ten, first, ours, rabbitmqctl].map(({median}) => formatAsMs(median)),
+      formatRatios(first, ten),
+      formatRatios(ours, ten),
+      formatRatios(ours, rabbitmqctl),
       memory,
     ]
   })
-  const head = ['Node.js', '`node -e 0`', 'ten lines', 'first call', 'rmqctl', 'rabbitmqctl']
-  return table(
-    [...head, 'first call : ten lines', 'rmqctl : ten lines', 'rmqctl : rabbitmqctl', 'memory of rmqctl'],
+  const header = ['Node.js', '`node -e 0`', 'ten lines', 'first call', 'rmqctl', 'rabbitmqctl']
+  return formatTable(
+    [...header, 'first call : ten lines', 'rmqctl : ten lines', 'rmqctl : rabbitmqctl', 'memory of rmqctl'],
     rows,
   )
 }
 
-/** Compares the single executable with the installed package, on the same release of Node.js. */
-export function standalone(broker: Broker, node: Node): string {
-  const folder = join(broker.folder, 'standalone')
+/** Compares the single executable with the installed package, on the same Node.js version. */
+export function measureStandalone(broker: Broker, runtime: NodejsRuntime): string {
+  const directory = join(broker.folder, 'standalone')
   const script = join(import.meta.dirname, '../standalone.js')
-  const {status} = spawnSync(process.execPath, [script, folder], {stdio: ['ignore', 'ignore', 'inherit']})
+  const {status} = spawnSync(process.execPath, [script, directory], {stdio: ['ignore', 'ignore', 'inherit']})
   if (status !== 0) throw new Error(`scripts/standalone.js ended with ${status}.`)
-  const env = environment(broker.url, broker.folder)
-  const {installed, single} = time(
-    {installed: [node.file, program, ...words], single: [join(folder, 'rmqctl'), ...words]},
+  const env = buildEnv(broker.url, broker.folder)
+  const {installed, single} = timeCommands(
+    {installed: [runtime.file, program, ...listArgs], single: [join(directory, 'rmqctl'), ...listArgs]},
     {runs: 20, env},
   )
-  const row = (what: string, one: number, other: number) => [what, ms(one), ms(other), times(other, one)]
-  return table(
+  const formatRow = (label: string, installedSeconds: number, standaloneSeconds: number) => [
+    label,
+    formatAsMs(installedSeconds),
+    formatAsMs(standaloneSeconds),
+    formatRatio(standaloneSeconds, installedSeconds),
+  ]
+  return formatTable(
     ['', 'installed package', 'single executable', 'single : installed'],
-    [row('time', installed.median, single.median), row('processor time', installed.cpu, single.cpu)],
+    [formatRow('time', installed.median, single.median), formatRow('processor time', installed.cpu, single.cpu)],
   )
 }

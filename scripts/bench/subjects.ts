@@ -2,37 +2,42 @@ import {writeFileSync} from 'node:fs'
 import {createRequire} from 'node:module'
 import {join} from 'node:path'
 
-import {api} from '../../test/helpers/broker/api.js'
+import {callApi} from '../../test/helpers/broker/api.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
 
 export const program = join(import.meta.dirname, '../../bin/run.cjs')
 
-export const undici = createRequire(import.meta.url).resolve('undici')
+export const undiciPath = createRequire(import.meta.url).resolve('undici')
 
-/** The request that `list_queues name messages` makes. */
-export const request = '/api/queues/%2F?columns=name%2Cmessages&disable_stats=true&enable_queue_totals=true&sort='
+/** The request that `list_queues name messages` sends. */
+export const listQueuesPath =
+  '/api/queues/%2F?columns=name%2Cmessages&disable_stats=true&enable_queue_totals=true&sort='
 
-export const authorization = ({username, password}: Login) =>
+export const formatAuthorization = ({username, password}: Credentials) =>
   `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
 
-type Login = Pick<Broker, 'username' | 'password'>
+type Credentials = Pick<Broker, 'username' | 'password'>
 
-/** The environment of all programs that are measured. */
-export const environment = (url: string, folder: string): NodeJS.ProcessEnv => ({
+/** Builds the environment of all measured programs. */
+export const buildEnv = (url: string, home: string): NodeJS.ProcessEnv => ({
   PATH: process.env.PATH,
-  HOME: folder,
+  HOME: home,
   RMQCTL_URL: url,
 })
 
-/** Writes a script of ten lines that sends one request with undici and checks nothing. */
-export function tenLines({url, folder, ...login}: Pick<Broker, 'url' | 'folder'> & Login): string {
+/** Writes a ten-line script that sends one request with undici and validates nothing. Returns its path. */
+export function writeBaselineScript({
+  url,
+  folder,
+  ...credentials
+}: Pick<Broker, 'url' | 'folder'> & Credentials): string {
   const file = join(folder, 'ten_lines.cjs')
   writeFileSync(
     file,
-    `const {request} = require(${JSON.stringify(undici)})
+    `const {request} = require(${JSON.stringify(undiciPath)})
 const main = async () => {
-  const headers = {authorization: '${authorization(login)}'}
-  const {body} = await request('${url}${request}', {headers})
+  const headers = {authorization: '${formatAuthorization(credentials)}'}
+  const {body} = await request('${url}${listQueuesPath}', {headers})
   const queues = await body.json()
   const lines = queues.map(({name, messages}) => name + '\\t' + messages + '\\n')
   process.stdout.write(lines.join(''))
@@ -43,27 +48,27 @@ main()
   return file
 }
 
-/** The same request with curl. */
-export const curl = ({url, ...login}: Pick<Broker, 'url'> & Login): string[] => [
+/** Builds a curl command line that sends the same request. */
+export const buildCurlArgv = ({url, ...credentials}: Pick<Broker, 'url'> & Credentials): string[] => [
   'curl',
   '--silent',
   '--fail',
   '--header',
-  `authorization: ${authorization(login)}`,
-  `${url}${request}`,
+  `authorization: ${formatAuthorization(credentials)}`,
+  `${url}${listQueuesPath}`,
 ]
 
-/** The release's own rabbitmqctl, as a command line for hyperfine. */
-export const original = ({tools: {prefix, bin, env}}: Broker, ...args: string[]): string[] => {
-  const settings = Object.entries(env).map(([key, value]) => `${key}=${value}`)
-  return ['env', ...settings, ...prefix, join(bin, 'rabbitmqctl'), ...args]
+/** Builds a command line for hyperfine that runs the broker's rabbitmqctl. */
+export const buildRabbitmqctlArgv = ({tools: {prefix, bin, env}}: Broker, ...args: string[]): string[] => {
+  const assignments = Object.entries(env).map(([key, value]) => `${key}=${value}`)
+  return ['env', ...assignments, ...prefix, join(bin, 'rabbitmqctl'), ...args]
 }
 
 /** Declares the queues `orders.FROM` up to, but not including, `orders.TO`. */
-export async function declare(broker: Broker, from: number, to: number): Promise<void> {
+export async function declareQueues(broker: Broker, from: number, to: number): Promise<void> {
   const queues = Array.from({length: to - from}, (_, i) => ({
     ...{name: `orders.${from + i}`, vhost: '/', durable: true, auto_delete: false, arguments: {}},
   }))
-  const {status, body} = await api(broker, 'POST', '/definitions', {queues})
+  const {status, body} = await callApi(broker, 'POST', '/definitions', {queues})
   if (status >= 300) throw new Error(`The queues could not be declared: ${status} ${JSON.stringify(body)}`)
 }

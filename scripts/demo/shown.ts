@@ -1,5 +1,5 @@
 /** The commands that `npm start` runs, in this order. */
-export const shown = [
+export const demoCommands = [
   ['add_vhost', 'shop'],
   ['add_user', 'alice', 'wonderland'],
   ['set_user_tags', 'alice', 'monitoring'],
@@ -13,5 +13,8 @@ export const shown = [
   ['apply', 'scripts/demo/shop.yaml'],
 ]
 
-/** What these commands create, with its API paths. `npm start` deletes it first, so that it can run again. */
-export const leftBehind = {'virtual host shop': '/vhosts/shop', 'user alice': '/users/alice'}
+/**
+ * The resources that these commands create, with their API paths. `npm start` deletes them first, so that it can be run
+ * again.
+ */
+export const createdResources = {'virtual host shop': '/vhosts/shop', 'user alice': '/users/alice'}

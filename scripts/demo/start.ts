@@ -2,80 +2,80 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {mkdirSync, openSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {api} from '../../test/helpers/broker/api.js'
+import {callApi} from '../../test/helpers/broker/api.js'
 import type {BrokerInfo} from '../../test/helpers/broker/index.js'
-import {locateOrExit} from '../../test/helpers/broker/locate.js'
-import {leftBehind, shown} from './shown.js'
-import {files, forget, keeper, keeperPid, root, runningBroker, until} from './state.js'
-import {makeTroubles, raiseAlarm, troubles} from './troubles.js'
+import {locateInstallationOrExit} from '../../test/helpers/broker/locate.js'
+import {createdResources, demoCommands} from './shown.js'
+import {daemonScript, findDaemonPid, findRunningBroker, removeStateFiles, root, stateFiles, waitUntil} from './state.js'
+import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from './troubles.js'
 
-/** Starts the broker in a process of its own, which outlives this one. */
-function startKeeper() {
-  // The keeper would call this too, but the user could not see what it installs.
-  locateOrExit()
-  forget()
+/** Starts the broker in a detached process, which outlives this one. */
+function startDaemon() {
+  // The daemon would call this too, but the user could not see what it installs.
+  locateInstallationOrExit()
+  removeStateFiles()
   console.error('Starting a throwaway broker …')
-  mkdirSync(files.folder, {recursive: true, mode: 0o700})
-  writeFileSync(files.config, '', {mode: 0o600})
-  const log = openSync(files.log, 'a')
-  const child = spawn(process.execPath, ['--import', 'tsx', keeper], {
+  mkdirSync(stateFiles.folder, {recursive: true, mode: 0o700})
+  writeFileSync(stateFiles.config, '', {mode: 0o600})
+  const log = openSync(stateFiles.log, 'a')
+  const child = spawn(process.execPath, ['--import', 'tsx', daemonScript], {
     cwd: root,
     detached: true,
     stdio: ['ignore', log, log],
   })
-  writeFileSync(files.pid, String(child.pid))
+  writeFileSync(stateFiles.pid, String(child.pid))
   child.unref()
 }
 
-async function demoBroker(): Promise<BrokerInfo> {
-  if (keeperPid() === undefined) startKeeper()
-  await until(() => runningBroker() !== undefined || keeperPid() === undefined, 180_000)
-  const broker = runningBroker()
+async function ensureDemoBroker(): Promise<BrokerInfo> {
+  if (findDaemonPid() === undefined) startDaemon()
+  await waitUntil(() => findRunningBroker() !== undefined || findDaemonPid() === undefined, 180_000)
+  const broker = findRunningBroker()
   if (broker) return broker
-  throw new Error(`The demo broker did not start:\n${readFileSync(files.log, 'utf8').trimEnd()}`)
+  throw new Error(`The demo broker did not start:\n${readFileSync(stateFiles.log, 'utf8').trimEnd()}`)
 }
 
-/** The user's environment, without settings that could lead rmqctl to another broker. */
-function environment(broker: BrokerInfo) {
-  const own = Object.entries(process.env).filter(([name]) => !/^(RMQCTL|RABBITMQ)_/.test(name))
+/** Returns the user's environment without the variables that could point rmqctl to another broker. */
+function buildEnv(broker: BrokerInfo) {
+  const inheritedEnv = Object.entries(process.env).filter(([name]) => !/^(RMQCTL|RABBITMQ)_/.test(name))
   return {
-    ...Object.fromEntries(own),
+    ...Object.fromEntries(inheritedEnv),
     RMQCTL_URL: broker.url,
     RMQCTL_USERNAME: broker.username,
     RMQCTL_PASSWORD: broker.password,
-    RMQCTL_CONFIG: files.config,
+    RMQCTL_CONFIG: stateFiles.config,
   }
 }
 
-async function rmqctl(broker: BrokerInfo, words: string[]): Promise<number> {
-  const child = spawn(process.execPath, [join(root, 'bin/run.cjs'), ...words], {
+async function runRmqctl(broker: BrokerInfo, args: string[]): Promise<number> {
+  const child = spawn(process.execPath, [join(root, 'bin/run.cjs'), ...args], {
     stdio: 'inherit',
-    env: environment(broker),
+    env: buildEnv(broker),
   })
   const [exitCode] = await once(child, 'exit')
   return exitCode ?? 1
 }
 
-const quoted = (word: string) => (/^[\w.,:/@=-]+$/.test(word) ? word : `'${word}'`)
+const shellQuote = (arg: string) => (/^[\w.,:/@=-]+$/.test(arg) ? arg : `'${arg}'`)
 
-/** Deletes what an earlier demonstration has left behind, and says so. */
-async function removeLeftBehind(broker: BrokerInfo) {
-  for (const [name, path] of Object.entries(leftBehind)) {
-    const {status} = await api(broker, 'GET', path)
+/** Deletes and reports the resources left over from an earlier demo. */
+async function removeLeftovers(broker: BrokerInfo) {
+  for (const [name, path] of Object.entries(createdResources)) {
+    const {status} = await callApi(broker, 'GET', path)
     if (status === 404) continue
     console.log(`The ${name} exists already. It is deleted and created anew.`)
-    await api(broker, 'DELETE', path)
+    await callApi(broker, 'DELETE', path)
   }
 }
 
-/** @returns the exit code of the first command that failed, else 0 */
-async function show(broker: BrokerInfo) {
-  await removeLeftBehind(broker)
-  let outcome = 0
-  for (const words of shown) {
-    console.log(`\n$ rmqctl ${words.map(quoted).join(' ')}`)
-    const exitCode = await rmqctl(broker, words)
-    outcome ||= exitCode
+/** @returns the exit code of the first command that failed, or 0 */
+async function runDemo(broker: BrokerInfo) {
+  await removeLeftovers(broker)
+  let firstFailureCode = 0
+  for (const args of demoCommands) {
+    console.log(`\n$ rmqctl ${args.map(shellQuote).join(' ')}`)
+    const exitCode = await runRmqctl(broker, args)
+    firstFailureCode ||= exitCode
   }
   console.log(`
 RabbitMQ ${broker.release} keeps running as ${broker.node}:
@@ -87,26 +87,30 @@ Next:
 To type commands as above, install rmqctl with npm install -g . and make a profile for this broker:
   rmqctl config add demo url=${broker.url} username=${broker.username} password=${broker.password}
   rmqctl --profile demo list_queues -p demo name messages`)
-  return outcome
+  return firstFailureCode
 }
 
-/** Makes trouble on the demo broker until Ctrl+C. @param hasAlarm whether the broker also runs out of memory */
+/**
+ * Runs the failure scenarios on the demo broker until Ctrl+C.
+ *
+ * @param hasAlarm whether to raise a memory alarm as well
+ */
 export async function trouble(hasAlarm: boolean) {
-  const broker = await demoBroker()
-  const ends = [await makeTroubles(broker, 'night')]
-  if (hasAlarm) ends.unshift(await raiseAlarm(broker))
-  console.log(`Made ${troubles.length + ends.length - 1} troubles. After a minute, run this in another terminal:
+  const broker = await ensureDemoBroker()
+  const cleanups = [await setUpFailureScenarios(broker, 'night')]
+  if (hasAlarm) cleanups.unshift(await raiseMemoryAlarm(broker))
+  console.log(`Made ${failureScenarios.length + cleanups.length - 1} troubles. After a minute, run this in another terminal:
   npm start -- doctor
 Ctrl+C ends them.`)
-  const end = async () => {
-    for (const each of ends) await each()
+  const shutDown = async () => {
+    for (const cleanup of cleanups) await cleanup()
     process.exit()
   }
-  for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) process.once(signal, end)
+  for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) process.once(signal, shutDown)
 }
 
 /** @returns the exit code */
-export async function start(words: string[]) {
-  const broker = await demoBroker()
-  return words.length > 0 ? rmqctl(broker, words) : show(broker)
+export async function start(args: string[]) {
+  const broker = await ensureDemoBroker()
+  return args.length > 0 ? runRmqctl(broker, args) : runDemo(broker)
 }

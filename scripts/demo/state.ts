@@ -5,48 +5,48 @@ import {fileURLToPath} from 'node:url'
 import type {BrokerInfo} from '../../test/helpers/broker/index.js'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
-const folder = join(root, '.demo')
+const stateDirectory = join(root, '.demo')
 
 /** The files that describe the demo broker to later commands. */
-export const files = {
-  folder,
-  /** the process that holds the broker */
-  pid: join(folder, 'pid'),
-  /** a BrokerInfo, once the broker is ready for use */
-  broker: join(folder, 'broker.json'),
-  log: join(folder, 'log'),
-  /** an empty config file for rmqctl, because the user's own may name other brokers */
-  config: join(folder, 'config.toml'),
+export const stateFiles = {
+  folder: stateDirectory,
+  /** The PID of the daemon that runs the broker. */
+  pid: join(stateDirectory, 'pid'),
+  /** A `BrokerInfo`, written once the broker is ready. */
+  broker: join(stateDirectory, 'broker.json'),
+  log: join(stateDirectory, 'log'),
+  /** An empty config file for rmqctl, because the user's config file may point to other brokers. */
+  config: join(stateDirectory, 'config.toml'),
 }
 
-export const keeper = join(root, 'scripts/demo/keep.ts')
+export const daemonScript = join(root, 'scripts/demo/keep.ts')
 
-/** Returns undefined if the process has ended, also if another program has its pid now. */
-export function keeperPid(): number | undefined {
-  if (!existsSync(files.pid)) return undefined
-  const pid = Number(readFileSync(files.pid, 'utf8'))
-  return pid > 0 && isKeeper(pid) ? pid : undefined
+/** Returns `undefined` if the daemon has exited, even if another program has reused its PID. */
+export function findDaemonPid(): number | undefined {
+  if (!existsSync(stateFiles.pid)) return undefined
+  const pid = Number(readFileSync(stateFiles.pid, 'utf8'))
+  return pid > 0 && isDaemon(pid) ? pid : undefined
 }
 
-function isKeeper(pid: number) {
+function isDaemon(pid: number) {
   try {
     process.kill(pid, 0)
-    return !existsSync('/proc/self/cmdline') || readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(keeper)
+    return !existsSync('/proc/self/cmdline') || readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(daemonScript)
   } catch {
     return false
   }
 }
 
-export function runningBroker(): BrokerInfo | undefined {
-  return keeperPid() !== undefined && existsSync(files.broker)
-    ? JSON.parse(readFileSync(files.broker, 'utf8'))
+export function findRunningBroker(): BrokerInfo | undefined {
+  return findDaemonPid() !== undefined && existsSync(stateFiles.broker)
+    ? JSON.parse(readFileSync(stateFiles.broker, 'utf8'))
     : undefined
 }
 
-export const forget = () => rmSync(folder, {recursive: true, force: true})
+export const removeStateFiles = () => rmSync(stateDirectory, {recursive: true, force: true})
 
 /** @returns whether the condition became true in time */
-export async function until(isTrue: () => boolean, timeoutMs: number) {
-  for (const deadline = Date.now() + timeoutMs; Date.now() < deadline; await sleep(100)) if (isTrue()) return true
-  return isTrue()
+export async function waitUntil(condition: () => boolean, timeoutMs: number) {
+  for (const deadline = Date.now() + timeoutMs; Date.now() < deadline; await sleep(100)) if (condition()) return true
+  return condition()
 }

@@ -1,18 +1,18 @@
 import {existsSync} from 'node:fs'
-import {forget, keeperPid, runningBroker, until} from './state.js'
+import {findDaemonPid, findRunningBroker, removeStateFiles, waitUntil} from './state.js'
 
 export async function stop() {
-  const pid = keeperPid()
+  const pid = findDaemonPid()
   if (pid === undefined) {
-    forget()
+    removeStateFiles()
     console.error('No demo broker is running.')
     return
   }
-  const broker = runningBroker()
+  const broker = findRunningBroker()
   process.kill(pid, 'SIGTERM')
-  if (!(await until(() => keeperPid() === undefined, 10_000))) process.kill(pid, 'SIGKILL')
-  const folder = broker?.folder
-  await until(() => keeperPid() === undefined && !(folder && existsSync(folder)), 10_000)
-  forget()
+  if (!(await waitUntil(() => findDaemonPid() === undefined, 10_000))) process.kill(pid, 'SIGKILL')
+  const dataDirectory = broker?.folder
+  await waitUntil(() => findDaemonPid() === undefined && !(dataDirectory && existsSync(dataDirectory)), 10_000)
+  removeStateFiles()
   console.error('Stopped the demo broker and removed its data.')
 }

@@ -1,17 +1,17 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import {type Channel, type ChannelModel, connect, type Options} from 'amqplib'
-import {api} from '../../test/helpers/broker/api.js'
+import {callApi} from '../../test/helpers/broker/api.js'
 import type {BrokerInfo} from '../../test/helpers/broker/index.js'
 
 export const vhost = 'demo'
 
-const ofType = (type: string): Options.AssertQueue => ({arguments: {'x-queue-type': type}})
+const queueTypeOptions = (type: string): Options.AssertQueue => ({arguments: {'x-queue-type': type}})
 
 const queues: Record<string, Options.AssertQueue> = {
   orders: {},
   'orders.eu': {},
-  invoices: ofType('quorum'),
-  clicks: ofType('stream'),
+  invoices: queueTypeOptions('quorum'),
+  clicks: queueTypeOptions('stream'),
   payments: {deadLetterExchange: 'failed'},
   'payments.failed': {},
   exports: {},
@@ -38,30 +38,31 @@ const messages: [routingKey: string, count: number][] = [
   ['export.requested', 12],
 ]
 
-async function declare(channel: Channel) {
+async function declareTopology(channel: Channel) {
   await channel.assertExchange('events', 'topic')
   await channel.assertExchange('failed', 'fanout')
   for (const [queue, options] of Object.entries(queues)) await channel.assertQueue(queue, {durable: true, ...options})
   for (const [exchange, pattern, queue] of bindings) await channel.bindQueue(queue, exchange, pattern)
 }
 
-async function publish(client: ChannelModel) {
-  const channel = await client.createConfirmChannel()
-  const send = (key: string, number: number) =>
-    channel.publish('events', key, Buffer.from(JSON.stringify({number})), {
+async function startPublisher(connection: ChannelModel) {
+  const channel = await connection.createConfirmChannel()
+  const send = (key: string, sequenceNumber: number) =>
+    channel.publish('events', key, Buffer.from(JSON.stringify({number: sequenceNumber})), {
       persistent: true,
       contentType: 'application/json',
     })
-  for (const [key, count] of messages) for (let number = 1; number <= count; number++) send(key, number)
+  for (const [key, count] of messages)
+    for (let sequenceNumber = 1; sequenceNumber <= count; sequenceNumber++) send(key, sequenceNumber)
   await channel.waitForConfirms()
-  let number = 0
+  let sequenceNumber = 0
   // Keeps the rates above zero.
-  const invoicing = setInterval(() => send('invoice.sent', ++number), 1000)
-  client.on('close', () => clearInterval(invoicing))
+  const invoiceTimer = setInterval(() => send('invoice.sent', ++sequenceNumber), 1000)
+  connection.on('close', () => clearInterval(invoiceTimer))
 }
 
-async function consume(client: ChannelModel) {
-  const channel = await client.createChannel()
+async function startConsumers(connection: ChannelModel) {
+  const channel = await connection.createChannel()
   await channel.prefetch(20)
   const handle = (
     queue: string,
@@ -80,42 +81,44 @@ async function consume(client: ChannelModel) {
   await handle(queue, (message) => channel.ack(message), {consumerTag: 'dashboard'})
 }
 
-/** Takes five messages and never acknowledges them. */
-async function dawdle(client: ChannelModel) {
-  const channel = await client.createChannel()
+/** Receives five messages and never acknowledges them. */
+async function startStuckConsumer(connection: ChannelModel) {
+  const channel = await connection.createChannel()
   await channel.prefetch(5)
   await channel.consume('exports', () => {}, {consumerTag: 'slow-export'})
 }
 
-/** Waits until the statistics, which are some seconds old, count the messages. */
-async function counted(broker: BrokerInfo) {
+/** Waits until the statistics, which lag by a few seconds, include the messages. */
+async function waitForStatistics(broker: BrokerInfo) {
   const isCounted = async () => {
-    const {body} = await api(broker, 'GET', `/queues/${vhost}`)
-    const find = (name: string) => body.find((queue: {name: string}) => queue.name === name)
+    const {body} = await callApi(broker, 'GET', `/queues/${vhost}`)
+    const findQueue = (name: string) => body.find((queue: {name: string}) => queue.name === name)
     const expected = Object.entries({orders: 14, exports: 12, clicks: 100, 'payments.failed': 3})
-    return expected.every(([name, count]) => find(name).messages === count) && find('invoices').consumers === 1
+    return (
+      expected.every(([name, count]) => findQueue(name).messages === count) && findQueue('invoices').consumers === 1
+    )
   }
   for (let attempt = 0; attempt < 50 && !(await isCounted()); attempt++) await sleep(100)
 }
 
-/** Fills the vhost `demo`, and stays connected to it while this process runs. */
+/** Populates the virtual host `demo`, and stays connected to it while this process runs. */
 export async function populate(broker: BrokerInfo) {
   const path = `/vhosts/${vhost}`
-  await api(broker, 'PUT', path, {})
-  await api(broker, 'PUT', `/permissions/${vhost}/${broker.username}`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', path, {})
+  await callApi(broker, 'PUT', `/permissions/${vhost}/${broker.username}`, {configure: '.*', write: '.*', read: '.*'})
   const policy = {pattern: '^audit\\.', definition: {'max-length': 1000}, 'apply-to': 'queues'}
-  await api(broker, 'PUT', `/policies/${vhost}/audit`, policy)
+  await callApi(broker, 'PUT', `/policies/${vhost}/audit`, policy)
 
-  const client = async (name: string) => {
-    const connected = await connect(`${broker.amqpUrl}/${vhost}`, {clientProperties: {connection_name: name}})
-    // A user may close a connection to see what happens; the others stay.
-    connected.on('error', (error) => console.error(`${name}: ${error.message}`))
-    return connected
+  const openConnection = async (name: string) => {
+    const connection = await connect(`${broker.amqpUrl}/${vhost}`, {clientProperties: {connection_name: name}})
+    // A user may close a connection to see what happens; the others stay open.
+    connection.on('error', (error) => console.error(`${name}: ${error.message}`))
+    return connection
   }
-  const shop = await client('shop')
-  await declare(await shop.createChannel())
-  await consume(await client('back office'))
-  await publish(shop)
-  await dawdle(await client('exporter'))
-  await counted(broker)
+  const shop = await openConnection('shop')
+  await declareTopology(await shop.createChannel())
+  await startConsumers(await openConnection('back office'))
+  await startPublisher(shop)
+  await startStuckConsumer(await openConnection('exporter'))
+  await waitForStatistics(broker)
 }

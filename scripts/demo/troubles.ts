@@ -1,52 +1,56 @@
-// Makes trouble on a broker, for demonstrations and for the tests of `doctor`.
+// Creates failure scenarios on a broker, for demos and for the tests of `doctor`.
 import {type ChannelModel, connect} from 'amqplib'
-import {api} from '../../test/helpers/broker/api.js'
-import {type BrokerInfo, connect as connectTools} from '../../test/helpers/broker/index.js'
+import {callApi} from '../../test/helpers/broker/api.js'
+import {type BrokerInfo, attachBroker as connectTools} from '../../test/helpers/broker/index.js'
 
-/** What a trouble is made with. Everything is in one virtual host. */
-interface Stage {
-  /** Leads shovels to the virtual host. */
+/** The operations available to a scenario, all within one virtual host. */
+interface ScenarioContext {
+  /** The URI of the virtual host, for shovels. */
   uri: string
-  /** Connects an application that is called so, and stays connected. */
-  client(name: string): Promise<ChannelModel>
-  /** Creates an object. @param kind the part of its path before the virtual host, such as `queues` */
+  /** Opens a connection with the given connection name, and keeps it open. */
+  connect(name: string): Promise<ChannelModel>
+  /**
+   * Creates an object.
+   *
+   * @param kind the part of its path before the virtual host, such as `queues`
+   */
   put(kind: string, name: string, body: object): Promise<void>
-  /** Does something again and again, or once, as long as the clients are connected. */
-  often(perSecond: number, act: () => void): void
-  later(seconds: number, act: () => void): void
+  /** `repeat` runs an action periodically and `schedule` runs it once, until the scenarios are removed. */
+  repeat(perSecond: number, action: () => void): void
+  schedule(seconds: number, action: () => void): void
 }
 
-interface Trouble {
-  /** The rule of `doctor` that finds it. */
+interface FailureScenario {
+  /** The `doctor` rule that detects the scenario. */
   rule: string
-  /** The object that it names, if that is not the virtual host. */
+  /** The object that the finding names, unless it is the virtual host. */
   object?: string
-  /** The application that causes it. */
+  /** The application that causes the problem. */
   client?: string
-  make(stage: Stage): Promise<unknown>
+  setUp(context: ScenarioContext): Promise<unknown>
 }
 
-const quorum = {durable: true, arguments: {'x-queue-type': 'quorum'}}
-const durable = {durable: true}
+const quorumOptions = {durable: true, arguments: {'x-queue-type': 'quorum'}}
+const durableOptions = {durable: true}
 const body = Buffer.alloc(100, 'x')
 
-async function fill(stage: Stage, queue: string, count: number): Promise<void> {
-  const client = await stage.client('filler')
-  const channel = await client.createConfirmChannel()
+async function fillQueue(context: ScenarioContext, queue: string, count: number): Promise<void> {
+  const connection = await context.connect('filler')
+  const channel = await connection.createConfirmChannel()
   for (let i = 0; i < count; i++) channel.sendToQueue(queue, body, {persistent: true})
   await channel.waitForConfirms()
-  await client.close()
+  await connection.close()
 }
 
-export const troubles: readonly Trouble[] = [
+export const failureScenarios: readonly FailureScenario[] = [
   {
     rule: 'stuck-consumer',
     object: 'invoices',
     client: 'billing-worker',
-    async make(stage) {
-      await stage.put('queues', 'invoices', quorum)
-      await fill(stage, 'invoices', 200)
-      const channel = await (await stage.client('billing-worker')).createChannel()
+    async setUp(context) {
+      await context.put('queues', 'invoices', quorumOptions)
+      await fillQueue(context, 'invoices', 200)
+      const channel = await (await context.connect('billing-worker')).createChannel()
       await channel.prefetch(50)
       await channel.consume('invoices', () => {})
     },
@@ -55,65 +59,65 @@ export const troubles: readonly Trouble[] = [
     rule: 'growing-queue',
     object: 'thumbnails',
     client: 'image-resizer',
-    async make(stage) {
-      await stage.put('queues', 'thumbnails', durable)
-      await fill(stage, 'thumbnails', 2000)
-      const uploads = await (await stage.client('uploads')).createChannel()
-      stage.often(20, () => uploads.sendToQueue('thumbnails', body))
-      const resizer = await (await stage.client('image-resizer')).createChannel()
+    async setUp(context) {
+      await context.put('queues', 'thumbnails', durableOptions)
+      await fillQueue(context, 'thumbnails', 2000)
+      const uploads = await (await context.connect('uploads')).createChannel()
+      context.repeat(20, () => uploads.sendToQueue('thumbnails', body))
+      const resizer = await (await context.connect('image-resizer')).createChannel()
       await resizer.prefetch(1)
-      await resizer.consume('thumbnails', (message) => stage.later(0.2, () => message && resizer.ack(message)))
+      await resizer.consume('thumbnails', (message) => context.schedule(0.2, () => message && resizer.ack(message)))
     },
   },
   {
     rule: 'unroutable',
     object: 'events',
     client: 'web-shop',
-    async make(stage) {
-      await stage.put('exchanges', 'events', {type: 'topic', ...durable})
-      const channel = await (await stage.client('web-shop')).createChannel()
-      stage.often(5, () => channel.publish('events', 'order.created', body))
+    async setUp(context) {
+      await context.put('exchanges', 'events', {type: 'topic', ...durableOptions})
+      const channel = await (await context.connect('web-shop')).createChannel()
+      context.repeat(5, () => channel.publish('events', 'order.created', body))
     },
   },
   {
     rule: 'dead-letters',
     object: 'failed',
-    async make(stage) {
+    async setUp(context) {
       const options = {durable: true, arguments: {'x-dead-letter-exchange': 'failed'}}
-      for (const name of ['payments', 'refunds']) await stage.put('queues', name, options)
+      for (const name of ['payments', 'refunds']) await context.put('queues', name, options)
     },
   },
   {
     rule: 'dead-letters',
     object: 'graveyard',
-    async make(stage) {
-      await stage.put('exchanges', 'graveyard', {type: 'fanout', ...durable})
-      await stage.put('queues', 'mails', {durable: true, arguments: {'x-dead-letter-exchange': 'graveyard'}})
+    async setUp(context) {
+      await context.put('exchanges', 'graveyard', {type: 'fanout', ...durableOptions})
+      await context.put('queues', 'mails', {durable: true, arguments: {'x-dead-letter-exchange': 'graveyard'}})
     },
   },
   {
     rule: 'queue-full',
     object: 'sms',
-    async make(stage) {
-      await stage.put('queues', 'sms', {durable: true, arguments: {'x-max-length': 100}})
-      await fill(stage, 'sms', 150)
+    async setUp(context) {
+      await context.put('queues', 'sms', {durable: true, arguments: {'x-max-length': 100}})
+      await fillQueue(context, 'sms', 150)
     },
   },
   {
     rule: 'no-consumer',
     object: 'billing.failed',
-    async make(stage) {
-      await stage.put('queues', 'billing.failed', durable)
-      await fill(stage, 'billing.failed', 1756)
+    async setUp(context) {
+      await context.put('queues', 'billing.failed', durableOptions)
+      await fillQueue(context, 'billing.failed', 1756)
     },
   },
   {
     rule: 'shovel-down',
     object: 'to-warehouse',
-    async make(stage) {
-      await stage.put('parameters/shovel', 'to-warehouse', {
+    async setUp(context) {
+      await context.put('parameters/shovel', 'to-warehouse', {
         value: {
-          ...{'src-protocol': 'amqp091', 'src-uri': stage.uri, 'src-queue': 'parcels'},
+          ...{'src-protocol': 'amqp091', 'src-uri': context.uri, 'src-queue': 'parcels'},
           ...{'dest-protocol': 'amqp091', 'dest-uri': 'amqp://127.0.0.1:1', 'dest-queue': 'parcels'},
         },
       })
@@ -122,81 +126,86 @@ export const troubles: readonly Trouble[] = [
   {
     rule: 'federation-link-down',
     object: 'prices',
-    async make(stage) {
-      await stage.put('exchanges', 'prices', {type: 'fanout', ...durable})
-      await stage.put('parameters/federation-upstream', 'head-office', {value: {uri: 'amqp://127.0.0.1:1'}})
+    async setUp(context) {
+      await context.put('exchanges', 'prices', {type: 'fanout', ...durableOptions})
+      await context.put('parameters/federation-upstream', 'head-office', {value: {uri: 'amqp://127.0.0.1:1'}})
       const definition = {'federation-upstream': 'head-office'}
-      await stage.put('policies', 'federate-prices', {pattern: '^prices$', definition, 'apply-to': 'exchanges'})
+      await context.put('policies', 'federate-prices', {pattern: '^prices$', definition, 'apply-to': 'exchanges'})
     },
   },
   {
     rule: 'many-channels',
     client: 'leaking-importer',
-    async make(stage) {
-      const client = await stage.client('leaking-importer')
-      for (let i = 0; i < 300; i++) await client.createChannel()
+    async setUp(context) {
+      const connection = await context.connect('leaking-importer')
+      for (let i = 0; i < 300; i++) await connection.createChannel()
     },
   },
   {
     rule: 'many-connections',
     client: 'impatient-script',
-    async make(stage) {
-      for (let i = 0; i < 250; i++) await stage.client('impatient-script')
+    async setUp(context) {
+      for (let i = 0; i < 250; i++) await context.connect('impatient-script')
     },
   },
   {
     rule: 'policy-without-effect',
     object: 'limit-archive',
-    async make(stage) {
-      await stage.put('queues', 'archive', quorum)
+    async setUp(context) {
+      await context.put('queues', 'archive', quorumOptions)
       const definition = {'max-length': 5000, 'queue-mode': 'lazy'}
-      await stage.put('policies', 'limit-archive', {pattern: '^archive$', definition, 'apply-to': 'queues'})
+      await context.put('policies', 'limit-archive', {pattern: '^archive$', definition, 'apply-to': 'queues'})
     },
   },
 ]
 
 /**
- * Makes all troubles in a virtual host of their own.
+ * Sets up all scenarios in a dedicated virtual host.
+ *
  * @returns a function that removes them
  */
-export async function makeTroubles(broker: BrokerInfo, vhost: string): Promise<() => Promise<void>> {
-  const at = encodeURIComponent(vhost)
+export async function setUpFailureScenarios(broker: BrokerInfo, vhost: string): Promise<() => Promise<void>> {
+  const vhostSegment = encodeURIComponent(vhost)
   const request = async (method: string, path: string, body?: object) => {
-    const {status, body: answer} = await api(broker, method, path, body)
-    if (status >= 300) throw new Error(`${method} ${path}: ${status} ${JSON.stringify(answer)}`)
+    const {status, body: responseBody} = await callApi(broker, method, path, body)
+    if (status >= 300) throw new Error(`${method} ${path}: ${status} ${JSON.stringify(responseBody)}`)
   }
-  const clients: ChannelModel[] = []
+  const connections: ChannelModel[] = []
   const timers: NodeJS.Timeout[] = []
-  const stage: Stage = {
-    uri: `amqp:///${at}`,
-    async client(name) {
-      const client = await connect(`${broker.amqpUrl}/${at}`, {clientProperties: {connection_name: name}})
-      client.on('error', (error) => console.error(`${name}: ${error.message}`))
-      clients.push(client)
-      return client
+  const context: ScenarioContext = {
+    uri: `amqp:///${vhostSegment}`,
+    async connect(name) {
+      const connection = await connect(`${broker.amqpUrl}/${vhostSegment}`, {clientProperties: {connection_name: name}})
+      connection.on('error', (error) => console.error(`${name}: ${error.message}`))
+      connections.push(connection)
+      return connection
     },
-    put: (kind, name, body) => request('PUT', `/${kind}/${at}/${encodeURIComponent(name)}`, body),
-    often: (perSecond, act) => timers.push(setInterval(act, 1000 / perSecond)),
-    later: (seconds, act) => timers.push(setTimeout(act, 1000 * seconds)),
+    put: (kind, name, body) => request('PUT', `/${kind}/${vhostSegment}/${encodeURIComponent(name)}`, body),
+    repeat: (perSecond, action) => timers.push(setInterval(action, 1000 / perSecond)),
+    schedule: (seconds, action) => timers.push(setTimeout(action, 1000 * seconds)),
   }
   // An earlier run may have been killed.
-  await api(broker, 'DELETE', `/vhosts/${at}`)
-  await request('PUT', `/vhosts/${at}`, {})
-  await request('PUT', `/permissions/${at}/${broker.username}`, {configure: '.*', write: '.*', read: '.*'})
-  for (const {make} of troubles) await make(stage)
+  await callApi(broker, 'DELETE', `/vhosts/${vhostSegment}`)
+  await request('PUT', `/vhosts/${vhostSegment}`, {})
+  await request('PUT', `/permissions/${vhostSegment}/${broker.username}`, {configure: '.*', write: '.*', read: '.*'})
+  for (const {setUp} of failureScenarios) await setUp(context)
   return async () => {
     for (const timer of timers) clearInterval(timer)
-    await Promise.allSettled(clients.map((client) => client.close()))
-    await request('DELETE', `/vhosts/${at}`)
+    await Promise.allSettled(connections.map((connection) => connection.close()))
+    await request('DELETE', `/vhosts/${vhostSegment}`)
   }
 }
 
-/** Blocks all publishers. @returns a function that lets them go on */
-export async function raiseAlarm(broker: BrokerInfo): Promise<() => Promise<void>> {
-  const allow = async (share: string) => {
-    const {exitCode, stderr} = await connectTools(broker).rabbitmqctl('set_vm_memory_high_watermark', share)
+/**
+ * Blocks all publishers with a memory alarm.
+ *
+ * @returns a function that clears the alarm
+ */
+export async function raiseMemoryAlarm(broker: BrokerInfo): Promise<() => Promise<void>> {
+  const setWatermark = async (fraction: string) => {
+    const {exitCode, stderr} = await connectTools(broker).rabbitmqctl('set_vm_memory_high_watermark', fraction)
     if (exitCode !== 0) throw new Error(stderr)
   }
-  await allow('0.00000001')
-  return () => allow('0.5')
+  await setWatermark('0.00000001')
+  return () => setWatermark('0.5')
 }

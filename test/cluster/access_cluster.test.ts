@@ -2,11 +2,11 @@ import {setTimeout as sleep} from 'node:timers/promises'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
-import {restarted} from '../helpers/live/access_stage.js'
-import {clusterOfThree} from '../helpers/live/cluster_of_three.js'
-import {ours, theirs} from '../helpers/live/tools.js'
+import {stopAndRestartVhost} from '../helpers/live/access_stage.js'
+import {getSharedCluster} from '../helpers/live/cluster_of_three.js'
+import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const vhost = 'acl v/"1"'
 const v = encodeURIComponent(vhost)
@@ -17,13 +17,13 @@ let two: Broker
 let three: Broker
 
 beforeAll(async () => {
-  ;[one, two, three] = (await clusterOfThree()).nodes
-  await api(one, 'PUT', `/vhosts/${v}`, {description: 'kept', tags: 'a,b'})
+  ;[one, two, three] = (await getSharedCluster()).nodes
+  await callApi(one, 'PUT', `/vhosts/${v}`, {description: 'kept', tags: 'a,b'})
 })
-afterAll(() => api(one, 'DELETE', `/vhosts/${v}`))
+afterAll(() => callApi(one, 'DELETE', `/vhosts/${v}`))
 
 const get = async (broker: Broker, columns: string) =>
-  (await api(broker, 'GET', `/vhosts/${v}?columns=${columns}`)).body
+  (await callApi(broker, 'GET', `/vhosts/${v}?columns=${columns}`)).body
 
 describe('restart_vhost -n with another node than the one that answers', () => {
   const restart = () => ['restart_vhost', ...inVhost, '-n', two.node]
@@ -34,14 +34,14 @@ describe('restart_vhost -n with another node than the one that answers', () => {
   beforeAll(() => sleep(12_000))
 
   it('starts the virtual host on that node', async () => {
-    const other = await restarted(two, vhost, () => theirs(one, restart()))
-    expect(await restarted(two, vhost, () => ours(one, restart()))).toEqual(other)
+    const other = await stopAndRestartVhost(two, vhost, () => runRabbitmqctl(one, restart()))
+    expect(await stopAndRestartVhost(two, vhost, () => runRmqctl(one, restart()))).toEqual(other)
     expect(other.stdout).toContain(`Successfully restarted vhost '${vhost}' on node '${two.node}'`)
     expect(await states()).toEqual(Object.fromEntries([one, two, three].map(({node}) => [node, 'running'])))
   })
 
   it('does nothing if the virtual host runs there', async () => {
-    const [own, other] = await Promise.all([ours(one, restart()), theirs(one, restart())])
+    const [own, other] = await Promise.all([runRmqctl(one, restart()), runRabbitmqctl(one, restart())])
     expect(own).toEqual(other)
   })
 })
@@ -51,18 +51,18 @@ describe('trace_on and trace_off', () => {
 
   it('change the node that answers', async () => {
     for (const node of [one, two]) await node.rabbitmqctl('trace_off', ...inVhost)
-    await theirs(two, ['trace_on', ...inVhost, '-n', two.node])
+    await runRabbitmqctl(two, ['trace_on', ...inVhost, '-n', two.node])
     expect(await traced()).toEqual([false, true])
-    expect(await ours(one, ['trace_on', ...inVhost])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(one, ['trace_on', ...inVhost])).toMatchObject({exitCode: 0})
     expect(await traced()).toEqual([true, true])
-    expect(await ours(two, ['trace_off', ...inVhost, '-n', two.node])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(two, ['trace_off', ...inVhost, '-n', two.node])).toMatchObject({exitCode: 0})
     expect(await traced()).toEqual([true, false])
   })
 
   it('refuse -n with a node that does not answer', async () => {
     const before = await traced()
     for (const name of ['trace_on', 'trace_off']) {
-      const {exitCode, stderr} = await ours(one, [name, ...inVhost, '-n', two.node])
+      const {exitCode, stderr} = await runRmqctl(one, [name, ...inVhost, '-n', two.node])
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
         `Error: the management API switches tracing only for the node that answers (${one.node}): use the URL of ${two.node}.\n`,

@@ -3,16 +3,16 @@ import {join} from 'node:path'
 import amqp, {type ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {until} from '../helpers/live/clients.js'
-import {ours, ownName} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
-const isOld = !since('4.0')
+const isOld = !isVersionAtLeast('4.0')
 /** From 4.1 on, a broker refuses frames below 8192 bytes. */
-const hasSmallFrames = !since('4.1')
+const hasSmallFrames = !isVersionAtLeast('4.1')
 const isNewest = release === '4.3'
 
 /** The rules that the next upgrade from each version would violate. */
@@ -36,7 +36,7 @@ const connections: ChannelModel[] = []
 
 beforeAll(async () => {
   const config = isNewest ? ['queue_master_locator', 'transient_nonexcl_queues'].map(permit) : []
-  cluster = await startCluster({release, size: isOld ? 2 : 1, config})
+  cluster = await startCluster({version: release, size: isOld ? 2 : 1, config})
   broker = cluster.nodes[0]
 })
 afterAll(async () => {
@@ -47,7 +47,11 @@ afterAll(async () => {
 const permit = (feature: string) => `deprecated_features.permit.${feature} = true`
 
 async function check(...args: string[]) {
-  const {exitCode, stdout, stderr} = await ours(broker, ['check_upgrade', ...args, '--formatter', 'json'], ownName)
+  const {exitCode, stdout, stderr} = await runRmqctl(
+    broker,
+    ['check_upgrade', ...args, '--formatter', 'json'],
+    asRmqctl,
+  )
   const findings: Finding[] = JSON.parse(stdout).findings
   const serious = findings
     .filter(({level}) => level === 'stops' || level === 'breaks')
@@ -73,7 +77,8 @@ async function consume(
   await channel.consume(queue, () => {})
 }
 
-const declare = (queue: string, body: object) => api(broker, 'PUT', `/queues/%2F/${queue}`, {durable: true, ...body})
+const declare = (queue: string, body: object) =>
+  callApi(broker, 'PUT', `/queues/%2F/${queue}`, {durable: true, ...body})
 
 describe.skipIf(isNewest)('check_upgrade on an older release', () => {
   it('finds nothing to repair on a new broker', async () => {
@@ -88,16 +93,16 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
       const located = {autoDelete: true, arguments: {'x-queue-master-locator': 'client-local'}}
       await consume('old-client', 'old', located, {query: hasSmallFrames ? '?frameMax=4096' : ''})
       await declare('invoices', {})
-      const list = async (path: string) => (await api(broker, 'GET', path)).body
-      await until('see all consumers', async () => (await list('/consumers')).length === 3)
-      await until('see all connections', async () => (await list('/connections')).length === 3)
+      const list = async (path: string) => (await callApi(broker, 'GET', path)).body
+      await waitForBroker('see all consumers', async () => (await list('/consumers')).length === 3)
+      await waitForBroker('see all connections', async () => (await list('/connections')).length === 3)
       if (!isOld) return
       const definition = {'ha-mode': 'all', 'message-ttl': 86_400_000}
-      await api(broker, 'PUT', '/policies/%2F/ha', {pattern: '^(emails|invoices)$', definition})
+      await callApi(broker, 'PUT', '/policies/%2F/ha', {pattern: '^(emails|invoices)$', definition})
       const isSynchronised = ({synchronised_slave_nodes: nodes}: {synchronised_slave_nodes?: string[]}) => nodes?.length
-      await until('mirror both', async () => (await list('/queues')).filter(isSynchronised).length === 2)
+      await waitForBroker('mirror both', async () => (await list('/queues')).filter(isSynchronised).length === 2)
       const isGlobal = ({global_prefetch_count: count}: {global_prefetch_count?: number}) => count
-      await until('see the prefetch', async () => (await list('/channels')).some(isGlobal))
+      await waitForBroker('see the prefetch', async () => (await list('/channels')).some(isGlobal))
     })
 
     it('finds what stops a node or breaks one of them, and which', async () => {
@@ -123,7 +128,7 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
     })
 
     it('finds the same in an export, without the applications', async () => {
-      const {body} = await api(broker, 'GET', '/definitions')
+      const {body} = await callApi(broker, 'GET', '/definitions')
       const file = join(broker.folder, 'export.json')
       writeFileSync(file, JSON.stringify(body))
       expect(await check('4.3', '--file', file)).toMatchObject({
@@ -142,9 +147,9 @@ describe.skipIf(isNewest)('check_upgrade on an older release', () => {
     })
 
     it('does not take for clean what the user may not see', async () => {
-      await api(broker, 'PUT', '/users/watcher', {password: 's3cret', tags: 'monitoring'})
+      await callApi(broker, 'PUT', '/users/watcher', {password: 's3cret', tags: 'monitoring'})
       const env = {RMQCTL_USERNAME: 'watcher', RMQCTL_PASSWORD: 's3cret'}
-      const {stdout} = await ours(broker, ['check_upgrade', '4.3'], {...ownName, env})
+      const {stdout} = await runRmqctl(broker, ['check_upgrade', '4.3'], {...asRmqctl, env})
       expect(stdout).toMatch(/^unknown {2}user 'watcher' may not see virtual hosts that it has no access to/m)
       if (!isOld) expect(stdout).toMatch(/^stops {4}some queues that this user may not see are neither durable nor/m)
     })
@@ -160,7 +165,7 @@ describe.runIf(isNewest)('a node of 4.3', () => {
   const locator = {arguments: {'x-queue-master-locator': 'client-local'}}
 
   it('has nothing to upgrade', async () => {
-    const outcome = await ours(broker, ['check_upgrade'], ownName)
+    const outcome = await runRmqctl(broker, ['check_upgrade'], asRmqctl)
     expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/\n\nThere is nothing to upgrade\.\n$/)})
   })
 
@@ -171,8 +176,8 @@ describe.runIf(isNewest)('a node of 4.3', () => {
       text.replace(permit('transient_nonexcl_queues'), 'deprecated_features.permit.transient_nonexcl_queues = false'),
     )
     await broker.rabbitmqctl('shutdown')
-    const revived = cluster.revive(broker)
-    await until('refuse to start', async () =>
+    const revived = cluster.restart(broker)
+    await waitForBroker('refuse to start', async () =>
       /failed_to_deny_deprecated_features.*transient_nonexcl_queues/s.test(output()),
     )
     configure((text) =>
@@ -180,13 +185,13 @@ describe.runIf(isNewest)('a node of 4.3', () => {
         .replace('transient_nonexcl_queues = false', 'transient_nonexcl_queues = true')
         .replace(permit('queue_master_locator'), ''),
     )
-    await cluster.revive(broker)
+    await cluster.restart(broker)
     await revived
   })
 
   it('keeps a queue with x-queue-master-locator, but creates none', async () => {
     expect(await declare('located', locator)).toMatchObject({status: 204})
-    await api(broker, 'DELETE', '/queues/%2F/located')
+    await callApi(broker, 'DELETE', '/queues/%2F/located')
     expect(await declare('located', locator)).toMatchObject({status: 400})
   })
 

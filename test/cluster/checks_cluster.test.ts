@@ -1,15 +1,15 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
-import {until} from '../helpers/live/clients.js'
-import {clusterOfThree} from '../helpers/live/cluster_of_three.js'
-import {type Case, compareOn, sortedJson} from '../helpers/live/compare.js'
-import {linkTo, ours} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {getSharedCluster} from '../helpers/live/cluster_of_three.js'
+import {compareOn, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const isOld = !since('4.0')
+const isOld = !isVersionAtLeast('4.0')
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-s'], ['--formatter', 'json']]
 
@@ -17,20 +17,20 @@ describe('a cluster of three nodes', () => {
   let whole: () => Promise<void>
   let one: Broker
   let three: Broker
-  const run = (...args: string[]) => ours(one, args, {link: linkTo(tool)})
+  const run = (...args: string[]) => runRmqctl(one, args, {link: createToolLink(tool)})
 
-  const inAll = async (words: string[], more: Partial<Case> = {}) => {
+  const inAll = async (words: string[], more: Partial<ParityCase> = {}) => {
     for (const options of variations)
-      await compareOn(one, {tool, args: [...words, ...options], steady: sortedJson, ...more})
+      await compareOn(one, {tool, args: [...words, ...options], normalize: sortJsonKeys, ...more})
   }
 
   beforeAll(async () => {
-    const cluster = await clusterOfThree()
+    const cluster = await getSharedCluster()
     ;[one, , three] = cluster.nodes
-    whole = cluster.whole
+    whole = cluster.waitForAllNodes
     if (isOld) {
       const definition = {'ha-mode': 'nodes', 'ha-params': [one.node, three.node]}
-      await api(one, 'PUT', '/policies/%2F/mirrored', {pattern: '^mirrored', definition})
+      await callApi(one, 'PUT', '/policies/%2F/mirrored', {pattern: '^mirrored', definition})
     }
     const connection = await amqp.connect(one.amqpUrl)
     const channel = await connection.createChannel()
@@ -42,19 +42,20 @@ describe('a cluster of three nodes', () => {
     await one.tool('rabbitmq-upgrade', ['revive'])
     await three.rabbitmqctl('start_app')
     await whole()
-    for (const queue of ['quorum%2Fb%20%22c%22', 'mirrored%20%22c%22']) await api(one, 'DELETE', `/queues/%2F/${queue}`)
-    if (isOld) await api(one, 'DELETE', '/policies/%2F/mirrored')
+    for (const queue of ['quorum%2Fb%20%22c%22', 'mirrored%20%22c%22'])
+      await callApi(one, 'DELETE', `/queues/%2F/${queue}`)
+    if (isOld) await callApi(one, 'DELETE', '/policies/%2F/mirrored')
   })
 
   it('finds no critical node while all nodes run', async () => {
-    const safe = async () => (await api(one, 'GET', '/health/checks/node-is-quorum-critical')).status === 200
-    await until('have all replicas', safe)
+    const safe = async () => (await callApi(one, 'GET', '/health/checks/node-is-quorum-critical')).status === 200
+    await waitForBroker('have all replicas', safe)
     await inAll(['check_if_node_is_quorum_critical'])
     await inAll(['check_if_node_is_mirror_sync_critical'])
   })
 
   it('prints what the API knows about another node', async () => {
-    const {port} = (await api(one, 'GET', '/overview')).body.listeners.find(
+    const {port} = (await callApi(one, 'GET', '/overview')).body.listeners.find(
       ({node, protocol}: {node: string; protocol: string}) => node === three.node && protocol === 'amqp',
     )
     const commands = [
@@ -70,11 +71,12 @@ describe('a cluster of three nodes', () => {
       ['alarms'],
       ['log_location'],
     ]
-    for (const words of commands) await compareOn(one, {tool, args: ['-n', three.node, ...words], steady: sortedJson})
+    for (const words of commands)
+      await compareOn(one, {tool, args: ['-n', three.node, ...words], normalize: sortJsonKeys})
     const numbers = (text: string) => text.replace(/\d+/g, 'N')
     await compareOn(one, {
       args: ['-n', three.node, 'list_node_auth_attempt_stats'],
-      steady: (text) => numbers(text),
+      normalize: (text) => numbers(text),
     })
   })
 
@@ -98,19 +100,20 @@ describe('a cluster of three nodes', () => {
 
   it('reports alarms on another node', async () => {
     await three.rabbitmqctl('set_disk_free_limit', '100000GB')
-    const alarmed = (broker: Broker) => async () => (await api(broker, 'GET', '/health/checks/alarms')).status === 503
-    for (const broker of [one, three]) await until('run out of disk', alarmed(broker))
+    const alarmed = (broker: Broker) => async () =>
+      (await callApi(broker, 'GET', '/health/checks/alarms')).status === 503
+    for (const broker of [one, three]) await waitForBroker('run out of disk', alarmed(broker))
     await inAll(['check_alarms'])
     await inAll(['check_local_alarms'])
     await compareOn(one, {tool, args: ['-n', three.node, 'check_local_alarms']})
     await three.rabbitmqctl('set_disk_free_limit', '1MB')
-    await until('recover', async () => !(await alarmed(one)()))
+    await waitForBroker('recover', async () => !(await alarmed(one)()))
   })
 
   it('finds the other nodes critical after one has stopped', async () => {
     await three.rabbitmqctl('stop_app')
-    await until('miss a node', async () => {
-      const {body} = await api(one, 'GET', '/nodes')
+    await waitForBroker('miss a node', async () => {
+      const {body} = await callApi(one, 'GET', '/nodes')
       return body.some(({running}: {running: boolean}) => !running)
     })
     await inAll(['check_if_node_is_quorum_critical'])

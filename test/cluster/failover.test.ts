@@ -8,20 +8,30 @@ import * as users from '../../src/client/api/users.js'
 import * as vhosts from '../../src/client/api/vhosts.js'
 import {HttpClient, path} from '../../src/client/http/client.js'
 import {ToolError} from '../../src/lib/errors.js'
-import {api} from '../helpers/broker/api.js'
-import {type Broker, type Cluster, type Outcome, startCluster} from '../helpers/broker/index.js'
-import {Gate} from '../helpers/gate.js'
-import {sendTo} from '../helpers/live/send.js'
-import {ours, startedOurs} from '../helpers/live/tools.js'
-import {settings} from '../helpers/settings.js'
-import {changeOf, hasParameter, hasTag, isChange, isDoubt, judge, readOf, type Turn, usersOf} from './losses.js'
+import {callApi} from '../helpers/broker/api.js'
+import {type Broker, type Cluster, type CommandOutcome, startCluster} from '../helpers/broker/index.js'
+import {TcpProxy} from '../helpers/gate.js'
+import {sendRequest} from '../helpers/live/send.js'
+import {runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
+import {createSettings} from '../helpers/settings.js'
+import {
+  createReadArgs,
+  createWrite,
+  findViolations,
+  hasParameter,
+  hasTag,
+  type IterationResult,
+  isWriteRequest,
+  listWorkloadUsers,
+  unknownOutcomePattern,
+} from './losses.js'
 
 const turns = 500
-const isRead = (request: string) => !isChange(request)
+const isRead = (request: string) => !isWriteRequest(request)
 
 /** Exports the definitions of a node as text that does not depend on their order. */
 async function definitionsOf(node: Broker): Promise<string> {
-  const definitions = Object.values(await sendTo(node, 'GET', '/definitions')).flat()
+  const definitions = Object.values(await sendRequest(node, 'GET', '/definitions')).flat()
   return definitions
     .map((each) => JSON.stringify(each))
     .sort()
@@ -31,17 +41,17 @@ async function definitionsOf(node: Broker): Promise<string> {
 // Each test uses the cluster as the one before has left it. On a slow disk, every change takes three nodes a long time.
 describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, () => {
   let cluster: Cluster
-  let gates: Gate[]
+  let gates: TcpProxy[]
   let pids: number[]
   const killed = new Set<number>()
 
   beforeAll(async () => {
-    cluster = await startCluster({release: inject('release'), size: 3})
-    gates = cluster.nodes.map(({managementPort}) => new Gate(managementPort))
+    cluster = await startCluster({version: inject('release'), size: 3})
+    gates = cluster.nodes.map(({managementPort}) => new TcpProxy(managementPort))
     await Promise.all(gates.map((gate) => gate.open()))
     pids = await Promise.all(cluster.nodes.map(pidOf))
-    const people = usersOf(turns).map((name) => ({name, password_hash: '', tags: ''}))
-    await api(cluster.nodes[0], 'POST', '/definitions', {users: people})
+    const people = listWorkloadUsers(turns).map((name) => ({name, password_hash: '', tags: ''}))
+    await callApi(cluster.nodes[0], 'POST', '/definitions', {users: people})
   })
   afterEach(() => {
     for (const gate of gates) gate.reset()
@@ -58,15 +68,15 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
 
   const urls = () => gates.map(({url}) => url)
   const line = (args: string[]) => [...urls().flatMap((url) => ['--url', url]), ...args]
-  const through = (args: string[]) => ours(cluster.nodes[0], line(args))
+  const through = (args: string[]) => runRmqctl(cluster.nodes[0], line(args))
   const signal = (index: number, name: NodeJS.Signals) => process.kill(pids[index] as number, name)
 
   /** Runs `act` on the node, or cuts the answer, at the next request that matches. */
   function uponNext(fits: (request: string) => boolean, act: (index: number, cut: () => void) => void) {
     gates.forEach((gate, index) => {
-      gate.watch = (request, cut) => {
+      gate.onRequest = (request, cut) => {
         if (!fits(request)) return
-        for (const each of gates) each.watch = () => {}
+        for (const each of gates) each.onRequest = () => {}
         act(index, cut)
       }
     })
@@ -74,7 +84,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
 
   function kill(index: number) {
     killed.add(index)
-    gates[index]?.shut()
+    gates[index]?.stopListening()
     signal(index, 'SIGKILL')
   }
 
@@ -86,8 +96,8 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
 
   /** The fault that hits the serving node, by the number of the turn. */
   const faults: Record<number, () => void> = {
-    150: () => uponNext(isChange, kill),
-    300: () => uponNext(isChange, (_, cut) => cut()),
+    150: () => uponNext(isWriteRequest, kill),
+    300: () => uponNext(isWriteRequest, (_, cut) => cut()),
     350: () => uponNext(isRead, (_, cut) => cut()),
     400: () => uponNext(isRead, stop),
   }
@@ -102,14 +112,14 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   }
 
   /** Compares the data of a running node with what rmqctl reported. */
-  async function account(what: string, all: Turn[]) {
+  async function account(what: string, all: IterationResult[]) {
     const living = cluster.nodes.find((_, index) => !killed.has(index)) as Broker
-    const {body} = await api(living, 'GET', '/definitions')
-    const changes = gates.flatMap(({answered}) => answered.filter(isChange))
+    const {body} = await callApi(living, 'GET', '/definitions')
+    const changes = gates.flatMap(({succeeded}) => succeeded.filter(isWriteRequest))
     // The request of `add_vhost`, in every 20th turn, has no name in its path, so duplicates show only in its count.
     const isImport = (request: string) => request === 'POST /api/definitions'
     expect(changes.filter(isImport).length).toBeLessThanOrEqual(Math.ceil(turns / 20))
-    const wrong = judge(
+    const wrong = findViolations(
       all,
       changes.filter((request) => !isImport(request)),
       body,
@@ -127,7 +137,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
     const args = line(['--endpoint-order', 'round-robin', '-q', 'list_users'])
     try {
       for (let run = 0; run < 9; run++) {
-        const outcome = await startedOurs(cluster.nodes[0], args, {env: {XDG_CACHE_HOME: cache}})
+        const outcome = await runRmqctlInNewProcess(cluster.nodes[0], args, {env: {XDG_CACHE_HOME: cache}})
         expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
       }
     } finally {
@@ -142,8 +152,11 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
       expect(await through(['-t', '15', '-q', 'list_users'])).toMatchObject({exitCode: 0, stderr: ''})
       expect(gates.map(({requests}) => requests.length)).toEqual([1, 1, 0])
       const {exitCode, stderr} = await through(['-t', '6', '-q', 'set_global_parameter', 'hung', '1'])
-      expect({exitCode, stderr: stderr.trimEnd()}).toEqual({exitCode: 75, stderr: expect.stringMatching(isDoubt)})
-      const sent = gates.map(({requests}) => requests.filter(isChange))
+      expect({exitCode, stderr: stderr.trimEnd()}).toEqual({
+        exitCode: 75,
+        stderr: expect.stringMatching(unknownOutcomePattern),
+      })
+      const sent = gates.map(({requests}) => requests.filter(isWriteRequest))
       expect(sent).toEqual([['PUT /api/global-parameters/hung'], [], []])
     } finally {
       signal(0, 'SIGCONT')
@@ -151,21 +164,21 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   })
 
   it('separate calls lose no read and no change while nodes stop and answers are cut off', async () => {
-    const troubleOf = ({exitCode, stderr}: Outcome) => (exitCode === 0 ? undefined : stderr.trimEnd())
-    const all: Turn[] = []
+    const troubleOf = ({exitCode, stderr}: CommandOutcome) => (exitCode === 0 ? undefined : stderr.trimEnd())
+    const all: IterationResult[] = []
     for (let number = 0; number < turns; number++) {
       await injectFault(number)
-      const read = await through(readOf(number))
+      const read = await through(createReadArgs(number))
       const readTrouble = troubleOf(read) ?? (read.stdout === '' ? 'It printed nothing.' : undefined)
-      const {args, isIn} = changeOf(number)
-      all.push({readTrouble, trouble: troubleOf(await through(args)), isIn})
+      const {args, isApplied} = createWrite(number)
+      all.push({readError: readTrouble, writeError: troubleOf(await through(args)), isApplied})
     }
     await account('command lines', all)
   })
 
   it('a node that comes back is used again', async () => {
     const dead = [...killed]
-    await cluster.revive(...dead.map((index) => cluster.nodes[index] as Broker))
+    await cluster.restart(...dead.map((index) => cluster.nodes[index] as Broker))
     await Promise.all(dead.map((index) => gates[index]?.open()))
     pids = await Promise.all(cluster.nodes.map(pidOf))
     killed.clear()
@@ -174,7 +187,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
   })
 
   it('one session loses no read and no change while the nodes that serve it stop', async () => {
-    const client = HttpClient.connect(settings(urls(), {password: 'guest', retries: 2}))
+    const client = HttpClient.connect(createSettings(urls(), {password: 'guest', retries: 2}))
     const troubleOf = async (operation: Promise<unknown>) => {
       const error = await operation.then(
         () => undefined,
@@ -183,7 +196,7 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
       if (error !== undefined && !(error instanceof ToolError)) throw error
       return error?.message
     }
-    const all: Turn[] = []
+    const all: IterationResult[] = []
     for (let number = 0; number < turns; number++) {
       await injectFault(number)
       const name = `failover ${number}`
@@ -194,7 +207,11 @@ describe('several endpoints of a cluster of three nodes', {timeout: 900_000}, ()
         ? users.setTags(client, name, ['session'])
         : client.put(path`/global-parameters/${resource}`, {name: resource, value: 1})
       const trouble = await troubleOf(change)
-      all.push({readTrouble, trouble, isIn: isEven ? hasTag(name, 'session') : hasParameter(resource)})
+      all.push({
+        readError: readTrouble,
+        writeError: trouble,
+        isApplied: isEven ? hasTag(name, 'session') : hasParameter(resource),
+      })
     }
     await client.close()
     await account('one session', all)

@@ -4,16 +4,16 @@ import {join} from 'node:path'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {type Broker, type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {Front, passOn} from '../helpers/front.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {InterceptingProxy, passThrough} from '../helpers/front.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const releases = ['3.10.8', '4.0.5', '4.3']
 const folder = mkdtempSync(join(tmpdir(), 'fleet-'))
 const config = join(folder, 'config.toml')
 const names = releases.map((release) => `prod-${release.replaceAll('.', '_')}`)
 const brokers: StartedBroker[] = []
-const fronts: Front[] = []
+const fronts: InterceptingProxy[] = []
 /** Such as `prod-4_3 got user:password`. */
 const logins = new Set<string>()
 
@@ -22,24 +22,24 @@ const profile = (name: string, url: string) =>
 
 /** Gives a broker a user and a queue with the name of its profile, and notes who logs in. */
 async function prepare(broker: Broker, name: string) {
-  await sendTo(broker, 'PUT', `/users/${name}`, {password: `s3cret-${name}`, tags: 'administrator'})
-  await makeVhost(broker, '/', ['guest', name])
-  await sendTo(broker, 'PUT', `/queues/%2F/of-${name}`, {durable: true})
-  const front = new Front(broker.url)
+  await sendRequest(broker, 'PUT', `/users/${name}`, {password: `s3cret-${name}`, tags: 'administrator'})
+  await createVhost(broker, '/', ['guest', name])
+  await sendRequest(broker, 'PUT', `/queues/%2F/of-${name}`, {durable: true})
+  const front = new InterceptingProxy(broker.url)
   fronts.push(front)
-  const url = await front.client((request, response) => {
+  const url = await front.http((request, response) => {
     const {authorization} = request.headers
     if (authorization) logins.add(`${name} got ${atob(authorization.replace('Basic ', ''))}`)
-    return passOn(request, response, front)
+    return passThrough(request, response, front)
   })
   return profile(name, url)
 }
 
 beforeAll(async () => {
-  for (const release of releases) brokers.push(await startBroker({release}))
+  for (const release of releases) brokers.push(await startBroker({version: release}))
   const living = await Promise.all(brokers.map((broker, at) => prepare(broker, `${names[at]}`)))
-  const [front] = fronts as [Front]
-  const failing = [profile('prod-dead', await front.refusing()), profile('prod-silent', await front.tcp())]
+  const [front] = fronts as [InterceptingProxy]
+  const failing = [profile('prod-dead', await front.refuseConnections()), profile('prod-silent', await front.tcp())]
   writeFileSync(config, [...living, ...failing].join(''), {mode: 0o600})
 })
 afterAll(async () => {
@@ -50,7 +50,7 @@ afterAll(async () => {
 /** Runs a command on all five, and expects that just two of them fail. */
 async function runOnAll(...words: string[]) {
   const args = ['--config', config, '--profile', 'prod-*', '--timeout', '10', '--formatter', 'json', ...words]
-  const {exitCode, stdout, stderr} = await ours(brokers[0] as Broker, args, ownName)
+  const {exitCode, stdout, stderr} = await runRmqctl(brokers[0] as Broker, args, asRmqctl)
   expect(stderr).toMatch(/^prod-dead: .*\nprod-silent: .*\nError: 2 of 5 clusters failed: prod-dead.* prod-silent\.\n$/)
   expect(exitCode).toBe(3)
   expect([...logins].sort()).toEqual(names.map((name) => `${name} got ${name}:s3cret-${name}`))

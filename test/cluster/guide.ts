@@ -1,16 +1,16 @@
-import {blocksOf, pages} from '../helpers/pages.js'
+import {pages, parseCodeBlocks} from '../helpers/pages.js'
 
-/** A line of the guide, with the exit code from its comment. */
-export interface Line {
+/** A command line of the guide, with the exit code from its comment. */
+export interface GuideLine {
   text: string
   exitCode: number
 }
 
-/** Reads the lines for a release from docs/cluster.md. */
-export function linesFor(release: string): Line[] {
-  const parts = (pages['docs/cluster.md'] ?? '').split(/^## /m)
-  const part = parts.find((text) => release.startsWith(/: (\d+\.\d+)\n/.exec(text)?.[1] ?? '-')) ?? ''
-  return blocksOf(part)
+/** Reads the command lines for a RabbitMQ version from docs/cluster.md. */
+export function readGuideLines(version: string): GuideLine[] {
+  const sections = (pages['docs/cluster.md'] ?? '').split(/^## /m)
+  const section = sections.find((text) => version.startsWith(/: (\d+\.\d+)\n/.exec(text)?.[1] ?? '-')) ?? ''
+  return parseCodeBlocks(section)
     .flatMap(({language, text}) => (language === 'sh' ? text.trimEnd().split('\n') : []))
     .map((line) => {
       const [text = '', comment = ''] = line.split(/ # (.*)/)

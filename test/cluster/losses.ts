@@ -1,74 +1,82 @@
-/** The data that a loop of reads and changes needs from the definitions of a broker. */
-export interface Definitions {
+/** The parts of a broker's definitions that the workload of reads and writes checks. */
+export interface ExportedDefinitions {
   users: {name: string; tags: string[]}[]
   vhosts: {name: string}[]
   permissions: {user: string}[]
   global_parameters: {name: string}[]
 }
 
-/** A change that nobody else makes, with a function that looks for its result in the definitions. */
-export interface Change {
+/** A unique write, with a predicate that finds its effect in the definitions. */
+export interface WorkloadWrite {
   args: string[]
-  isIn: (definitions: Definitions) => boolean
+  isApplied: (definitions: ExportedDefinitions) => boolean
 }
 
-/** The errors of one read and one change, and the change itself. */
-export interface Turn {
-  readTrouble: string | undefined
-  trouble: string | undefined
-  isIn: Change['isIn']
+/** The errors of one read and one write, and the predicate of that write. */
+export interface IterationResult {
+  readError: string | undefined
+  writeError: string | undefined
+  isApplied: WorkloadWrite['isApplied']
 }
 
-export const isChange = (request: string) => !request.startsWith('GET ')
-export const isDoubt = / was sent but not answered, so it may have taken effect\. Check list_\w+ before you retry\.$/
+export const isWriteRequest = (request: string) => !request.startsWith('GET ')
+export const unknownOutcomePattern =
+  / was sent but not answered, so it may have taken effect\. Check list_\w+ before you retry\.$/
 
-/** The users that the loop changes or deletes. */
-export const usersOf = (turns: number) =>
-  Array.from({length: turns}, (_, number) => [`failover ${number}`, `leaving ${number}`]).flat()
+/** Lists the users that the workload modifies or deletes. */
+export const listWorkloadUsers = (iterationCount: number) =>
+  Array.from({length: iterationCount}, (_, index) => [`failover ${index}`, `leaving ${index}`]).flat()
 
-const reads = ['list_vhosts', 'list_users', 'list_permissions', 'list_global_parameters']
+const readCommands = ['list_vhosts', 'list_users', 'list_permissions', 'list_global_parameters']
 
-export const readOf = (number: number) => ['-q', reads[number % reads.length] ?? '']
+export const createReadArgs = (index: number) => ['-q', readCommands[index % readCommands.length] ?? '']
 
-/** Changes an existing user, or creates an object of its own. */
-export function changeOf(number: number): Change {
-  const name = `failover ${number}`
+/** Returns a write that modifies an existing user or creates a unique object. */
+export function createWrite(index: number): WorkloadWrite {
+  const name = `failover ${index}`
   // A virtual host is the slowest object to create.
-  if (number % 20 === 0) {
-    return {args: ['-q', 'add_vhost', name], isIn: ({vhosts}) => vhosts.some((vhost) => vhost.name === name)}
+  if (index % 20 === 0) {
+    return {args: ['-q', 'add_vhost', name], isApplied: ({vhosts}) => vhosts.some((vhost) => vhost.name === name)}
   }
-  const changes: Change[] = [
-    {args: ['-q', 'set_global_parameter', name, '1'], isIn: hasParameter(name)},
-    {args: ['-q', 'set_user_tags', name, 'moved'], isIn: hasTag(name, 'moved')},
+  const writes: WorkloadWrite[] = [
+    {args: ['-q', 'set_global_parameter', name, '1'], isApplied: hasParameter(name)},
+    {args: ['-q', 'set_user_tags', name, 'moved'], isApplied: hasTag(name, 'moved')},
     {
       args: ['-q', 'set_permissions', name, '', '', '.*'],
-      isIn: ({permissions}) => permissions.some(({user}) => user === name),
+      isApplied: ({permissions}) => permissions.some(({user}) => user === name),
     },
-    {args: ['-q', 'delete_user', `leaving ${number}`], isIn: (all) => !hasUser(`leaving ${number}`)(all)},
-    {args: ['-q', 'add_user', `coming ${number}`, `s3cret ${number}`], isIn: hasUser(`coming ${number}`)},
+    {
+      args: ['-q', 'delete_user', `leaving ${index}`],
+      isApplied: (definitions) => !hasUser(`leaving ${index}`)(definitions),
+    },
+    {args: ['-q', 'add_user', `coming ${index}`, `s3cret ${index}`], isApplied: hasUser(`coming ${index}`)},
   ]
-  return changes[number % changes.length] as Change
+  return writes[index % writes.length] as WorkloadWrite
 }
 
 const hasUser =
   (name: string) =>
-  ({users}: Definitions) =>
+  ({users}: ExportedDefinitions) =>
     users.some((user) => user.name === name)
 
-export const hasParameter = (name: string) => (definitions: Definitions) =>
+export const hasParameter = (name: string) => (definitions: ExportedDefinitions) =>
   definitions.global_parameters.some((parameter) => parameter.name === name)
 
-export const hasTag = (name: string, tag: string) => (definitions: Definitions) =>
+export const hasTag = (name: string, tag: string) => (definitions: ExportedDefinitions) =>
   definitions.users.some((user) => user.name === name && user.tags.includes(tag))
 
 /**
- * Lists what went wrong in a loop.
+ * Lists what went wrong in a run of the workload.
  *
- * @param answered all changes for which a node has reported success
+ * @param succeededRequests all write requests for which a node reported success
  */
-export const judge = (turns: Turn[], answered: string[], definitions: Definitions) => ({
-  lostReads: turns.flatMap(({readTrouble}) => readTrouble ?? []),
-  doubled: answered.filter((request, index) => answered.indexOf(request) !== index),
-  lost: turns.filter(({trouble, isIn}) => trouble === undefined && !isIn(definitions)),
-  failed: turns.flatMap(({trouble}) => trouble ?? []),
+export const findViolations = (
+  iterations: IterationResult[],
+  succeededRequests: string[],
+  definitions: ExportedDefinitions,
+) => ({
+  lostReads: iterations.flatMap(({readError}) => readError ?? []),
+  doubled: succeededRequests.filter((request, index) => succeededRequests.indexOf(request) !== index),
+  lost: iterations.filter(({writeError, isApplied}) => writeError === undefined && !isApplied(definitions)),
+  failed: iterations.flatMap(({writeError}) => writeError ?? []),
 })

@@ -1,12 +1,19 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {until} from '../helpers/live/clients.js'
-import {drain} from '../helpers/live/filled_queue.js'
-import {noteDifference, ours, ownName, startedOurs, theirs, words} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {drainQueue} from '../helpers/live/filled_queue.js'
+import {
+  asRmqctl,
+  normalizeStderr,
+  recordDifference,
+  runRabbitmqctl,
+  runRmqctl,
+  runRmqctlInNewProcess,
+} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
 const vhost = '/'
@@ -19,7 +26,7 @@ describe('a cluster of two nodes', () => {
 
   beforeAll(async () => {
     // The synchronisation takes three seconds or more, so a command can stop it in time.
-    cluster = await startCluster({release, size: 2, config: ['mirroring_sync_max_throughput = 500KB']})
+    cluster = await startCluster({version: release, size: 2, config: ['mirroring_sync_max_throughput = 500KB']})
     ;[one, two] = cluster.nodes as [Broker, Broker]
     await fill({[small]: 10, [large]: 20_000})
     await mirrorAnew()
@@ -43,20 +50,20 @@ describe('a cluster of two nodes', () => {
   /** New mirrors of a queue with messages are not synchronised. */
   async function mirrorAnew() {
     const have = (count: number) => async () => {
-      const {body} = await api(one, 'GET', '/queues/%2F')
+      const {body} = await callApi(one, 'GET', '/queues/%2F')
       return body.every(({slave_nodes = []}: {slave_nodes?: string[]}) => slave_nodes.length === count)
     }
-    await api(one, 'DELETE', '/policies/%2F/ha')
-    await until('have no mirrors', have(0))
+    await callApi(one, 'DELETE', '/policies/%2F/ha')
+    await waitForBroker('have no mirrors', have(0))
     const definition = {'ha-mode': 'all', 'ha-sync-mode': 'manual', 'ha-sync-batch-size': 1}
-    await api(one, 'PUT', '/policies/%2F/ha', {pattern: '.*', definition})
-    await until('mirror the queues', have(1))
+    await callApi(one, 'PUT', '/policies/%2F/ha', {pattern: '.*', definition})
+    await waitForBroker('mirror the queues', have(1))
   }
 
   /** Reads all mirrors of a queue and the synchronised ones from rabbitmqctl. */
   async function mirrors(queue: string) {
     const columns = ['name', 'slave_pids', 'synchronised_slave_pids']
-    const {stdout} = await theirs(one, ['list_queues', '-p', vhost, ...columns, '--formatter', 'json'])
+    const {stdout} = await runRabbitmqctl(one, ['list_queues', '-p', vhost, ...columns, '--formatter', 'json'])
     const rows = JSON.parse(stdout) as {name: string; slave_pids: string[]; synchronised_slave_pids: string[]}[]
     const {slave_pids: all = [], synchronised_slave_pids: synchronised = []} =
       rows.find(({name}) => name === queue) ?? {}
@@ -66,13 +73,13 @@ describe('a cluster of two nodes', () => {
   it('cancel_sync_queue has nothing to cancel at first', async () => {
     for (const options of [[], ['-q'], ['--formatter', 'json']]) {
       const args = ['cancel_sync_queue', ...options, small]
-      expect(await ours(one, args)).toEqual(await theirs(one, args))
+      expect(await runRmqctl(one, args)).toEqual(await runRabbitmqctl(one, args))
     }
     expect(await mirrors(small)).toEqual({all: 1, synchronised: 0})
   })
 
   it('sync_queue returns when all mirrors are synchronised', async () => {
-    const outcome = await ours(one, ['sync_queue', small])
+    const outcome = await runRmqctl(one, ['sync_queue', small])
     expect(outcome).toEqual({exitCode: 0, stdout: `Synchronising queue '${small}' in vhost '/' ...\n`, stderr: ''})
     expect(await mirrors(small)).toEqual({all: 1, synchronised: 1})
   })
@@ -80,58 +87,61 @@ describe('a cluster of two nodes', () => {
   it('sync_queue does nothing for a synchronised queue', async () => {
     for (const options of [[], ['--formatter', 'json']]) {
       const args = ['sync_queue', small, ...options]
-      expect(await ours(one, args)).toEqual(await theirs(one, args))
+      expect(await runRmqctl(one, args)).toEqual(await runRabbitmqctl(one, args))
     }
   })
 
   it('cancel_sync_queue makes a waiting sync_queue fail, but not the next one', async () => {
     let isWaiting = true
-    const waiting = ours(one, ['sync_queue', large]).finally(() => {
+    const waiting = runRmqctl(one, ['sync_queue', large]).finally(() => {
       isWaiting = false
     })
     // The state in the API may be five seconds old. So the test cancels repeatedly until the synchronisation ends.
     while (isWaiting) {
-      const outcome = await ours(two, ['cancel_sync_queue', '-q', large])
+      const outcome = await runRmqctl(two, ['cancel_sync_queue', '-q', large])
       expect(outcome).toMatchObject({exitCode: 0, stdout: expect.stringMatching(/^(not_syncing\n)?$/)})
     }
     expect(await waiting).toMatchObject({exitCode: 69})
     expect(await mirrors(large)).toEqual({all: 1, synchronised: 0})
-    expect(await ours(one, ['sync_queue', '-q', large])).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await runRmqctl(one, ['sync_queue', '-q', large])).toEqual({exitCode: 0, stdout: '', stderr: ''})
     expect(await mirrors(large)).toEqual({all: 1, synchronised: 1})
   })
 
   it('cluster_status differs only in the Erlang versions of other nodes', async () => {
-    noteDifference('the API has the Erlang version only of the node that answers')
+    recordDifference('the API has the Erlang version only of the node that answers')
     const other = RegExp(`^(${two.node}: RabbitMQ .* on Erlang|Node: ${two.node}, status:) .*$`, 'gm')
     const lines = (text: string) =>
-      words(text)
+      normalizeStderr(text)
         .replace(other, '$1')
         .split('\n')
         .map((line) => line.trimEnd())
         .sort()
-    const [original, own] = await Promise.all([theirs(one, ['cluster_status']), ours(one, ['cluster_status'], ownName)])
+    const [original, own] = await Promise.all([
+      runRabbitmqctl(one, ['cluster_status']),
+      runRmqctl(one, ['cluster_status'], asRmqctl),
+    ])
     expect(lines(own.stdout)).toEqual(lines(original.stdout))
-    const maintenance = since('3.13') ? '' : `, nor whether ${two.node} is under maintenance`
+    const maintenance = isVersionAtLeast('3.13') ? '' : `, nor whether ${two.node} is under maintenance`
     expect(own.stderr).toBe(
       `Warning: the management API does not tell the Erlang version of ${two.node}${maintenance}.\n`,
     )
   })
 
   it('convert_queues makes quorum queues with a member on each node', async () => {
-    const {exitCode, stderr} = await startedOurs(one, ['convert_queues', large], ownName)
+    const {exitCode, stderr} = await runRmqctlInNewProcess(one, ['convert_queues', large], asRmqctl)
     expect(exitCode, stderr).toBe(0)
-    const {body} = await api(one, 'GET', `/queues/%2F/${large}`)
+    const {body} = await callApi(one, 'GET', `/queues/%2F/${large}`)
     expect({type: body.type, members: [...body.members].sort()}).toEqual({
       type: 'quorum',
       members: [one.node, two.node].sort(),
     })
-    expect((await drain(one, vhost, large)).length).toBe(20_000)
+    expect((await drainQueue(one, vhost, large)).length).toBe(20_000)
   })
 
   it('ping and cluster_status work for another node that runs', async () => {
     const ping = ['-n', two.node, 'ping']
-    expect(await ours(one, ping)).toEqual(await theirs(one, ping))
-    const {exitCode, stdout} = await ours(one, ['-n', two.node, 'cluster_status'])
+    expect(await runRmqctl(one, ping)).toEqual(await runRabbitmqctl(one, ping))
+    const {exitCode, stdout} = await runRmqctl(one, ['-n', two.node, 'cluster_status'])
     expect(exitCode).toBe(0)
     expect(stdout.split('\n')[0]).toBe(`Cluster status of node ${two.node} ...`)
   })
@@ -139,10 +149,16 @@ describe('a cluster of two nodes', () => {
   it('ping and cluster_status report a stopped node', async () => {
     await two.rabbitmqctl('stop_app')
     try {
-      const [original, own] = await Promise.all([theirs(one, ['cluster_status']), ours(one, ['cluster_status'])])
-      expect({...own, stdout: words(own.stdout)}).toEqual({...original, stdout: words(original.stdout)})
-      expect(await ours(one, ['-n', two.node, 'ping', '-q'])).toMatchObject({exitCode: 69, stdout: ''})
-      expect(await ours(one, ['-n', two.node, 'cluster_status'])).toMatchObject({exitCode: 69, stdout: ''})
+      const [original, own] = await Promise.all([
+        runRabbitmqctl(one, ['cluster_status']),
+        runRmqctl(one, ['cluster_status']),
+      ])
+      expect({...own, stdout: normalizeStderr(own.stdout)}).toEqual({
+        ...original,
+        stdout: normalizeStderr(original.stdout),
+      })
+      expect(await runRmqctl(one, ['-n', two.node, 'ping', '-q'])).toMatchObject({exitCode: 69, stdout: ''})
+      expect(await runRmqctl(one, ['-n', two.node, 'cluster_status'])).toMatchObject({exitCode: 69, stdout: ''})
     } finally {
       await two.rabbitmqctl('start_app')
     }

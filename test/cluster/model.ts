@@ -4,68 +4,68 @@ interface Member {
   cluster: Set<string>
 }
 
-/** The expected output of the original's `cluster_status`. */
-export interface View {
+/** The expected output of `rabbitmqctl cluster_status`. */
+export interface ClusterView {
   disc: string[]
   ram: string[]
   running: string[]
 }
 
-/** Follows the lines of the guide to know which nodes belong together and which of them run. */
-export class Model {
+/** Tracks cluster membership and which nodes are running by interpreting the guide's command lines. */
+export class ClusterModel {
   readonly #nodes: Map<string, Member>
 
   constructor(names: readonly string[]) {
     this.#nodes = new Map(names.map((name) => [name, {isRam: false, isRunning: false, cluster: new Set([name])}]))
   }
 
-  /** @param line a line with the real names of the nodes */
-  follow(line: string): void {
-    const started = /^ssh mq(\d) systemctl start/.exec(line)?.[1]
-    if (started) this.#run(`rabbit${started}@mq${started}`, true)
-    const [, node = '', command = '', rest = ''] = /^rmqctl -n (\S+) (\S+) ?(.*)/.exec(line) ?? []
-    const last = rest.split(' ').at(-1) ?? ''
-    if (/^(stop_app|stop|shutdown)$/.test(command)) this.#run(node, false)
-    else if (command === 'start_app') this.#run(node, true)
+  /** @param line a command line with the real node names */
+  apply(line: string): void {
+    const startedHost = /^ssh mq(\d) systemctl start/.exec(line)?.[1]
+    if (startedHost) this.#setRunning(`rabbit${startedHost}@mq${startedHost}`, true)
+    const [, node = '', command = '', args = ''] = /^rmqctl -n (\S+) (\S+) ?(.*)/.exec(line) ?? []
+    const lastArg = args.split(' ').at(-1) ?? ''
+    if (/^(stop_app|stop|shutdown)$/.test(command)) this.#setRunning(node, false)
+    else if (command === 'start_app') this.#setRunning(node, true)
     else if (/^(force_)?reset$/.test(command)) this.#leave(node)
-    else if (command === 'forget_cluster_node') this.#leave(last)
-    else if (command === 'join_cluster') this.#join(node, last, rest.includes('--ram'))
-    else if (command === 'change_cluster_node_type') this.#member(node).isRam = rest === 'ram'
+    else if (command === 'forget_cluster_node') this.#leave(lastArg)
+    else if (command === 'join_cluster') this.#join(node, lastArg, args.includes('--ram'))
+    else if (command === 'change_cluster_node_type') this.#getMember(node).isRam = args === 'ram'
   }
 
-  /** Returns the first node that runs, with the view that it should have. */
-  view(): [node: string, view: View] | undefined {
-    const node = [...this.#nodes.keys()].find((name) => this.#member(name).isRunning)
+  /** Returns the first running node and its expected view of the cluster, or `undefined` if no node is running. */
+  getExpectedView(): [node: string, view: ClusterView] | undefined {
+    const node = [...this.#nodes.keys()].find((name) => this.#getMember(name).isRunning)
     if (!node) return undefined
-    const members = [...this.#member(node).cluster].sort()
+    const members = [...this.#getMember(node).cluster].sort()
     return [
       node,
       {
-        disc: members.filter((name) => !this.#member(name).isRam),
-        ram: members.filter((name) => this.#member(name).isRam),
-        running: members.filter((name) => this.#member(name).isRunning),
+        disc: members.filter((name) => !this.#getMember(name).isRam),
+        ram: members.filter((name) => this.#getMember(name).isRam),
+        running: members.filter((name) => this.#getMember(name).isRunning),
       },
     ]
   }
 
-  #member(name: string): Member {
+  #getMember(name: string): Member {
     const member = this.#nodes.get(name)
     if (!member) throw new Error(`no node ${name}`)
     return member
   }
 
-  #run(name: string, isRunning: boolean): void {
-    this.#member(name).isRunning = isRunning
+  #setRunning(name: string, isRunning: boolean): void {
+    this.#getMember(name).isRunning = isRunning
   }
 
   #leave(name: string): void {
-    this.#member(name).cluster.delete(name)
-    Object.assign(this.#member(name), {isRam: false, cluster: new Set([name])})
+    this.#getMember(name).cluster.delete(name)
+    Object.assign(this.#getMember(name), {isRam: false, cluster: new Set([name])})
   }
 
-  #join(name: string, other: string, isRam: boolean): void {
-    const {cluster} = this.#member(other)
+  #join(name: string, peer: string, isRam: boolean): void {
+    const {cluster} = this.#getMember(peer)
     cluster.add(name)
-    Object.assign(this.#member(name), {isRam, cluster})
+    Object.assign(this.#getMember(name), {isRam, cluster})
   }
 }

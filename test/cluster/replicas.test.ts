@@ -1,41 +1,41 @@
 import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {type Broker, startBroker} from '../helpers/broker/index.js'
-import {clusterOfThree} from '../helpers/live/cluster_of_three.js'
+import {getSharedCluster} from '../helpers/live/cluster_of_three.js'
 import {
-  aboveUsage,
-  type Case,
   compareChanges,
   compareOutcomes,
   compareRows,
-  sortedJson,
+  type ParityCase,
+  sortJsonKeys,
+  stripUsage,
 } from '../helpers/live/compare.js'
-import {sendTo} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asSet, evaluate, linkTo, ours, ownName, theirs} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {asRmqctl, createToolLink, evalErlang, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release.startsWith('3.')
 /** From 4.3 on the commands and their messages are about all queue types on Raft. */
-const isGeneral = since('4.3')
+const isGeneral = isVersionAtLeast('4.3')
 const tool = 'rabbitmq-queues'
 const json = ['--formatter', 'json']
-const run = (broker: Broker, ...args: string[]) => ours(broker, args, {link: linkTo(tool)})
+const run = (broker: Broker, ...args: string[]) => runRmqctl(broker, args, {link: createToolLink(tool)})
 
 const vhost = 'rep ä/b "c"'
 const v = encodeURIComponent(vhost)
 const p = ['-p', vhost]
 const pair = 'pair ä/b "c"'
 const asIs = (text: string) => text
-const sorted = (text: string) => text.replaceAll(/^,/gm, '').split('\n').map(sortedJson).sort().join('\n')
+const sorted = (text: string) => text.replaceAll(/^,/gm, '').split('\n').map(sortJsonKeys).sort().join('\n')
 /** Removes the Raft indexes and the leader, which may change at any time. */
 const settled = (text: string) => text.replace(/-?\b\d+\b/g, '0')
 
 /** The API does not report when a rebalancing ends, and the broker refuses another until then. It holds this lock meanwhile. */
 const awaitRebalancing = async (broker: Broker) =>
-  void (await evaluate(broker, 'global:trans({rebalance_queues, self()}, fun() -> ok end)'))
+  void (await evalErlang(broker, 'global:trans({rebalance_queues, self()}, fun() -> ok end)'))
 
 const polling = {timeout: 60_000, interval: 100}
 
@@ -45,14 +45,14 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
   let layout: Record<string, Broker[]>
 
   beforeAll(async () => {
-    const {nodes} = await clusterOfThree()
+    const {nodes} = await getSharedCluster()
     for (const [i, broker] of [one, two, three].entries()) Object.assign(broker, nodes[i])
     layout = {solo: [one], [pair]: [one, two], 'pair.other': [one, two], full: [one, two, three]}
-    await api(one, 'PUT', `/vhosts/${v}`, {})
-    await api(one, 'PUT', `/queues/${v}/classic`, {durable: true})
-    await api(one, 'PUT', `/queues/${v}/stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
+    await callApi(one, 'PUT', `/vhosts/${v}`, {})
+    await callApi(one, 'PUT', `/queues/${v}/classic`, {durable: true})
+    await callApi(one, 'PUT', `/queues/${v}/stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
   })
-  afterAll(() => api(one, 'DELETE', `/vhosts/${v}`))
+  afterAll(() => callApi(one, 'DELETE', `/vhosts/${v}`))
 
   const quorum = {durable: true, arguments: {'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1}}
 
@@ -61,7 +61,10 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
     const queues = `rabbit_amqqueue:list(base64:decode("${Buffer.from(vhost).toString('base64')}"))`
     const nodes = 'lists:sort([N || {_, N} <- element(2, ra:members(amqqueue:get_pid(Q)))])'
     const pairs = `[{element(4, amqqueue:get_name(Q)), ${nodes}} || Q <- ${queues}, amqqueue:get_type(Q) =:= rabbit_quorum_queue]`
-    const encoded = await evaluate(one, `base64:encode(iolist_to_binary(rabbit_json:encode(maps:from_list(${pairs}))))`)
+    const encoded = await evalErlang(
+      one,
+      `base64:encode(iolist_to_binary(rabbit_json:encode(maps:from_list(${pairs}))))`,
+    )
     return JSON.parse(Buffer.from(encoded.slice('<<"'.length, -'">>'.length), 'base64').toString())
   }
 
@@ -72,7 +75,7 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
   const members = () =>
     vi.waitFor(async () => {
       const inRaft = await readRaftMembers()
-      const {body} = await api(one, 'GET', `/queues/${v}?disable_stats=true&enable_queue_totals=true`)
+      const {body} = await callApi(one, 'GET', `/queues/${v}?disable_stats=true&enable_queue_totals=true`)
       const queues = (body as {name: string; members: string[]; type: string}[]).filter(({type}) => type === 'quorum')
       expect(Object.fromEntries(queues.map(({name, members}) => [name, members.toSorted()]))).toEqual(inRaft)
       return inRaft
@@ -81,7 +84,7 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
   /** Waits until all members are voters and have committed the last change. Until then, Raft refuses the next one. */
   const awaitCommitted = (name: string) =>
     vi.waitFor(async () => {
-      const {body} = await api(one, 'GET', `/queues/quorum/${v}/${encodeURIComponent(name)}/status`)
+      const {body} = await callApi(one, 'GET', `/queues/quorum/${v}/${encodeURIComponent(name)}/status`)
       const last = body.find((member: Record<string, unknown>) => member['Raft State'] === 'leader')['Last Log Index']
       for (const member of body) expect(member).toMatchObject({Membership: 'voter', 'Commit Index': last})
     }, polling)
@@ -93,12 +96,12 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
       const wanted = brokers.map(({node}) => node)
       // A queue that has lost its first replica is declared again, because adding one back may take longer than a request.
       const isWhole = now[name]?.includes(one.node)
-      if (now[name] && !isWhole) await api(one, 'DELETE', `/queues${path}`)
-      if (!isWhole) await api(one, 'PUT', `/queues${path}`, quorum)
+      if (now[name] && !isWhole) await callApi(one, 'DELETE', `/queues${path}`)
+      if (!isWhole) await callApi(one, 'PUT', `/queues${path}`, quorum)
       const present = (isWhole && now[name]) || [one.node]
       const change = (method: string, action: string) => async (node: string) => {
         await awaitCommitted(name)
-        await sendTo(one, method, `/queues/quorum${path}/replicas/${action}`, {node})
+        await sendRequest(one, method, `/queues/quorum${path}/replicas/${action}`, {node})
         await members()
       }
       for (const node of wanted.filter((node) => !present.includes(node))) await change('POST', 'add')(node)
@@ -110,8 +113,8 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
   }
 
   /** Replaces `node1` to `node3`, because the names of the nodes are known only after their start. */
-  const placed = (cases: Omit<Case, 'tool'>[], steady = asIs): Case[] => {
-    const all = cases.map((each) => ({tool, steady, ...each}))
+  const placed = (cases: Omit<ParityCase, 'tool'>[], steady = asIs): ParityCase[] => {
+    const all = cases.map((each) => ({tool, normalize: steady, ...each}))
     beforeAll(() => {
       for (const each of all)
         each.args = each.args.map((word) => ({node1: one, node2: two, node3: three})[word]?.node ?? word)
@@ -120,7 +123,7 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
   }
 
   describe('side by side: changes', () => {
-    const cases: Omit<Case, 'tool'>[] = [
+    const cases: Omit<ParityCase, 'tool'>[] = [
       {args: ['add_member', ...p, pair, 'node3']},
       {args: ['add_member', ...p, pair, 'node3', ...json]},
       {args: ['add_member', ...p, 'solo', 'node2', '-q', '--membership', 'voter']},
@@ -229,13 +232,13 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
     try {
       const [own, its] = await Promise.all([
         run(one, 'quorum_status', ...p, 'full', ...json),
-        theirs(one, ['quorum_status', ...p, 'full', ...json], {tool}),
+        runRabbitmqctl(one, ['quorum_status', ...p, 'full', ...json], {tool}),
       ])
-      expect(asSet(settled(own.stdout))).toEqual(asSet(settled(its.stdout)))
+      expect(toSortedRows(settled(own.stdout))).toEqual(toSortedRows(settled(its.stdout)))
       expect(own.stdout).toMatch(/"Raft State":"(noproc|nodedown)"/)
 
       const grown = ['grow', two.node, 'all']
-      const [mine, other] = [await run(one, ...grown), await theirs(one, grown, {tool})]
+      const [mine, other] = [await run(one, ...grown), await runRabbitmqctl(one, grown, {tool})]
       expect({...mine, stderr: ''}).toEqual({...other, stderr: ''})
 
       if (!isGeneral) return
@@ -244,7 +247,7 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
         [['shrink', one.node], {exitCode: 0, stdout: unstable}],
         [['shrink', two.node], {exitCode: 69, stderr: `Error:\n{:node_not_running, :"${two.node}"}\n`}],
       ] as const) {
-        const its = await theirs(one, [...args], {tool})
+        const its = await runRabbitmqctl(one, [...args], {tool})
         const own = await run(one, ...args)
         expect({...own, stdout: sorted(own.stdout)}).toEqual({...its, stdout: sorted(its.stdout)})
         expect(own).toMatchObject(wanted)
@@ -262,11 +265,12 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
         'x-quorum-initial-group-size': 3,
         'x-queue-leader-locator': 'client-local',
       }
-      for (const name of names) await api(one, 'PUT', `/queues/${v}/${name}`, {durable: true, arguments: arguments_})
+      for (const name of names)
+        await callApi(one, 'PUT', `/queues/${v}/${name}`, {durable: true, arguments: arguments_})
       for (const name of [...Object.keys(layout), ...names]) await awaitCommitted(name)
     })
     afterAll(async () => {
-      for (const name of names) await api(one, 'DELETE', `/queues/${v}/${name}`)
+      for (const name of names) await callApi(one, 'DELETE', `/queues/${v}/${name}`)
     })
 
     it('are spread evenly', async () => {
@@ -278,7 +282,7 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
       expect(counts.reduce((sum, count) => sum + count, 0)).toBe(Object.keys(layout).length + names.length)
       expect(Math.max(...counts)).toBeLessThan(names.length)
       await awaitRebalancing(one)
-      const its = await theirs(one, ['rebalance', 'all', ...json], {tool})
+      const its = await runRabbitmqctl(one, ['rebalance', 'all', ...json], {tool})
       expect(its.exitCode).toBe(0)
       expect(JSON.parse(its.stdout).value).toHaveLength(value.length)
     })
@@ -287,11 +291,11 @@ describe.skipIf(isOld)('the replicas of quorum queues in a cluster of three', ()
 
 describe('the replicas of quorum queues on one node', () => {
   beforeAll(async () => {
-    await api(broker, 'PUT', `/vhosts/${v}`, {})
-    await api(broker, 'PUT', `/queues/${v}/qq`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
-    await api(broker, 'PUT', `/queues/${v}/classic`, {durable: true})
+    await callApi(broker, 'PUT', `/vhosts/${v}`, {})
+    await callApi(broker, 'PUT', `/queues/${v}/qq`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
+    await callApi(broker, 'PUT', `/queues/${v}/classic`, {durable: true})
   })
-  afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
+  afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
   describe.runIf(release === '3.10.8')('on a release that cannot change them over HTTP', () => {
     const lacking =
@@ -308,8 +312,8 @@ describe('the replicas of quorum queues on one node', () => {
 
     it('quorum_status prints what the API has', async () => {
       const args = ['quorum_status', ...p, 'qq', ...json]
-      const own = await ours(broker, ['queues', ...args], ownName)
-      const its = await theirs(broker, args, {tool})
+      const own = await runRmqctl(broker, ['queues', ...args], asRmqctl)
+      const its = await runRabbitmqctl(broker, args, {tool})
       const [[mine], [other]] = [JSON.parse(own.stdout), JSON.parse(its.stdout)]
       expect(Object.keys(mine)).toEqual(Object.keys(other))
       expect(mine).toMatchObject({'Node Name': broker.node, 'Raft State': 'leader', 'Log Index': '', Term: ''})
@@ -325,17 +329,17 @@ describe('the replicas of quorum queues on one node', () => {
     // The tools run one after the other, because a broker refuses to rebalance twice at the same time.
     compareChanges(broker, {prepare: async () => undefined, state: () => awaitRebalancing(broker)}, [
       {tool, args: ['rebalance', 'all', ...json]},
-      ...machine.map((options): Case => ({tool, args: ['rebalance', 'all', ...options]})),
+      ...machine.map((options): ParityCase => ({tool, args: ['rebalance', 'all', ...options]})),
       {tool: upgrade, args: ['post_upgrade']},
       {tool: upgrade, args: ['post_upgrade', '-q']},
       {tool: upgrade, args: ['post_upgrade', ...json]},
-      ...machine.map((options): Case => ({tool: upgrade, args: ['post_upgrade', ...options]})),
+      ...machine.map((options): ParityCase => ({tool: upgrade, args: ['post_upgrade', ...options]})),
     ])
     compareOutcomes(broker, [
       {tool, args: ['rebalance', 'all', '--dry-run']},
       // The usage line has the queue types of the newest release.
-      {tool, args: ['rebalance'], steady: aboveUsage},
-      {tool, args: ['rebalance', 'all', 'x'], steady: aboveUsage},
+      {tool, args: ['rebalance'], normalize: stripUsage},
+      {tool, args: ['rebalance', 'all', 'x'], normalize: stripUsage},
       {tool, args: ['rebalance', 'x']},
       {tool, args: ['rebalance', 'x', ...json]},
       {tool: upgrade, args: ['post_upgrade', 'x']},
@@ -367,9 +371,9 @@ describe('the replicas of quorum queues on one node', () => {
 describe.skipIf(release === '3.10.8')('a broker that allows no changes of replicas', () => {
   it('makes every such command fail with that reason', async () => {
     const config = ['management.restrictions.quorum_queue_replica_operations.disabled = true']
-    const broker = await startBroker({release, config})
+    const broker = await startBroker({version: release, config})
     try {
-      await api(broker, 'PUT', '/queues/%2F/qq', {durable: true, arguments: {'x-queue-type': 'quorum'}})
+      await callApi(broker, 'PUT', '/queues/%2F/qq', {durable: true, arguments: {'x-queue-type': 'quorum'}})
       for (const args of [
         ['add_member', 'qq', broker.node],
         ['delete_member', 'qq', broker.node],

@@ -5,20 +5,20 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import type {Broker, Outcome} from '../helpers/broker/index.js'
-import {type Machines, machines} from '../helpers/broker/machines.js'
-import {linesFor} from './guide.js'
-import {Model, type View} from './model.js'
+import type {Broker, CommandOutcome} from '../helpers/broker/index.js'
+import {createSimulatedHosts, type SimulatedHosts} from '../helpers/broker/machines.js'
+import {readGuideLines} from './guide.js'
+import {ClusterModel, type ClusterView} from './model.js'
 
 const release = inject('release')
 const limitMs = 120_000
 
-let all: Machines
-let model: Model
+let all: SimulatedHosts
+let model: ClusterModel
 let env: NodeJS.ProcessEnv
 beforeAll(async () => {
-  all = await machines(release, 3)
-  model = new Model(all.nodes.map(({node}) => node))
+  all = await createSimulatedHosts(release, 3)
+  model = new ClusterModel(all.nodes.map(({node}) => node))
   env = {PATH: `${all.bin}:${process.env.PATH}`, XDG_CONFIG_HOME: '/nonexistent'}
 })
 afterAll(() => all?.stop())
@@ -29,8 +29,8 @@ const translated = (line: string) =>
     .replaceAll(/rabbit@mq(\d)/g, 'rabbit$1@mq$1')
     .replaceAll(/http:\/\/mq(\d):15672/g, (_, i) => all.nodes[Number(i) - 1]?.url ?? '')
 
-async function shell(line: string): Promise<Outcome> {
-  const child = spawn('sh', ['-c', line], {env, cwd: all.folder, stdio: ['ignore', 'pipe', 'pipe']})
+async function shell(line: string): Promise<CommandOutcome> {
+  const child = spawn('sh', ['-c', line], {env, cwd: all.workDirectory, stdio: ['ignore', 'pipe', 'pipe']})
   const outcome = {stdout: '', stderr: ''}
   child.stdout.setEncoding('utf8').on('data', (text) => {
     outcome.stdout += text
@@ -58,7 +58,7 @@ async function eventually(check: () => Promise<void>): Promise<void> {
 const broker = (name: string) => all.nodes.find(({node}) => node === name) as Broker
 
 /** Reads the cluster from the original's `cluster_status`. */
-async function seenBy(node: string): Promise<View> {
+async function seenBy(node: string): Promise<ClusterView> {
   const {stdout, stderr} = await broker(node).rabbitmqctl('cluster_status', '--formatter', 'json')
   if (!stdout.startsWith('{')) throw new Error(stderr)
   const {disk_nodes, ram_nodes, running_nodes} = JSON.parse(stdout)
@@ -98,7 +98,7 @@ const prints: Record<string, RegExp[]> = {
 }
 
 describe(`the guide for ${release}`, () => {
-  const lines = linesFor(release)
+  const lines = readGuideLines(release)
   const met = new Map<string, number>()
 
   it('has command lines', () => expect(lines.length).toBeGreaterThan(30))
@@ -123,8 +123,8 @@ describe(`the guide for ${release}`, () => {
       }
       // Commands that only read can be repeated, because statistics are some seconds old.
       await (/list_queues|cluster_status|quorum_status/.test(line) ? eventually(run) : run())
-      model.follow(line)
-      const view = model.view()
+      model.apply(line)
+      const view = model.getExpectedView()
       if (view) await eventually(async () => expect(await seenBy(view[0])).toEqual(view[1]))
       if (times === 0) await meanwhile[text]?.()
     })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const getUser = (username = 'alice') => management().get(`/api/users/${username}`)
@@ -11,7 +11,11 @@ const remark =
   "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more."
 
 describe('add_user', () => {
-  testBrokerCommand({words: ['add_user', 'alice', 's3cret'], banner: 'Adding user "alice" ...', first: () => getUser()})
+  testBrokerCommand({
+    argv: ['add_user', 'alice', 's3cret'],
+    banner: 'Adding user "alice" ...',
+    firstRequest: () => getUser(),
+  })
 
   for (const [options, stdout] of Object.entries({
     '': `${banner}${remark}\n`,
@@ -31,7 +35,7 @@ describe('add_user', () => {
     it(`prints the remark as a JSON object, also with ${quiet}`, async () => {
       getUser().reply(404, notFound)
       put().reply(201)
-      overview()
+      mockOverview()
       const stdout = `{"message":"${remark}","node":"rabbit@one","status":"ok"}\n`
       const outcome = await run('add_user', 'alice', 's3cret', '--formatter', 'json', ...quiet)
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -39,9 +43,9 @@ describe('add_user', () => {
   }
 
   it('sends unusual names and passwords unchanged', async () => {
-    getUser(awkward.segment).reply(404, notFound)
-    put(awkward.segment, {password: awkward.name, tags: ''}).reply(201)
-    expect(await run('add_user', awkward.name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    getUser(specialChars.segment).reply(404, notFound)
+    put(specialChars.segment, {password: specialChars.name, tags: ''}).reply(201)
+    expect(await run('add_user', specialChars.name, specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('accepts an empty password', async () => {
@@ -76,7 +80,7 @@ describe('add_user', () => {
 
   it('prints the error for an existing user as JSON, with the same exit code', async () => {
     getUser().reply(200, {name: 'alice', tags: []})
-    overview()
+    mockOverview()
     const stderr = '{"message":"User alice already exists","node":"rabbit@one","result":"error"}\n'
     const outcome = await run('add_user', 'alice', 's3cret', '--formatter', 'json')
     expect(outcome).toEqual({exitCode: 70, stdout: '', stderr})

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, vhostCreator} from '../helpers/management.js'
+import {management, mockVhostCreationChecks, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const getVhost = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}`).query({disable_stats: 'true'})
@@ -14,7 +14,7 @@ const typed = (type: string) => ({metadata: {default_queue_type: type}})
 /** Expects the import of a vhost that does not exist. */
 function expectImport(fields: object = {}, {name, segment} = {name: 'orders', segment: 'orders'}) {
   getVhost(segment).reply(404, notFound)
-  vhostCreator()
+  mockVhostCreationChecks()
   post({vhosts: [{name, description: '', tags: [], metadata: {}, ...fields}]}).reply(204)
   getVhost(segment).reply(200, {name})
 }
@@ -26,9 +26,9 @@ function expectCreation(...args: Parameters<typeof expectImport>) {
 
 describe('add_vhost', () => {
   testAction({
-    words: ['add_vhost', 'orders'],
+    argv: ['add_vhost', 'orders'],
     banner: 'Adding vhost "orders" ...',
-    first: () => getVhost(),
+    firstRequest: () => getVhost(),
     arrange: () => expectCreation(),
   })
 
@@ -47,8 +47,8 @@ describe('add_vhost', () => {
   }
 
   it('encodes special characters in the name', async () => {
-    expectCreation({}, awkward)
-    expect(await run('add_vhost', awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    expectCreation({}, specialChars)
+    expect(await run('add_vhost', specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('does not change a vhost that exists', async () => {
@@ -58,7 +58,7 @@ describe('add_vhost', () => {
 
   it('removes its permissions only after an import whose response was lost has granted them', async () => {
     getVhost().reply(404, notFound)
-    vhostCreator()
+    mockVhostCreationChecks()
     post().reply(502, 'Bad Gateway')
     const grant = {user: 'guest', vhost: 'orders', configure: '.*', write: '.*', read: '.*'}
     for (const grants of [[], [grant]]) {
@@ -96,7 +96,7 @@ describe('add_vhost', () => {
 
   it('shows why the broker refuses', async () => {
     getVhost().twice().reply(404, notFound)
-    vhostCreator()
+    mockVhostCreationChecks()
     post().reply(400, {error: 'bad_request', reason: '{case_clause,…}'})
     deletePermissions().reply(404, notFound)
     management().put('/api/vhosts/orders').reply(400, {error: 'bad_request', reason: 'Unsupported default queue type'})

@@ -1,11 +1,12 @@
 import {describe, expect, it, vi} from 'vitest'
-import {fakeClock, nextDiagnostic} from '../helpers/clock.js'
-import {FakeBroker, numbered} from '../helpers/fake_broker.js'
+import {useFakeClock, waitForDiagnostic} from '../helpers/clock.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {management, notFound} from '../helpers/management.js'
-import {brokerWith, classic, comparedWith, definitionsFile} from '../helpers/provisioning.js'
+import {createClassicQueue, mockBroker, mockLiveState} from '../helpers/provisioning.js'
 import {run} from '../helpers/run.js'
 
-const file = () => definitionsFile('queues: [{name: a}, {name: b, type: quorum}]')
+const file = () => writeDefinitionsFile('queues: [{name: a}, {name: b, type: quorum}]')
 const wanted = {
   name: 'b',
   vhost: '/',
@@ -17,14 +18,14 @@ const wanted = {
 
 describe('apply', () => {
   it('imports missing objects in one request, and checks the result', async () => {
-    brokerWith([classic('a')])
+    mockBroker([createClassicQueue('a')])
     const api = management()
       .post('/api/definitions', {queues: [wanted]})
       .reply(204)
       .get('/api/queues/%2F/b')
       .query({columns: 'name', disable_stats: 'true'})
       .reply(200, {name: 'b'})
-    comparedWith([classic('a'), classic('b', {type: 'quorum'})])
+    mockLiveState([createClassicQueue('a'), createClassicQueue('b', {type: 'quorum'})])
     const {exitCode, stdout} = await run('apply', file())
     expect({exitCode, stdout}).toEqual({
       exitCode: 0,
@@ -34,7 +35,7 @@ describe('apply', () => {
   })
 
   it('waits for a virtual host that is still starting', async () => {
-    brokerWith([classic('a')])
+    mockBroker([createClassicQueue('a')])
     const answerImport = () => management().post('/api/definitions', {queues: [wanted]})
     const answerLook = () => management().get('/api/queues/%2F/b').query(true)
     answerImport().reply(204)
@@ -45,28 +46,28 @@ describe('apply', () => {
     })
     answerImport().reply(204)
     answerLook().reply(200, {name: 'b'})
-    comparedWith([classic('a'), classic('b', {type: 'quorum'})])
+    mockLiveState([createClassicQueue('a'), createClassicQueue('b', {type: 'quorum'})])
     expect(await run('apply', file())).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('imports few objects first, and more at a time if the broker is fast', async () => {
-    fakeClock()
+    useFakeClock()
     const names = Array.from({length: 900}, (_, index) => `q${index}`)
     const sizes: number[] = []
-    brokerWith([])
+    mockBroker([])
     management()
       .post('/api/definitions', ({queues = []}) => queues.length > 0 && sizes.push(queues.length) > 0)
       .times(2)
       .reply(204)
     for (const first of ['q0', 'q279'])
       management().get(`/api/queues/%2F/${first}`).query(true).reply(200, {name: first})
-    comparedWith(names.map((name) => classic(name)))
-    const {exitCode} = await run('apply', definitionsFile(`queues: [${names.map((name) => `{name: ${name}}`)}]`))
+    mockLiveState(names.map((name) => createClassicQueue(name)))
+    const {exitCode} = await run('apply', writeDefinitionsFile(`queues: [${names.map((name) => `{name: ${name}}`)}]`))
     expect({exitCode, sizes: [...new Set(sizes)]}).toEqual({exitCode: 0, sizes: [200, 700]})
   })
 
   it('exits with 2 if the broker answers 204 but has changed nothing', async () => {
-    brokerWith([classic('a')], 2)
+    mockBroker([createClassicQueue('a')], 2)
     management()
       .post('/api/definitions')
       .times(4)
@@ -81,8 +82,8 @@ describe('apply', () => {
   })
 
   it('changes nothing if the release refuses an argument of a new queue', async () => {
-    brokerWith([])
-    const old = definitionsFile(
+    mockBroker([])
+    const old = writeDefinitionsFile(
       'queues: [{name: a}, {name: b, type: classic, arguments: {x-queue-master-locator: random}}]',
     )
     expect(await run('apply', old)).toMatchObject({
@@ -92,21 +93,21 @@ describe('apply', () => {
   })
 
   it('prints a reason of several lines in one', async () => {
-    brokerWith([classic('a')], 2)
+    mockBroker([createClassicQueue('a')], 2)
     // It is sent once more by itself.
     const reason = 'not\n   this way'
     management().post('/api/definitions').times(2).reply(400, {error: 'bad_request', reason})
     management()
       .get('/api/queues/%2F')
       .query(true)
-      .reply(200, [classic('a')])
+      .reply(200, [createClassicQueue('a')])
     const {exitCode, stdout} = await run('apply', file())
     expect(stdout).toContain('failed: not this way\n')
     expect(exitCode).toBe(2)
   })
 
   it('prints only the plan with --dry-run', async () => {
-    brokerWith([classic('a')])
+    mockBroker([createClassicQueue('a')])
     expect(await run('apply', '--dry-run', file())).toMatchObject({
       exitCode: 0,
       stdout: expect.stringContaining('1 to create'),
@@ -117,14 +118,14 @@ describe('apply', () => {
 describe('apply on a broker that becomes unavailable', () => {
   it('starts no more changes, even if those in flight succeed', async () => {
     const users = Array.from({length: 40}, (_, index) => ({name: `u${index}`, password: 's3cret', tags: []}))
-    brokerWith(undefined)
+    mockBroker(undefined)
     const api = management().persist()
     for (const path of [/^\/api\/users(\?|$)/, /^\/api\/user-limits/]) api.get(path).optionally().reply(200, [])
     api
       .get(/^\/api\/vhosts/)
       .optionally()
       .reply(200, [{name: '/'}])
-    const hasFailed = nextDiagnostic(
+    const hasFailed = waitForDiagnostic(
       'undici:request:trailers',
       ({request}: {request: {method: string}}) => request.method === 'PUT',
     )
@@ -135,7 +136,7 @@ describe('apply on a broker that becomes unavailable', () => {
       await vi.dynamicImportSettled()
       return [201]
     })
-    const {stdout} = await run('apply', definitionsFile(JSON.stringify({users})))
+    const {stdout} = await run('apply', writeDefinitionsFile(JSON.stringify({users})))
     expect(sent).toBe(8)
     expect(stdout).toContain('32 not started')
   })
@@ -144,7 +145,7 @@ describe('apply on a broker that becomes unavailable', () => {
 describe('apply on a broker that changes after the plan was made', () => {
   /** Calls a function once the plan is made: apply then checks the permissions of the user. */
   function brokerThatChanges(change: (broker: FakeBroker) => void): FakeBroker {
-    fakeClock()
+    useFakeClock()
     const broker = new FakeBroker()
     for (const name of ['kept', 'orders']) broker.addQueue(name)
     broker.on(/^GET \/users\/guest\/permissions/, () => {
@@ -154,7 +155,7 @@ describe('apply on a broker that changes after the plan was made', () => {
     return broker
   }
 
-  const prune = () => run('apply', '--prune', '--yes', definitionsFile('queues: [{name: kept}]'))
+  const prune = () => run('apply', '--prune', '--yes', writeDefinitionsFile('queues: [{name: kept}]'))
 
   it('prunes a queue that is still empty', async () => {
     const broker = brokerThatChanges(() => {})
@@ -169,7 +170,7 @@ describe('apply on a broker that changes after the plan was made', () => {
   })
 
   it('does not prune a queue that has messages now', async () => {
-    const broker = brokerThatChanges((changed) => changed.addQueue('orders', numbered(1)))
+    const broker = brokerThatChanges((changed) => changed.addQueue('orders', createMessages(1)))
     expect((await prune()).stdout).toContain('it is in use since the plan was made')
     expect(broker.writes).toEqual([])
   })
@@ -177,23 +178,23 @@ describe('apply on a broker that changes after the plan was made', () => {
 
 describe('apply with a policy that limits the length of a queue', () => {
   const limit = () =>
-    run('apply', definitionsFile('policies: [{name: short, pattern: ^orders$, definition: {max-length: 2}}]'))
+    run('apply', writeDefinitionsFile('policies: [{name: short, pattern: ^orders$, definition: {max-length: 2}}]'))
 
   it('changes nothing if the queue would drop messages', async () => {
-    fakeClock()
+    useFakeClock()
     const broker = new FakeBroker()
-    broker.addQueue('orders', numbered(3))
+    broker.addQueue('orders', createMessages(3))
     expect(await limit()).toMatchObject({exitCode: 2, stderr: expect.stringContaining('--allow-data-loss')})
     expect(broker.writes).toEqual([])
   })
 
   it('changes nothing if the queue has grown beyond the limit since the plan was made', async () => {
-    fakeClock()
+    useFakeClock()
     const broker = new FakeBroker()
-    const queue = broker.addQueue('orders', numbered(1))
+    const queue = broker.addQueue('orders', createMessages(1))
     let counts = 0
     broker.on(/^GET \/queues$/, () => {
-      if (++counts === 2) queue.messages = numbered(3)
+      if (++counts === 2) queue.messages = createMessages(3)
     })
     const outcome = await limit()
     expect(outcome.stdout).toContain('would lose messages by now')

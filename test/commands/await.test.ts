@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../helpers/clock.js'
-import {management, overview} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockOverview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const alarms = (status: number) =>
@@ -8,11 +8,11 @@ const alarms = (status: number) =>
     .get('/api/health/checks/alarms')
     .reply(status, status === 200 ? {status: 'ok'} : {status: 'failed', reason: 'There are alarms'})
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('await', () => {
   it('repeats a check until it passes, and prints only its last output', async () => {
-    overview('4.3.6', 2)
+    mockOverview('4.3.6', 2)
     alarms(503)
     const api = alarms(200)
     const {exitCode, stdout, stderr} = await run('await', 'diagnostics', 'check_alarms')

@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../helpers/clock.js'
-import {management, overview} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockOverview} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const nodes = (...running: boolean[]) =>
@@ -14,11 +14,11 @@ const nodes = (...running: boolean[]) =>
 const banner = (count: string, seconds: number) =>
   `Will wait for at least ${count} nodes to join the cluster of rabbit@one. Timeout: ${seconds} seconds.\n`
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('await_online_nodes', () => {
   it('waits until enough nodes run, and prints no progress in a pipe', async () => {
-    overview()
+    mockOverview()
     nodes(true, false, false)
     nodes(true, true, false)
     expect(await run('await_online_nodes', '2')).toEqual({exitCode: 0, stdout: banner('2', 300), stderr: ''})
@@ -30,7 +30,7 @@ describe('await_online_nodes', () => {
     '--formatter json': '{"node":"rabbit@one","result":"ok"}\n',
   })) {
     it(`prints ${stdout || 'nothing'} with ${options}`, async () => {
-      overview()
+      mockOverview()
       nodes(true)
       expect(await run('await_online_nodes', '1', ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -38,7 +38,7 @@ describe('await_online_nodes', () => {
 
   for (const count of ['+2', '2.9', '2x']) {
     it(`reads ${count} as 2, as the original does`, async () => {
-      overview()
+      mockOverview()
       nodes(true, true)
       expect(await run('await_online_nodes', count)).toEqual({exitCode: 0, stdout: banner(count, 300), stderr: ''})
     })
@@ -53,14 +53,14 @@ describe('await_online_nodes', () => {
   }
 
   it('fails when the time is over', async () => {
-    overview()
+    mockOverview()
     nodes(true).persist()
     const stderr = "Error:\nError: timed out while waiting. Not enough nodes joined rabbit@one's cluster.\n"
     expect(await run('await_online_nodes', '-t', '1', '2')).toEqual({exitCode: 70, stdout: banner('2', 1), stderr})
   })
 
   it('does not wait if the broker refuses the request', async () => {
-    overview()
+    mockOverview()
     const refusal = {error: 'not_authorised', reason: 'Not monitor user'}
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(401, refusal)
     expect(await run('await_online_nodes', '-q', '2')).toMatchObject({exitCode: 77, stdout: ''})

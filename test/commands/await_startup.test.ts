@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../helpers/clock.js'
-import {management, notFound, overview} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockOverview, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const columns = 'node,listeners.node,listeners.protocol'
@@ -12,7 +12,7 @@ const listening = (...protocols: string[]) => ({
 const check = () => management().get('/api/health/checks/ready-to-serve-clients')
 const silent = {exitCode: 0, stdout: '', stderr: ''}
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('await_startup', () => {
   it('waits while the broker refuses connections or cannot answer yet', async () => {
@@ -64,7 +64,7 @@ describe('await_startup', () => {
   it('prints the node and the result as JSON', async () => {
     getOverview().reply(200, listening('amqp'))
     check().reply(200, {status: 'ok'})
-    overview()
+    mockOverview()
     const stdout = '{"node":"rabbit@one","result":"ok"}\n'
     expect(await run('await_startup', '--formatter', 'json')).toEqual({...silent, stdout})
   })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const at = (queue = 'invoices', vhost = 'orders') => `/api/queues/${vhost}/${queue}`
@@ -18,9 +18,9 @@ const banner = "Stopping synchronising queue 'invoices' in vhost 'orders' ...\n"
 
 describe('cancel_sync_queue', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => get(),
+    firstRequest: () => get(),
     arrange() {
       get().reply(200, queue('syncing'))
       post()
@@ -28,10 +28,13 @@ describe('cancel_sync_queue', () => {
   })
 
   it('encodes special characters in names', async () => {
-    const path = at(awkward.segment, awkward.segment)
+    const path = at(specialChars.segment, specialChars.segment)
     get(path).reply(200, queue('syncing'))
     post(path)
-    expect(await run('cancel_sync_queue', '-p', awkward.name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('cancel_sync_queue', '-p', specialChars.name, specialChars.name)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
   })
 
   for (const [options, stdout] of Object.entries({
@@ -51,14 +54,14 @@ describe('cancel_sync_queue', () => {
 
   it('says the same of a queue without mirrors, and sends no cancellation', async () => {
     get().reply(200, {type: 'classic', state: 'running'})
-    overview('3.10.8')
+    mockOverview('3.10.8')
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: 'not_syncing\n', stderr: ''})
   })
 
   it('prints that as JSON', async () => {
     get().reply(200, queue('running'))
     post()
-    overview()
+    mockOverview()
     const stdout = '{"node":"rabbit@one","result":"ok","value":"not_syncing"}\n'
     expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
@@ -70,14 +73,14 @@ describe('cancel_sync_queue', () => {
   ] as const) {
     it(`fails if the queue ${what}`, async () => {
       get().reply(status, body)
-      overview('3.10.8')
+      mockOverview('3.10.8')
       expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr: `Error:\n${reason}\n`})
     })
   }
 
   it('says that the release has no mirrors', async () => {
     get().reply(404, notFound)
-    overview('4.3.6')
+    mockOverview('4.3.6')
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/^Error: RabbitMQ 4\.3\.6 cannot mirror classic queues .*\.\n$/)

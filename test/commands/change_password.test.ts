@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const user = (username = 'alice') => management().get(`/api/users/${username}`)
@@ -9,9 +9,9 @@ const banner = 'Changing password for user "alice" ...\n'
 
 describe('change_password', () => {
   testAction({
-    words: ['change_password', 'alice', 's3cret'],
+    argv: ['change_password', 'alice', 's3cret'],
     banner: 'Changing password for user "alice" ...',
-    first: () => user(),
+    firstRequest: () => user(),
     arrange: () => {
       user().reply(200, {name: 'alice', tags: []})
       management().put('/api/users/alice', {password: 's3cret', tags: []}).reply(204)
@@ -36,9 +36,9 @@ describe('change_password', () => {
 
   for (const password of ['', ' ', '{"a":1}', 'ä"\\']) {
     it(`sends the password ${JSON.stringify(password)} unchanged`, async () => {
-      user(awkward.segment).reply(200, {name: awkward.name, tags: []})
-      management().put(`/api/users/${awkward.segment}`, {password, tags: []}).reply(204)
-      expect(await run('change_password', awkward.name, password)).toMatchObject({exitCode: 0})
+      user(specialChars.segment).reply(200, {name: specialChars.name, tags: []})
+      management().put(`/api/users/${specialChars.segment}`, {password, tags: []}).reply(204)
+      expect(await run('change_password', specialChars.name, password)).toMatchObject({exitCode: 0})
     })
   }
 
@@ -50,7 +50,7 @@ describe('change_password', () => {
 
   it('prints the error for an unknown user as JSON, with the same exit code', async () => {
     user().reply(404, notFound)
-    overview()
+    mockOverview()
     const stderr = '{"message":"User alice does not exists","node":"rabbit@one","result":"error"}\n'
     const outcome = await run('change_password', 'alice', 's3cret', '--formatter', 'json')
     expect(outcome).toEqual({exitCode: 67, stdout: '', stderr})

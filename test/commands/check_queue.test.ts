@@ -1,11 +1,11 @@
 import {describe, expect, it} from 'vitest'
 
-import {awkward, management, overview} from '../helpers/management.js'
+import {management, mockOverview, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 /** Mocks the request for one queue, which the broker finds by a pattern that ignores case. */
 function queue(columns: string, items: object[], {live = true, vhost = 'orders', pattern = '^q$'} = {}) {
-  overview()
+  mockOverview()
   const query = {
     ...{columns, name: pattern, use_regex: 'true', page: '1', page_size: '500'},
     ...(live && {disable_stats: 'true', enable_queue_totals: 'true'}),
@@ -50,8 +50,11 @@ describe('check_queue', () => {
   })
 
   it('finds a queue with an awkward name', async () => {
-    queue('name', [{name: awkward.name}], {vhost: awkward.segment, pattern: '^ä\\/b\\ \\"c\\"\\ \\#1\\?\\&\\%2F$'})
-    expect(await run('check_queue', '-s', '-p', awkward.name, awkward.name)).toEqual({...passed, stdout: ''})
+    queue('name', [{name: specialChars.name}], {
+      vhost: specialChars.segment,
+      pattern: '^ä\\/b\\ \\"c\\"\\ \\#1\\?\\&\\%2F$',
+    })
+    expect(await run('check_queue', '-s', '-p', specialChars.name, specialChars.name)).toEqual({...passed, stdout: ''})
   })
 
   for (const [words, item, outcome] of [

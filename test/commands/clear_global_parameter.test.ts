@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound} from '../helpers/management.js'
+import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (name = 'region') => management().delete(`/api/global-parameters/${name}`)
@@ -9,11 +9,11 @@ const words = ['clear_global_parameter', 'region']
 const banner = 'Clearing global runtime parameter "region" ...'
 
 describe('clear_global_parameter', () => {
-  testAction({words, banner, first: remove, arrange: () => remove().reply(204)})
+  testAction({argv: words, banner, firstRequest: remove, arrange: () => remove().reply(204)})
 
   it('encodes special characters in names', async () => {
-    remove(awkward.segment).reply(204)
-    expect(await run('-q', 'clear_global_parameter', awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    remove(specialChars.segment).reply(204)
+    expect(await run('-q', 'clear_global_parameter', specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('fails for an unknown parameter', async () => {

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (vhost = 'orders', name = 'ceiling') => management().delete(`/api/operator-policies/${vhost}/${name}`)
@@ -11,11 +11,11 @@ const words = ['clear_operator_policy', '-p', 'orders', 'ceiling']
 const missing = {exitCode: 69, stdout: banner, stderr: 'Error:\nParameter does not exist\n'}
 
 describe('clear_operator_policy', () => {
-  testAction({words, banner: banner.trimEnd(), first: () => remove(), arrange: () => remove().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
 
   it('encodes special characters in names', async () => {
-    remove(awkward.segment, awkward.segment).reply(204)
-    const outcome = await run('clear_operator_policy', '-p', awkward.name, awkward.name)
+    remove(specialChars.segment, specialChars.segment).reply(204)
+    const outcome = await run('clear_operator_policy', '-p', specialChars.name, specialChars.name)
     expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   })
 
@@ -29,7 +29,7 @@ describe('clear_operator_policy', () => {
     it(`fails for an unknown vhost, also if the API answers ${status}`, async () => {
       remove().reply(status, notFound)
       list().reply(404, notFound)
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       expect(await run(...words)).toEqual(missing)
     })
   }

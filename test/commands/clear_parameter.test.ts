@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = () => management().delete('/api/parameters/federation-upstream/orders/eu')
@@ -11,10 +11,10 @@ const banner = 'Clearing runtime parameter "eu" for component "federation-upstre
 const missing = {exitCode: 69, stdout: banner, stderr: 'Error:\nParameter does not exist\n'}
 
 describe('clear_parameter', () => {
-  testAction({words, banner: banner.trimEnd(), first: remove, arrange: () => remove().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: remove, arrange: () => remove().reply(204)})
 
   it('encodes special characters in names', async () => {
-    const {name, segment} = awkward
+    const {name, segment} = specialChars
     management().delete(`/api/parameters/${segment}/${segment}/${segment}`).reply(204)
     expect(await run('-q', 'clear_parameter', '-p', name, name, name)).toMatchObject({exitCode: 0, stderr: ''})
   })
@@ -28,14 +28,14 @@ describe('clear_parameter', () => {
   it('fails for an unknown vhost', async () => {
     remove().reply(404, notFound)
     vhost().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run(...words)).toEqual(missing)
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     remove().reply(404, notFound)
     vhost().reply(404, notFound)
-    whoami(['policymaker'])
+    mockWhoami(['policymaker'])
     expect(await run(...words)).toMatchObject({exitCode: 77})
   })
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const user = (username = 'alice') => management().get(`/api/users/${username}`)
@@ -9,9 +9,9 @@ const banner = 'Clearing password for user "alice" ...\n'
 
 describe('clear_password', () => {
   testAction({
-    words: ['clear_password', 'alice'],
+    argv: ['clear_password', 'alice'],
     banner: 'Clearing password for user "alice" ...',
-    first: () => user(),
+    firstRequest: () => user(),
     arrange: () => {
       user().reply(200, {name: 'alice', tags: ['monitoring']})
       management()
@@ -25,16 +25,16 @@ describe('clear_password', () => {
     ['3.9', ['monitoring', 'policymaker']],
   ]) {
     it(`sends the tags back in the form of ${release}`, async () => {
-      user(awkward.segment).reply(200, {name: awkward.name, tags, password_hash: 'old'})
-      management().put(`/api/users/${awkward.segment}`, {password_hash: '', tags}).reply(204)
-      expect(await run('clear_password', awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+      user(specialChars.segment).reply(200, {name: specialChars.name, tags, password_hash: 'old'})
+      management().put(`/api/users/${specialChars.segment}`, {password_hash: '', tags}).reply(204)
+      expect(await run('clear_password', specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
     })
   }
 
   for (const options of [[], ['--formatter', 'json']]) {
     it(`fails for an unknown user with ${options.join(' ') || 'no option'}`, async () => {
       user().reply(404, notFound)
-      if (options.length > 0) overview()
+      if (options.length > 0) mockOverview()
       const {exitCode, stderr} = await run('clear_password', 'alice', ...options)
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\n{:no_such_user, "alice"}\n'})
     })

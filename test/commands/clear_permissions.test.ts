@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (vhost = 'orders', username = 'alice') => management().delete(`/api/permissions/${vhost}/${username}`)
@@ -10,9 +10,9 @@ const words = ['clear_permissions', '-p', 'orders', 'alice']
 
 describe('clear_permissions', () => {
   testAction({
-    words,
+    argv: words,
     banner: 'Clearing permissions for user "alice" in vhost "orders" ...',
-    first: () => remove(),
+    firstRequest: () => remove(),
     arrange: () => remove().reply(204),
   })
 
@@ -22,15 +22,15 @@ describe('clear_permissions', () => {
   })
 
   it('encodes special characters in names', async () => {
-    remove(awkward.segment, awkward.segment).reply(204)
-    expect(await run('clear_permissions', '-p', awkward.name, awkward.name)).toMatchObject({exitCode: 0})
+    remove(specialChars.segment, specialChars.segment).reply(204)
+    expect(await run('clear_permissions', '-p', specialChars.name, specialChars.name)).toMatchObject({exitCode: 0})
   })
 
   describe('when there is nothing to clear', () => {
     for (const release of ['4.0.5', '4.3.6', '10.0.0']) {
       it(`succeeds silently on ${release}, whether or not user and vhost exist`, async () => {
         remove().reply(404, notFound)
-        overview(release)
+        mockOverview(release)
         expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
       })
     }
@@ -38,7 +38,7 @@ describe('clear_permissions', () => {
     for (const release of ['3.8.9', '3.10.8']) {
       const nothingToClear = () => {
         remove().reply(404, notFound)
-        overview(release)
+        mockOverview(release)
       }
 
       it(`succeeds silently on ${release} if user and vhost exist`, async () => {
@@ -59,7 +59,7 @@ describe('clear_permissions', () => {
         nothingToClear()
         management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
         management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
-        whoami(['administrator'])
+        mockWhoami(['administrator'])
         const stderr = 'Error:\nVirtual host orders does not exist\n'
         expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
       })
@@ -67,7 +67,7 @@ describe('clear_permissions', () => {
 
     it('prints the error as a JSON object on stderr, with the same exit code', async () => {
       remove().reply(404, notFound)
-      overview('3.10.8')
+      mockOverview('3.10.8')
       management().get('/api/users/alice').reply(404, notFound)
       const stderr = '{"message":"User alice does not exist","node":"rabbit@one","result":"error"}\n'
       expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})

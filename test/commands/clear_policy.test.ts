@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction, testSelection} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (vhost = 'orders', name = 'limit') => management().delete(`/api/policies/${vhost}/${name}`)
@@ -11,15 +11,18 @@ const words = ['clear_policy', '-p', 'orders', 'limit']
 
 describe('clear_policy', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => remove(),
+    firstRequest: () => remove(),
     arrange: () => remove().reply(204),
   })
 
   it('encodes special characters in names', async () => {
-    remove(awkward.segment, awkward.segment).reply(204)
-    expect(await run('clear_policy', '-p', awkward.name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    remove(specialChars.segment, specialChars.segment).reply(204)
+    expect(await run('clear_policy', '-p', specialChars.name, specialChars.name)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
   })
 
   for (const options of [[], ['--formatter', 'json']]) {
@@ -34,7 +37,7 @@ describe('clear_policy', () => {
   it('fails for an unknown vhost', async () => {
     remove().reply(404, notFound)
     list().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const stderr = 'Error:\nParameter does not exist\n'
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
@@ -42,15 +45,15 @@ describe('clear_policy', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     remove().reply(404, notFound)
     list().reply(404, notFound)
-    whoami(['policymaker'])
+    mockWhoami(['policymaker'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   testSelection({
-    words: ['clear_policy', '-p', 'orders'],
-    many: 'policies',
-    done: 'deleted',
+    argv: ['clear_policy', '-p', 'orders'],
+    pluralNoun: 'policies',
+    pastParticiple: 'deleted',
     list: (names) => {
       const policies = names.map((name) => ({name, vhost: 'orders', pattern: '^x', definition: {'max-length': 1}}))
       list().reply(200, policies)

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (rest = '') => management().delete(`/api/topic-permissions/orders/alice${rest}`)
@@ -9,17 +9,17 @@ const banner = 'Clearing topic permissions for user "alice" in vhost "orders" ..
 const words = ['clear_topic_permissions', '-p', 'orders', 'alice']
 
 describe('clear_topic_permissions', () => {
-  testAction({words, banner: banner.trimEnd(), first: () => remove(), arrange: () => remove().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
 
   const user = (status: number) => management().get('/api/users/alice').reply(status, notFound)
   const vhost = (status: number) =>
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(status, notFound)
 
   it('clears the permissions on one exchange', async () => {
-    remove(`/${awkward.segment}`).reply(204)
-    expect(await run(...words, awkward.name)).toEqual({
+    remove(`/${specialChars.segment}`).reply(204)
+    expect(await run(...words, specialChars.name)).toEqual({
       exitCode: 0,
-      stdout: `Clearing topic permissions on "${awkward.name}" for user "alice" in vhost "orders" ...\n`,
+      stdout: `Clearing topic permissions on "${specialChars.name}" for user "alice" in vhost "orders" ...\n`,
       stderr: '',
     })
   })
@@ -39,13 +39,13 @@ describe('clear_topic_permissions', () => {
 
   it('succeeds if there are no permissions on the default exchange', async () => {
     grants('amq.topic')
-    overview('4.0.5')
+    mockOverview('4.0.5')
     expect(await run('-q', ...words, '')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   it('names an unknown user on 3.10.8, also for the default exchange', async () => {
     grants()
-    overview('3.10.8')
+    mockOverview('3.10.8')
     user(404)
     expect(await run('-q', ...words, '')).toMatchObject({exitCode: 67, stderr: 'Error:\nUser alice does not exist\n'})
   })
@@ -61,13 +61,13 @@ describe('clear_topic_permissions', () => {
   describe('when there is nothing to clear', () => {
     it('succeeds from 4.0 on, as the original does', async () => {
       remove().reply(404, notFound)
-      overview('4.0.5')
+      mockOverview('4.0.5')
       expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
 
     it('succeeds on 3.10.8 if user and vhost exist', async () => {
       remove('/amq.topic').reply(404, notFound)
-      overview('3.10.8')
+      mockOverview('3.10.8')
       user(200)
       vhost(200)
       expect(await run('-q', ...words, 'amq.topic')).toEqual({exitCode: 0, stdout: '', stderr: ''})
@@ -75,7 +75,7 @@ describe('clear_topic_permissions', () => {
 
     it('names an unknown user on 3.10.8', async () => {
       remove().reply(404, notFound)
-      overview('3.10.8')
+      mockOverview('3.10.8')
       user(404)
       const stderr = 'Error:\nUser alice does not exist\n'
       expect(await run(...words)).toEqual({exitCode: 67, stdout: banner, stderr})
@@ -83,10 +83,10 @@ describe('clear_topic_permissions', () => {
 
     it('names an unknown vhost on 3.10.8', async () => {
       remove().reply(404, notFound)
-      overview('3.10.8')
+      mockOverview('3.10.8')
       user(200)
       vhost(404)
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const stderr = 'Error:\nVirtual host orders does not exist\n'
       expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
     })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound} from '../helpers/management.js'
+import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (limit = 'max-channels', username = 'alice') =>
@@ -10,7 +10,7 @@ const words = ['clear_user_limits', 'alice', 'max-channels']
 const banner = 'Clearing "max-channels" limit for user "alice" ...\n'
 
 describe('clear_user_limits', () => {
-  testAction({words, banner: banner.trimEnd(), first: () => remove(), arrange: () => remove().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
 
   it('clears all limits', async () => {
     remove('all').reply(204)
@@ -19,8 +19,11 @@ describe('clear_user_limits', () => {
   })
 
   it('encodes special characters in names', async () => {
-    remove(awkward.segment, awkward.segment).reply(204)
-    expect(await run('clear_user_limits', awkward.name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    remove(specialChars.segment, specialChars.segment).reply(204)
+    expect(await run('clear_user_limits', specialChars.name, specialChars.name)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
   })
 
   for (const [status, release] of [

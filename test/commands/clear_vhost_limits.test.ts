@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (vhost = 'orders') => management().delete(`/api/parameters/vhost-limits/${vhost}/limits`)
@@ -10,11 +10,11 @@ const words = ['clear_vhost_limits', '-p', 'orders']
 const banner = 'Clearing vhost "orders" limits ...\n'
 
 describe('clear_vhost_limits', () => {
-  testAction({words, banner: banner.trimEnd(), first: () => remove(), arrange: () => remove().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => remove(), arrange: () => remove().reply(204)})
 
   it('encodes special characters in the vhost', async () => {
-    remove(awkward.segment).reply(204)
-    expect(await run('clear_vhost_limits', '-p', awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    remove(specialChars.segment).reply(204)
+    expect(await run('clear_vhost_limits', '-p', specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const options of [[], ['--formatter', 'json']]) {
@@ -29,7 +29,7 @@ describe('clear_vhost_limits', () => {
   it('fails for an unknown vhost', async () => {
     remove().reply(404, notFound)
     list().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const stderr = 'Error:\nParameter does not exist\n'
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
@@ -37,7 +37,7 @@ describe('clear_vhost_limits', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     remove().reply(404, notFound)
     list().reply(404, notFound)
-    whoami(['policymaker'])
+    mockWhoami(['policymaker'])
     expect(await run(...words)).toMatchObject({exitCode: 77})
   })
 })

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {fakeClock} from '../helpers/clock.js'
+import {useFakeClock} from '../helpers/clock.js'
 import {testCloseReason} from '../helpers/closing.js'
-import {management, notFound, origin, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const list = () => management().get('/api/connections').query({disable_stats: 'true', columns: 'name,vhost,node'})
@@ -23,11 +23,11 @@ const banner = 'Closing all connections in vhost orders, reason: why...\n'
 function expectClosing(...names: string[]) {
   list().reply(200, open)
   for (const name of names) remove(name).reply(204)
-  whoami(['administrator'])
+  mockWhoami(['administrator'])
 }
 
 describe('close_all_connections', () => {
-  testBrokerCommand({words, banner: banner.trimEnd(), first: list})
+  testBrokerCommand({argv: words, banner: banner.trimEnd(), firstRequest: list})
 
   it('succeeds if only the request for the note about permissions fails', async () => {
     list().reply(200, open)
@@ -43,7 +43,7 @@ describe('close_all_connections', () => {
   testCloseReason(['close_all_connections'], (header) => {
     list().reply(200, open)
     remove('b', header).reply(204)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
   })
 
   for (const [options, stdout] of Object.entries({
@@ -61,7 +61,7 @@ describe('close_all_connections', () => {
 
   it('prints the result as JSON', async () => {
     expectClosing('a', 'c', 'd')
-    overview()
+    mockOverview()
     const stdout = '{"node":"rabbit@one","result":"ok","value":"Closed 3 connections"}\n'
     expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
@@ -75,7 +75,7 @@ describe('close_all_connections', () => {
   })
 
   it('closes all connections of the answering node with --global, whatever the limit', async () => {
-    overview()
+    mockOverview()
     expectClosing('a', 'b', 'd')
     expect(await run('close_all_connections', '--global', '--limit', '1', 'why')).toEqual({
       exitCode: 0,
@@ -85,7 +85,7 @@ describe('close_all_connections', () => {
   })
 
   it('closes all connections of another node that runs', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -98,7 +98,7 @@ describe('close_all_connections', () => {
   })
 
   it('fails for a node that does not run', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -109,7 +109,7 @@ describe('close_all_connections', () => {
 
   it('waits between two connections', async () => {
     expectClosing('a', 'c', 'd')
-    const sleeps = fakeClock()
+    const sleeps = useFakeClock()
     await run(...words, '--per-connection-delay', '60')
     expect(sleeps).toEqual([60, 60])
   })
@@ -128,7 +128,7 @@ describe('close_all_connections', () => {
     remove('a').reply(204)
     remove('c').reply(404, notFound)
     remove('d').reply(204)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run('-q', ...words)).toMatchObject({exitCode: 0, stdout: 'Closed 3 connections\n'})
   })
 
@@ -162,7 +162,7 @@ describe('close_all_connections', () => {
   it('says that a user with few permissions sees only own connections', async () => {
     list().reply(200, [open[0]])
     remove('a').reply(204)
-    whoami(['management'])
+    mockWhoami(['management'])
     expect(await run('-q', ...words)).toEqual({
       exitCode: 0,
       stdout: 'Closed 1 connections\n',

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {testAction} from '../helpers/base_commands.js'
 import {testCloseReason} from '../helpers/closing.js'
-import {awkward, management, overview} from '../helpers/management.js'
+import {management, mockOverview, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (segment = 'alice', header = 'why') =>
@@ -9,17 +9,20 @@ const remove = (segment = 'alice', header = 'why') =>
 
 describe('close_all_user_connections', () => {
   testAction({
-    words: ['close_all_user_connections', 'alice', 'why'],
+    argv: ['close_all_user_connections', 'alice', 'why'],
     banner: 'Closing connections of user alice, reason: why...',
-    first: () => remove(),
+    firstRequest: () => remove(),
     arrange: () => remove().reply(204),
   })
 
   testCloseReason(['close_all_user_connections', 'alice'], (header) => remove('alice', header).reply(204))
 
-  it(`encodes special characters in the user ${awkward.name}`, async () => {
-    remove(awkward.segment).reply(204)
-    expect(await run('-q', 'close_all_user_connections', awkward.name, 'why')).toMatchObject({exitCode: 0, stderr: ''})
+  it(`encodes special characters in the user ${specialChars.name}`, async () => {
+    remove(specialChars.segment).reply(204)
+    expect(await run('-q', 'close_all_user_connections', specialChars.name, 'why')).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
   })
 
   for (const [status, body] of [
@@ -28,7 +31,7 @@ describe('close_all_user_connections', () => {
   ] as const) {
     it(`says that the release lacks this when it answers ${status}`, async () => {
       remove().reply(status, body)
-      overview('3.9.22')
+      mockOverview('3.9.22')
       const {exitCode, stderr} = await run('close_all_user_connections', 'alice', 'why')
       expect(exitCode).toBe(69)
       expect(stderr).toBe(

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {testAction, testSelection} from '../helpers/base_commands.js'
 import {testCloseReason} from '../helpers/closing.js'
-import {awkward, management, notFound} from '../helpers/management.js'
+import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const name = '10.0.0.5:50123 -> 10.0.0.1:5672'
@@ -10,9 +10,9 @@ const remove = (segment = '10.0.0.5%3A50123%20-%3E%2010.0.0.1%3A5672', header = 
 
 describe('close_connection', () => {
   testAction({
-    words: ['close_connection', name, 'why'],
+    argv: ['close_connection', name, 'why'],
     banner: `Closing connection ${name}, reason: why...`,
-    first: () => remove(),
+    firstRequest: () => remove(),
     arrange: () => remove().reply(204),
   })
 
@@ -20,7 +20,7 @@ describe('close_connection', () => {
 
   for (const [name, segment] of [
     ['10.0.0.5:50123->10.0.0.1:5672', '10.0.0.5%3A50123%20-%3E%2010.0.0.1%3A5672'],
-    [awkward.name, awkward.segment],
+    [specialChars.name, specialChars.segment],
     ['<rabbit@one.1795347505.2785.0>', '%3Crabbit%40one.1795347505.2785.0%3E'],
   ] as const) {
     it(`closes the connection ${name}`, async () => {
@@ -95,9 +95,9 @@ describe('close_connection', () => {
   }
 
   testSelection({
-    words: ['close_connection', 'why'],
-    many: 'connections',
-    done: 'closed',
+    argv: ['close_connection', 'why'],
+    pluralNoun: 'connections',
+    pastParticiple: 'closed',
     list: (names) => {
       const connections = names.map((name) => ({name, node: 'a', type: 'network', protocol: 'AMQP 0-9-1', user: 'u'}))
       management().get('/api/connections').query(true).reply(200, connections)

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, origin, overview} from '../helpers/management.js'
+import {management, mockOverview, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const [one, two, three] = ['rabbit@one', 'rabbit@two', 'rabbit@three'] as const
@@ -107,9 +107,10 @@ const below = (stdout: string, heading: string) => stdout.split(`${heading}\n\n`
 
 describe('cluster_status', () => {
   testBrokerCommand({
-    words: ['--url', origin, '-n', one, 'cluster_status'],
+    argv: ['--url', origin, '-n', one, 'cluster_status'],
     banner: banner.trimEnd(),
-    first: () => management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
+    firstRequest: () =>
+      management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
   })
 
   for (const [options, stdout] of Object.entries({
@@ -120,7 +121,7 @@ describe('cluster_status', () => {
     '--formatter csv': `"${plain.trimEnd().replaceAll('"', '""')}"\n`,
   })) {
     it(`prints all sections with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       arrange()
       const outcome = await run('cluster_status', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -128,7 +129,7 @@ describe('cluster_status', () => {
   }
 
   it('prints the JSON keys of 3.10.8', async () => {
-    overview()
+    mockOverview()
     arrange()
     const {stdout} = await run('diagnostics', 'cluster_status', '--formatter', 'json')
     const shown = (interface_: string, port: number, protocol: string, purpose: string) =>
@@ -145,7 +146,7 @@ describe('cluster_status', () => {
   })
 
   it('prints an Erlang term without the listener data that the API lacks', async () => {
-    overview()
+    mockOverview()
     const more = node(two, {type: 'ram', partitions: [one], mem_alarm: true, disk_free_alarm: true})
     arrange({...old, listeners: old.listeners.slice(0, 1)}, [node(one), more], [{...flag, callbacks: ['enable']}])
     const {stdout} = await run('cluster_status', '-q', '--formatter', 'erlang')
@@ -188,7 +189,7 @@ describe('cluster_status', () => {
     const gaps = `Warning: the management API does not tell the Erlang version of ${two}, nor whether ${two} is under maintenance.\n`
 
     it('prints what the API knows, and warns of what it lacks', async () => {
-      overview()
+      mockOverview()
       arrange(old, trouble)
       const {exitCode, stdout, stderr} = await run('cluster_status')
       expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: gaps})
@@ -212,7 +213,7 @@ describe('cluster_status', () => {
     })
 
     it('prints the same as JSON, with the same warning', async () => {
-      overview()
+      mockOverview()
       arrange(old, trouble)
       const {stdout, stderr} = await run('cluster_status', '--formatter', 'json')
       expect(stderr).toBe(gaps)
@@ -236,7 +237,7 @@ describe('cluster_status', () => {
       ['unknown', 'rabbit@elsewhere'],
     ] as const) {
       it(`fails before the banner if the node of -n is ${what}`, async () => {
-        overview()
+        mockOverview()
         management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, trouble)
         const outcome = await run('--url', origin, '-n', name, 'cluster_status')
         const stderr = `Error: unable to perform an operation on node '${name}': rabbit@one answers at ${origin}, and its cluster has no running node of that name. Set the URL of ${name}, or do without --node.\n`
@@ -245,7 +246,7 @@ describe('cluster_status', () => {
     }
 
     it('prints the node of -n if it runs', async () => {
-      overview()
+      mockOverview()
       management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, trouble)
       arrange(old, trouble)
       const {exitCode, stdout} = await run('--url', origin, '-n', two, 'cluster_status')
@@ -259,7 +260,7 @@ describe('cluster_status', () => {
     const nodes = [node(one, {being_drained: false}), node(two, {being_drained: true, processors: 4})]
 
     it('prints tags, cores and maintenance of every node', async () => {
-      overview('4.0.5')
+      mockOverview('4.0.5')
       arrange(newer, nodes)
       const {stdout} = await run('cluster_status')
       expect(below(stdout, 'Basics')).toBe('Cluster name: ä/b "c"\nTotal CPU cores available cluster-wide: 6')
@@ -277,7 +278,7 @@ describe('cluster_status', () => {
     })
 
     it('prints tags and cores as JSON', async () => {
-      overview('4.0.5')
+      mockOverview('4.0.5')
       arrange(newer, nodes)
       const {stdout} = await run('cluster_status', '--formatter', 'json')
       expect(JSON.parse(stdout)).toMatchObject({
@@ -291,7 +292,7 @@ describe('cluster_status', () => {
 
     it('prints no RAM nodes from 4.3 on', async () => {
       for (const [release, has] of Object.entries({'4.0.5': true, '4.2.11': true, '4.3.0': false, '5.0.0': false})) {
-        overview(release)
+        mockOverview(release)
         arrange({...newer, rabbitmq_version: release}, nodes)
         const {stdout} = await run('cluster_status', '--formatter', 'json')
         expect('ram_nodes' in JSON.parse(stdout), release).toBe(has)
@@ -299,7 +300,7 @@ describe('cluster_status', () => {
     })
 
     it('says that there are no tags', async () => {
-      overview('4.0.5')
+      mockOverview('4.0.5')
       arrange({...newer, cluster_tags: {}}, nodes)
       const {stdout} = await run('cluster_status')
       expect(below(stdout, 'Cluster Tags')).toBe('(none)')
@@ -314,7 +315,7 @@ describe('cluster_status', () => {
       '4.3.6-rc.1': true,
     })) {
       it(`${counts ? 'prints' : 'does not print'} cores on ${release}`, async () => {
-        overview(release)
+        mockOverview(release)
         arrange({...old, rabbitmq_version: release})
         const {stdout} = await run('cluster_status')
         expect(stdout.includes('CPU Cores')).toBe(counts)
@@ -323,7 +324,7 @@ describe('cluster_status', () => {
   })
 
   it('prints no feature flags, and a warning, if the user may not see them', async () => {
-    overview()
+    mockOverview()
     arrange(old, [node(one)], 401)
     const {exitCode, stdout, stderr} = await run('cluster_status')
     expect(exitCode).toBe(0)
@@ -332,7 +333,7 @@ describe('cluster_status', () => {
   })
 
   it('exits with 77 if the user may not see the nodes', async () => {
-    overview()
+    mockOverview()
     first().reply(200, old)
     management().get('/api/nodes').query({columns: columns.nodes}).reply(401, {error: 'x', reason: 'Not monitor user'})
     const {exitCode, stdout, stderr} = await run('cluster_status')

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {management} from '../helpers/management.js'
-import {classic} from '../helpers/provisioning.js'
+import {createClassicQueue} from '../helpers/provisioning.js'
 import {run} from '../helpers/run.js'
 
 interface World {
@@ -56,10 +56,10 @@ const plan = async (...words: string[]) => {
 describe('convert_queues', () => {
   it('converts durable classic queues, and sets the default type if none is left', async () => {
     const queues = [
-      classic('a'),
-      classic('b', {durable: false}),
-      classic('c', {type: 'quorum'}),
-      classic('d', {arguments: {'x-max-priority': 5, 'x-message-ttl': 9}}),
+      createClassicQueue('a'),
+      createClassicQueue('b', {durable: false}),
+      createClassicQueue('c', {type: 'quorum'}),
+      createClassicQueue('d', {arguments: {'x-max-priority': 5, 'x-message-ttl': 9}}),
     ]
     broker({queues})
     const {exitCode, stderr, lines} = await plan()
@@ -74,7 +74,7 @@ describe('convert_queues', () => {
   })
 
   it('leaves queues alone whose consumers could not go on', async () => {
-    const queues = [classic('celery'), classic('idle'), classic('used')]
+    const queues = [createClassicQueue('celery'), createClassicQueue('idle'), createClassicQueue('used')]
     const consumers: World['consumers'] = [
       ['celery', 'py-amqp'],
       ['used', 'pika'],
@@ -94,13 +94,13 @@ describe('convert_queues', () => {
   })
 
   it('goes by the prefetch itself where the broker shows it', async () => {
-    broker({release: '3.13.7', queues: [classic('celery')], consumers: [['celery', 'py-amqp']]})
+    broker({release: '3.13.7', queues: [createClassicQueue('celery')], consumers: [['celery', 'py-amqp']]})
     expect((await plan()).lines).toContainEqual(expect.stringMatching(/± queue +celery/))
   })
 
   it('believes the broker that accepts declarations of classic queues', async () => {
     const settings = '[{rabbit,[{quorum_relaxed_checks_on_redeclaration,\n               true}]}]'
-    const queues = [classic('used', {arguments: {'x-max-priority': 5}}), classic('other')]
+    const queues = [createClassicQueue('used', {arguments: {'x-max-priority': 5}}), createClassicQueue('other')]
     broker({queues, consumers: [['used', 'pika']], settings})
     const {lines} = await plan('used')
     expect(lines).toEqual([expect.stringMatching(/± queue +used/)])
@@ -114,7 +114,7 @@ describe('convert_queues', () => {
     async (release, foreign, own) => {
       const definition = {...foreign, 'max-length': 7}
       const policies = [{vhost: '/', name: 'lazy', pattern: '^a', 'apply-to': 'queues', priority: 3, definition}]
-      broker({release, queues: [classic('a')], policies})
+      broker({release, queues: [createClassicQueue('a')], policies})
       const {lines} = await plan()
       expect(lines[0]).toMatch(/\+ policy +lazy-quorum +pattern: \^a/)
       expect(lines[0]).toContain(`apply-to: ${own['apply-to']}; definition.max-length: 7; priority: ${own.priority};`)
@@ -126,7 +126,7 @@ describe('convert_queues', () => {
     ['stream', "'stream' cannot become a quorum queue: it is a stream."],
     ['brief', "'brief' cannot become a quorum queue: it is auto-delete."],
   ])('refuses %s', async (name, reason) => {
-    broker({queues: [classic('stream', {type: 'stream'}), classic('brief', {auto_delete: true})]})
+    broker({queues: [createClassicQueue('stream', {type: 'stream'}), createClassicQueue('brief', {auto_delete: true})]})
     expect(await plan(name)).toMatchObject({exitCode: 65, stderr: `Error: ${reason}\n`})
   })
 
@@ -138,7 +138,7 @@ describe('convert_queues', () => {
   })
 
   it('says that there is nothing to do', async () => {
-    broker({queues: [classic('a', {type: 'quorum'})]})
+    broker({queues: [createClassicQueue('a', {type: 'quorum'})]})
     expect(await run('convert_queues')).toEqual({exitCode: 0, stdout: 'There is nothing to change.\n', stderr: ''})
   })
 })

@@ -10,10 +10,10 @@ describe('delete_exchange', () => {
   })
 
   testSelection({
-    words: ['delete_exchange', '-p', 'orders'],
-    isOwn: true,
-    many: 'exchanges',
-    done: 'deleted',
+    argv: ['delete_exchange', '-p', 'orders'],
+    isExtension: true,
+    pluralNoun: 'exchanges',
+    pastParticiple: 'deleted',
     list: (names) => {
       const exchanges = names.map((name) => ({name, type: 'fanout'}))
       management()

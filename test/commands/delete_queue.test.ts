@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand, testSelection} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {omittedQueues} from '../helpers/mocked.js'
 import {run} from '../helpers/run.js'
 
@@ -33,9 +33,9 @@ const done = 'Queue was successfully deleted with 2 ready messages\n'
 
 describe('delete_queue', () => {
   testBrokerCommand({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => find(),
+    firstRequest: () => find(),
     advice:
       "Even an administrator needs permissions in the virtual host for this: run set_permissions -p 'orders' 'guest' '.*' '.*' '.*'",
   })
@@ -43,7 +43,7 @@ describe('delete_queue', () => {
   it('names the missing permission if only the deletion is refused', async () => {
     answerQueue()
     remove().reply(401, {error: 'not_authorised', reason: 'Access refused.'})
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(77)
     expect(stderr).toContain("set_permissions -p 'orders' 'guest' '.*' '.*' '.*'\n")
@@ -119,7 +119,7 @@ describe('delete_queue', () => {
           answerQueue()
           check().reply(200, running)
           refused(reason, {[condition]: 'true'})
-          overview(release)
+          mockOverview(release)
           const outcome = await run(...words, option, ...options)
           expect(outcome).toMatchObject({exitCode, stderr: `Error:\n${message}\n`})
         }
@@ -148,7 +148,7 @@ describe('delete_queue', () => {
     it('sends no deletion for a queue that has messages', async () => {
       answerQueue()
       check().reply(200, {...running, messages_ready: 2})
-      overview('3.10.8')
+      mockOverview('3.10.8')
       expect(await run(...words, '-e')).toMatchObject({exitCode: 64, stderr: 'Error:\nQueue is not empty\n'})
     })
 
@@ -221,7 +221,7 @@ describe('delete_queue', () => {
       for (const options of [[], ['--formatter', 'json']]) {
         find().reply(200, {items: []})
         remove().reply(404, notFound)
-        overview(release)
+        mockOverview(release)
         const {exitCode, stderr} = await run(...words, ...options)
         expect({exitCode, stderr}).toEqual({exitCode: 64, stderr: `Error:\n${text}\n`})
       }
@@ -230,22 +230,25 @@ describe('delete_queue', () => {
 
   it('fails for an unknown vhost as for an unknown queue', async () => {
     find().reply(404, notFound)
-    whoami(['administrator'])
-    overview('3.10.8')
+    mockWhoami(['administrator'])
+    mockOverview('3.10.8')
     expect(await run(...words)).toEqual({exitCode: 64, stdout: banner, stderr: 'Error:\nQueue not found\n'})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     find().reply(404, notFound)
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
 
   it('encodes special characters in names', async () => {
-    management().get(`/api/queues/${awkward.segment}`).query(true).reply(200, {items: []})
-    remove(awkward.segment, awkward.segment).reply(204)
-    expect(await run('delete_queue', '-p', awkward.name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    management().get(`/api/queues/${specialChars.segment}`).query(true).reply(200, {items: []})
+    remove(specialChars.segment, specialChars.segment).reply(204)
+    expect(await run('delete_queue', '-p', specialChars.name, specialChars.name)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
   })
 
   it('refuses an empty name as the original does', async () => {
@@ -263,9 +266,9 @@ describe('delete_queue', () => {
   }
 
   testSelection({
-    words: ['delete_queue', '-p', 'orders'],
-    many: 'queues',
-    done: 'deleted',
+    argv: ['delete_queue', '-p', 'orders'],
+    pluralNoun: 'queues',
+    pastParticiple: 'deleted',
     list: (names) => {
       const columns = 'name,type,exclusive,messages'
       const query = {columns, disable_stats: 'true', enable_queue_totals: 'true', sort: ''}

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const path = (name = 's', vhost = 'orders') => `/api/parameters/shovel/${vhost}/${name}`
@@ -11,7 +11,7 @@ const banner = 'Deleting shovel s in vhost orders\n'
 const words = ['delete_shovel', '-p', 'orders', 's']
 
 describe('delete_shovel', () => {
-  testBrokerCommand({words, banner: banner.trimEnd(), first: () => get()})
+  testBrokerCommand({argv: words, banner: banner.trimEnd(), firstRequest: () => get()})
 
   for (const [options, stdout] of Object.entries({
     '': banner,
@@ -27,14 +27,14 @@ describe('delete_shovel', () => {
   }
 
   for (const [name, segment] of [
-    [awkward.name, awkward.segment],
+    [specialChars.name, specialChars.segment],
     ['restart', 'restart'],
     ['a/restart', 'a%2Frestart'],
   ] as const) {
     it(`deletes the shovel ${name}, and restarts none`, async () => {
-      get(segment, awkward.segment).reply(200, {})
-      remove(segment, awkward.segment).reply(204)
-      expect(await run('-q', 'delete_shovel', '-p', awkward.name, name)).toMatchObject({exitCode: 0, stderr: ''})
+      get(segment, specialChars.segment).reply(200, {})
+      remove(segment, specialChars.segment).reply(204)
+      expect(await run('-q', 'delete_shovel', '-p', specialChars.name, name)).toMatchObject({exitCode: 0, stderr: ''})
     })
   }
 
@@ -51,7 +51,7 @@ describe('delete_shovel', () => {
     for (const options of [[], ['--formatter', 'json']]) {
       it(`fails for an unknown shovel as ${release} does, with ${options.join(' ') || 'no option'}`, async () => {
         get().reply(404, notFound)
-        overview(release)
+        mockOverview(release)
         expect(await run(...words, ...options)).toMatchObject({exitCode: 69, stderr})
       })
     }

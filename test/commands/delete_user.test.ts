@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction, testSelection} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (username = 'alice') => management().delete(`/api/users/${username}`)
@@ -9,22 +9,22 @@ const banner = 'Deleting user "alice" ...\n'
 
 describe('delete_user', () => {
   testAction({
-    words: ['delete_user', 'alice'],
+    argv: ['delete_user', 'alice'],
     banner: 'Deleting user "alice" ...',
-    first: () => remove(),
+    firstRequest: () => remove(),
     arrange: () => remove().reply(204),
   })
 
   it('encodes special characters in the name', async () => {
-    remove(awkward.segment).reply(204)
-    const stdout = `Deleting user "${awkward.name}" ...\n`
-    expect(await run('delete_user', awkward.name)).toEqual({exitCode: 0, stdout, stderr: ''})
+    remove(specialChars.segment).reply(204)
+    const stdout = `Deleting user "${specialChars.name}" ...\n`
+    expect(await run('delete_user', specialChars.name)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   for (const release of ['4.0.5', '4.3.6']) {
     it(`succeeds silently for an unknown user on ${release}`, async () => {
       remove().reply(404, notFound)
-      overview(release)
+      mockOverview(release)
       expect(await run('delete_user', 'alice')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
     })
   }
@@ -32,7 +32,7 @@ describe('delete_user', () => {
   for (const release of ['3.8.9', '3.10.8']) {
     it(`fails for an unknown user on ${release}`, async () => {
       remove().reply(404, notFound)
-      overview(release)
+      mockOverview(release)
       const stderr = 'Error:\nUser "alice" does not exist\n'
       expect(await run('delete_user', 'alice')).toEqual({exitCode: 67, stdout: banner, stderr})
     })
@@ -40,17 +40,17 @@ describe('delete_user', () => {
 
   it('prints the error for an unknown user as JSON, with the same exit code', async () => {
     remove().reply(404, notFound)
-    overview('3.10.8')
+    mockOverview('3.10.8')
     const stderr = '{"message":"User alice does not exists","node":"rabbit@one","result":"error"}\n'
     expect(await run('delete_user', 'alice', '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
   })
 
   testSelection({
-    words: ['delete_user'],
-    many: 'users',
-    done: 'deleted',
+    argv: ['delete_user'],
+    pluralNoun: 'users',
+    pastParticiple: 'deleted',
     list: (names) => {
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const users = names.map((name) => ({name, tags: []}))
       management().get('/api/users').query({columns: 'name,tags'}).reply(200, users)
     },
@@ -58,7 +58,7 @@ describe('delete_user', () => {
   })
 
   it('leaves the user that it logs in as, whatever matches', async () => {
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     management()
       .get('/api/users')
       .query(true)

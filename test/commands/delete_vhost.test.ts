@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction, testSelection} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const remove = (vhost = 'orders') => management().delete(`/api/vhosts/${vhost}`)
@@ -9,15 +9,15 @@ const banner = 'Deleting vhost "orders" ...\n'
 
 describe('delete_vhost', () => {
   testAction({
-    words: ['delete_vhost', 'orders'],
+    argv: ['delete_vhost', 'orders'],
     banner: 'Deleting vhost "orders" ...',
-    first: () => remove(),
+    firstRequest: () => remove(),
     arrange: () => remove().reply(204),
   })
 
   for (const [name, segment] of [
     ['/', '%2F'],
-    [awkward.name, awkward.segment],
+    [specialChars.name, specialChars.segment],
   ] as const) {
     it(`encodes special characters in the name ${name}`, async () => {
       remove(segment).reply(204)
@@ -32,7 +32,7 @@ describe('delete_vhost', () => {
   ] as const) {
     it(`exits with 65 when the vhost does not exist (user tags: ${JSON.stringify(tags)}), with ${options.join(' ') || 'no option'}`, async () => {
       remove().reply(404, notFound)
-      whoami(tags)
+      mockWhoami(tags)
       const {exitCode, stderr} = await run('delete_vhost', 'orders', ...options)
       expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: "Virtual host 'orders' does not exist\n"})
     })
@@ -40,7 +40,7 @@ describe('delete_vhost', () => {
 
   it('looks for an unknown vhost in the list of all, for a user with the monitoring tag', async () => {
     remove().reply(404, notFound)
-    whoami(['monitoring', 'policymaker'])
+    mockWhoami(['monitoring', 'policymaker'])
     management()
       .get('/api/vhosts')
       .query({columns: 'name', disable_stats: 'true'})
@@ -52,7 +52,7 @@ describe('delete_vhost', () => {
   for (const tags of [['management'], [], 'management,policymaker', '']) {
     it(`exits with 77 when the user cannot see the vhost (user tags: ${JSON.stringify(tags)})`, async () => {
       remove().reply(404, notFound)
-      whoami(tags)
+      mockWhoami(tags)
       const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
       expect(await run('delete_vhost', 'orders')).toEqual({exitCode: 77, stdout: banner, stderr})
     })
@@ -67,9 +67,9 @@ describe('delete_vhost', () => {
   })
 
   testSelection({
-    words: ['delete_vhost'],
-    many: 'virtual hosts',
-    done: 'deleted',
+    argv: ['delete_vhost'],
+    pluralNoun: 'virtual hosts',
+    pastParticiple: 'deleted',
     list: (names) => {
       const vhosts = names.map((name) => ({name, description: 'any'}))
       management().get('/api/vhosts').query({columns: 'name,description', disable_stats: 'true'}).reply(200, vhosts)

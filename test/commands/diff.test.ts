@@ -1,14 +1,14 @@
 import {describe, expect, it} from 'vitest'
-
-import {clusters} from '../helpers/migration.js'
-import {brokerWith, classic, definitionsFile, usageOf} from '../helpers/provisioning.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {mockClusters} from '../helpers/migration.js'
+import {createClassicQueue, mockBroker, mockQueueUsage} from '../helpers/provisioning.js'
 import {run, runAs} from '../helpers/run.js'
 
 describe('diff', () => {
   it('prints what apply would change, and only reads from the broker', async () => {
-    brokerWith([classic('a'), classic('b', {durable: false})])
-    usageOf([classic('a', {messages: 1}), classic('b', {messages: 0})])
-    const file = definitionsFile('queues: [{name: a}, {name: b}, {name: c, type: quorum}]')
+    mockBroker([createClassicQueue('a'), createClassicQueue('b', {durable: false})])
+    mockQueueUsage([createClassicQueue('a', {messages: 1}), createClassicQueue('b', {messages: 0})])
+    const file = writeDefinitionsFile('queues: [{name: a}, {name: b}, {name: c, type: quorum}]')
     expect(await run('diff', file)).toEqual({
       exitCode: 0,
       stdout: [
@@ -24,11 +24,11 @@ describe('diff', () => {
   })
 
   it('replaces members by those of --override, and says which', async () => {
-    brokerWith([classic('a', {arguments: {'x-max-length': 9}})])
-    const base = definitionsFile(`
+    mockBroker([createClassicQueue('a', {arguments: {'x-max-length': 9}})])
+    const base = writeDefinitionsFile(`
 queues: [{name: a, type: classic, arguments: {x-max-length: 5, x-overflow: drop-head}}, {name: b}]
 policies: [{name: p, pattern: a, definition: {max-length: 5}}]`)
-    const production = definitionsFile(`
+    const production = writeDefinitionsFile(`
 rmqctl: {absent: {queues: [{name: b}], policies: [{name: p}]}}
 queues: [{name: a, arguments: {x-max-length: 9, x-overflow: null}}]`)
     const {stdout} = await run('diff', '--only', 'queues', base, '--override', production)
@@ -40,9 +40,9 @@ ${production} overrides queue "a" (arguments.x-max-length, arguments.x-overflow)
   })
 
   it('says if a binding needs a queue that is to be absent', async () => {
-    clusters({blue: {'/api/vhosts': [{name: '/'}]}, green: {}})
-    const base = definitionsFile('queues: [{name: a}]\nbindings: [{source: amq.fanout, destination: a}]')
-    const production = definitionsFile('rmqctl: {absent: {queues: [{name: a}]}}')
+    mockClusters({blue: {'/api/vhosts': [{name: '/'}]}, green: {}})
+    const base = writeDefinitionsFile('queues: [{name: a}]\nbindings: [{source: amq.fanout, destination: a}]')
+    const production = writeDefinitionsFile('rmqctl: {absent: {queues: [{name: a}]}}')
     expect(await run('diff', '--url', 'http://guest:s3cret@blue:15672', base, '--override', production)).toMatchObject({
       exitCode: 65,
       stderr: expect.stringContaining('needs the queue "a", which is listed under absent'),
@@ -50,9 +50,9 @@ ${production} overrides queue "a" (arguments.x-max-length, arguments.x-overflow)
   })
 
   it('prints a plan for a pull request with --formatter markdown, which no name can end', async () => {
-    brokerWith([classic('a', {durable: false}), classic('b```'), classic('c')])
-    usageOf([classic('a', {messages: 1}), classic('b```', {messages: 19})])
-    const file = definitionsFile('queues: [{name: a}, {name: d, type: quorum}, {name: c}]')
+    mockBroker([createClassicQueue('a', {durable: false}), createClassicQueue('b```'), createClassicQueue('c')])
+    mockQueueUsage([createClassicQueue('a', {messages: 1}), createClassicQueue('b```', {messages: 19})])
+    const file = writeDefinitionsFile('queues: [{name: a}, {name: d, type: quorum}, {name: c}]')
     expect((await run('diff', '--prune', '--formatter', 'markdown', file)).stdout).toBe(`\
 ### Plan for mq
 
@@ -81,41 +81,41 @@ To apply this, add --replace --allow-data-loss.
   })
 
   it('shows the name of the environment in names, if a file is called so too', async () => {
-    brokerWith([])
-    const file = definitionsFile("queues: [{name: 'orders-${env:STAGE}'}, {name: 'orders-${env:OTHER}'}]")
+    mockBroker([])
+    const file = writeDefinitionsFile("queues: [{name: 'orders-${env:STAGE}'}, {name: 'orders-${env:OTHER}'}]")
     const {stdout} = await runAs('rmqctl', {STAGE: 'wanted', OTHER: 'unknown'}, 'diff', file)
     expect(stdout).toContain('orders-wanted')
     expect(stdout).toContain('orders-${env:OTHER}')
   })
 
   it('shows the type of queues, also if one comes from a variable', async () => {
-    brokerWith([])
-    const file = definitionsFile("queues: [{name: a, type: '${env:TYPE}'}, {name: b, type: quorum}]")
+    mockBroker([])
+    const file = writeDefinitionsFile("queues: [{name: a, type: '${env:TYPE}'}, {name: b, type: quorum}]")
     const {stdout} = await runAs('rmqctl', {TYPE: 'quorum'}, 'diff', file)
     expect(stdout).toMatch(/\+ queue +a +quorum\n.*\+ queue +b +quorum\n/)
   })
 
   it('colours all lines of a change', async () => {
-    brokerWith([classic('b', {durable: false})])
-    usageOf([classic('b', {messages: 1})])
-    const {stdout} = await runAs('rmqctl', {FORCE_COLOR: '1'}, 'diff', definitionsFile('queues: [{name: b}]'))
+    mockBroker([createClassicQueue('b', {durable: false})])
+    mockQueueUsage([createClassicQueue('b', {messages: 1})])
+    const {stdout} = await runAs('rmqctl', {FORCE_COLOR: '1'}, 'diff', writeDefinitionsFile('queues: [{name: b}]'))
     expect(stdout).toContain(`\u001b[33m${' '.repeat(35)}keeps 1 message\u001b[39m\n`)
   })
 
   it('names protected virtual hosts that --prune-vhosts leaves alone', async () => {
     const vhosts = [{name: '/'}, {name: 'legacy', metadata: {protected_from_deletion: true}}]
-    brokerWith(undefined, 1, undefined, vhosts)
-    const {stdout} = await run('diff', '--prune-vhosts', definitionsFile('vhosts: [{name: /}]'))
+    mockBroker(undefined, 1, undefined, vhosts)
+    const {stdout} = await run('diff', '--prune-vhosts', writeDefinitionsFile('vhosts: [{name: /}]'))
     expect(stdout).toContain('The vhost "legacy" stays, although no file lists it: it is protected.\n')
   })
 
   for (const [queues, exitCode] of [
-    [[classic('a')], 0],
+    [[createClassicQueue('a')], 0],
     [[], 2],
   ] as const) {
     it(`exits with ${exitCode} with --exit-code if ${queues.length === 1 ? 'nothing' : 'something'} differs`, async () => {
-      brokerWith([...queues])
-      expect(await run('diff', '--exit-code', definitionsFile('queues: [{name: a}]'))).toMatchObject({
+      mockBroker([...queues])
+      expect(await run('diff', '--exit-code', writeDefinitionsFile('queues: [{name: a}]'))).toMatchObject({
         exitCode,
         stderr: '',
       })
@@ -123,12 +123,12 @@ To apply this, add --replace --allow-data-loss.
   }
 
   it('is also called plan', async () => {
-    brokerWith([classic('a')])
-    expect((await run('plan', definitionsFile('queues: [{name: a}]'))).exitCode).toBe(0)
+    mockBroker([createClassicQueue('a')])
+    expect((await run('plan', writeDefinitionsFile('queues: [{name: a}]'))).exitCode).toBe(0)
   })
 
   it('exits with 64 for an unknown category, before any request', async () => {
-    expect((await run('diff', '--only', 'quues', definitionsFile('queues: []'))).exitCode).toBe(64)
+    expect((await run('diff', '--only', 'quues', writeDefinitionsFile('queues: []'))).exitCode).toBe(64)
   })
 
   it('compares two brokers', async () => {
@@ -139,7 +139,7 @@ To apply this, add --replace --allow-data-loss.
     })
     // The last queue is one that another run of rmqctl uses.
     const ofSecond = ['both', 'second', 'rmqctl-queue-mjhx0k2a-9f31c2d4']
-    clusters({blue: answers(['both', 'first']), green: answers(ofSecond)})
+    mockClusters({blue: answers(['both', 'first']), green: answers(ofSecond)})
     const words = ['--from', 'http://guest:s3cret@blue:15672', '--to', 'http://guest:s3cret@green:15672', '--exit-code']
     const {exitCode, stdout} = await run('diff', ...words)
     expect({exitCode, changes: stdout.match(/^ {2}[-+~±] .*?(?= {2,}\w+$|$)/gm)}).toEqual({

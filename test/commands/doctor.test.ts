@@ -3,18 +3,18 @@ import type {IncomingMessage, ServerResponse} from 'node:http'
 
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
-import {Authority, contents} from '../helpers/certificates.js'
-import {startProxy} from '../helpers/proxy.js'
-import {Resident} from '../helpers/resident.js'
+import {CertificateAuthority, readPair} from '../helpers/certificates.js'
+import {startForwardProxy} from '../helpers/proxy.js'
+import {PersistentProcess} from '../helpers/resident.js'
 import {findUnusedPort, Servers} from '../helpers/servers.js'
 
-const resident = new Resident(process.execPath)
+const resident = new PersistentProcess(process.execPath)
 const servers = new Servers()
-const ca = new Authority()
+const ca = new CertificateAuthority()
 afterEach(() => servers.close())
 afterAll(async () => {
   await resident.close()
-  rmSync(ca.folder, {recursive: true})
+  rmSync(ca.directory, {recursive: true})
 })
 
 type Row = Record<'endpoint' | 'check' | 'verdict' | 'detail' | 'next', string>
@@ -80,7 +80,7 @@ const api =
 
 const passed = ['name ok', 'tcp ok', 'tls ok', 'http ok', 'release ok', 'clock ok', 'path ok', 'user ok', 'vhost ok']
 const serve = async (answers: Answers = {}) =>
-  `http://127.0.0.1:${await (answers.decodes ? servers.decoding(api(answers)) : servers.client(api(answers)))}`
+  `http://127.0.0.1:${await (answers.decodes ? servers.decodingProxy(api(answers)) : servers.http(api(answers)))}`
 
 describe('doctor', () => {
   it('reports that all is well', async () => {
@@ -157,7 +157,7 @@ describe('doctor', () => {
 
 describe('doctor: TLS', () => {
   const good = ca.sign('good', 'DNS:localhost,IP:127.0.0.1', 60)
-  const cases: Array<[string, ReturnType<Authority['sign']>, string[], string[], string, RegExp]> = [
+  const cases: Array<[string, ReturnType<CertificateAuthority['sign']>, string[], string[], string, RegExp]> = [
     ['passes a good certificate', good, ['--cacert', ca.cert], [], 'expiry', /^valid until 20.*, for (59|60) days$/],
     ['an unknown CA', good, [], ['chain failed'], 'chain', /issued by ca, which is not trusted \(UNABLE_TO_VERIFY/],
     ['a self-signed one', ca, [], ['chain failed', 'names failed'], 'chain', /DEPTH_ZERO_SELF_SIGNED/],
@@ -179,7 +179,7 @@ describe('doctor: TLS', () => {
     ],
     [
       'one of the future',
-      ca.postdate('early', 'IP:127.0.0.1'),
+      ca.signNotYetValid('early', 'IP:127.0.0.1'),
       ['--cacert', ca.cert],
       ['expiry failed'],
       'expiry',
@@ -211,7 +211,7 @@ describe('doctor: TLS', () => {
     ],
   ]
   it.each(cases)('reports %s', async (_name, pair, argv, wrong, check, said) => {
-    const port = await servers.https(contents(pair), api())
+    const port = await servers.https(readPair(pair), api())
     const {exitCode, rows, verdicts} = await doctor('--url', `https://127.0.0.1:${port}`, ...argv)
     expect(verdicts.filter((each) => !each.endsWith(' ok')).sort()).toEqual([...wrong].sort())
     expect(detail(rows, check)).toMatch(said)
@@ -220,7 +220,7 @@ describe('doctor: TLS', () => {
   })
 
   it.each(cases)('reports %s behind a proxy', async (name, pair, argv, wrong, check) => {
-    const proxy = await startProxy(servers, await servers.https(contents(pair), api()))
+    const proxy = await startForwardProxy(servers, await servers.https(readPair(pair), api()))
     const words = ['--url', 'https://mq.example', '--proxy', proxy, ...argv]
     const {exitCode, rows, verdicts} = await doctor(...words)
     // No certificate is for that name, so there is one more failure, unless --insecure is given.
@@ -236,15 +236,22 @@ describe('doctor: TLS', () => {
   })
 
   it('accepts a good certificate behind a proxy', async () => {
-    const port = await servers.https(contents(ca.sign('far', 'DNS:mq.example', 60)), api())
-    const words = ['--url', 'https://mq.example', '--proxy', await startProxy(servers, port), '--cacert', ca.cert]
+    const port = await servers.https(readPair(ca.sign('far', 'DNS:mq.example', 60)), api())
+    const words = [
+      '--url',
+      'https://mq.example',
+      '--proxy',
+      await startForwardProxy(servers, port),
+      '--cacert',
+      ca.cert,
+    ]
     const {exitCode, rows, verdicts} = await doctor(...words)
     expect({exitCode, amiss: verdicts.filter((each) => !each.endsWith(' ok'))}).toEqual({exitCode: 0, amiss: []})
     expect(detail(rows, 'names')).toBe('for DNS:mq.example')
   })
 
   it('prints the error of the request if a proxy opens no tunnel', async () => {
-    const proxy = await startProxy(servers, 0, {status: 407})
+    const proxy = await startForwardProxy(servers, 0, {status: 407})
     const {exitCode, rows, verdicts} = await doctor('--url', 'https://mq.example', '--proxy', proxy)
     expect({exitCode, verdicts}).toEqual({
       exitCode: 69,
@@ -255,11 +262,11 @@ describe('doctor: TLS', () => {
   })
 
   it('reports a server without TLS, and one that wants a client certificate', async () => {
-    const plain = await servers.client(api())
+    const plain = await servers.http(api())
     const outcome = await doctor('--url', `https://127.0.0.1:${plain}`)
     expect(outcome).toMatchObject({exitCode: 69, verdicts: ['name ok', 'tcp ok', 'tls failed']})
     expect(detail(outcome.rows, 'tls')).toContain('does not speak TLS')
-    const strict = {...contents(good), ca: contents(ca).cert, requestCert: true, rejectUnauthorized: true}
+    const strict = {...readPair(good), ca: readPair(ca).cert, requestCert: true, rejectUnauthorized: true}
     const port = await servers.https(strict, api())
     const refused = await doctor('--url', `https://127.0.0.1:${port}`, '--cacert', ca.cert)
     expect(refused.exitCode).toBe(69)

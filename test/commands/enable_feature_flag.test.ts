@@ -1,7 +1,7 @@
 import {describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {management, overview} from '../helpers/management.js'
+import {management, mockOverview} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const get = () => management().get('/api/feature-flags')
@@ -32,9 +32,9 @@ const unsupported = 'Error:\nThis feature flag is not supported by node rabbit@o
 
 describe('enable_feature_flag', () => {
   testAction({
-    words: ['enable_feature_flag', 'one'],
+    argv: ['enable_feature_flag', 'one'],
     banner: 'Enabling feature flag "one" ...',
-    first: get,
+    firstRequest: get,
     arrange: () => {
       get().reply(200, flags)
       put('one').reply(204)
@@ -84,7 +84,7 @@ describe('enable_feature_flag', () => {
   for (const name of ['bogus', '..', 'ä/b "c"']) {
     it(`fails for ${name}, which the broker does not have`, async () => {
       get().reply(200, flags)
-      overview()
+      mockOverview()
       const {exitCode, stderr} = await run('enable_feature_flag', name)
       expect({exitCode, stderr}).toEqual({exitCode: 64, stderr: unsupported})
     })
@@ -92,7 +92,7 @@ describe('enable_feature_flag', () => {
 
   it('fails for a flag that the cluster does not support', async () => {
     get().reply(200, flags)
-    overview()
+    mockOverview()
     put('later').reply(400, {error: 'bad_request', reason: 'unsupported'})
     expect(await run('-q', 'enable_feature_flag', 'later')).toEqual({exitCode: 64, stdout: '', stderr: unsupported})
   })
@@ -109,7 +109,7 @@ describe('enable_feature_flag during an upgrade', () => {
 
   it('enables nothing with `all` if a node lacks one of the flags', async () => {
     get().reply(200, [khepri, ...flags])
-    overview()
+    mockOverview()
     expect(await run('-q', 'enable_feature_flag', 'all')).toEqual({exitCode: 64, stdout: '', stderr: unsupported})
   })
 

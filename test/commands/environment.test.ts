@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, notFound, origin, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const banner = 'Application environment of node rabbit@one ...'
@@ -19,9 +19,10 @@ const text = `[{amqp_client,[]},
 
 describe('environment', () => {
   testBrokerCommand({
-    words: ['--url', origin, '-n', 'rabbit@one', 'environment'],
+    argv: ['--url', origin, '-n', 'rabbit@one', 'environment'],
     banner,
-    first: () => management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
+    firstRequest: () =>
+      management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
   })
 
   for (const [options, stdout] of Object.entries({
@@ -34,7 +35,7 @@ describe('environment', () => {
     '-q --formatter string': `[amqp_client: [], kernel: [logger: [{:handler, :default, %{config: %{type: :standard_io}}}], net_ticktime: 60], rabbit: [default_vhost: "/ä", plugins_dir: [47, 117, 115, 114, 47, 233], tcp_listeners: [{'127.0.0.1', 5672}], vm_memory_high_watermark: 0.6]]\n`,
   })) {
     it(`prints what the node says with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       answer(text)
       const outcome = await run('environment', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -42,7 +43,7 @@ describe('environment', () => {
   }
 
   it('fails if the release lacks it', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     get().reply(404, notFound)
     const outcome = await run('diagnostics', 'environment')
     const stderr =
@@ -51,7 +52,7 @@ describe('environment', () => {
   })
 
   it('fails for another node than the one that answers', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -62,7 +63,7 @@ describe('environment', () => {
   })
 
   it('exits with 77 for a user who is not an administrator', async () => {
-    overview()
+    mockOverview()
     get().reply(401, {error: 'not_authorised', reason: 'Not administrator user'})
     const {exitCode, stderr} = await run('environment')
     expect(exitCode).toBe(77)
@@ -70,7 +71,7 @@ describe('environment', () => {
   })
 
   it('refuses an answer that is not an environment', async () => {
-    overview()
+    mockOverview()
     get().reply(200, {})
     expect((await run('environment')).exitCode).toBe(69)
   })

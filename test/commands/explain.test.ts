@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, notFound, origin, overview, vhostCreator} from '../helpers/management.js'
+import {management, mockOverview, mockVhostCreationChecks, notFound, origin} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 describe('explain', () => {
@@ -26,7 +26,7 @@ PUT ${origin}/api/permissions/orders%2Feu/alice  (not sent)
 
   it('prints also the requests that would follow a change', async () => {
     management().get('/api/vhosts/neu').query({disable_stats: 'true'}).reply(404, notFound)
-    vhostCreator()
+    mockVhostCreationChecks()
     const {stdout} = await run('explain', 'add_vhost', 'neu')
     expect(stdout).toMatch(/POST .*\/definitions .*\n.*\nDELETE .*\/permissions\/neu\/guest {2}\(not sent\)\n$/)
   })
@@ -44,7 +44,7 @@ PUT ${origin}/api/permissions/orders%2Feu/alice  (not sent)
       .query(true)
       .times(3)
       .reply(200, [{name: 'rabbit@one', running: true}])
-    overview()
+    mockOverview()
     const {stdout, exitCode} = await run('explain', 'await_online_nodes', '2')
     expect(exitCode).toBe(0)
     expect(stdout).toMatch(/^GET .*\/api\/nodes\S+ {2}\(repeated until the answer is as expected\)$/m)

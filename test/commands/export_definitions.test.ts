@@ -63,9 +63,9 @@ const arrange = () => {
 
 describe('export_definitions', () => {
   testBrokerCommand({
-    words,
+    argv: words,
     banner,
-    first: () => {
+    firstRequest: () => {
       vhosts().reply(200, [])
       return get()
     },

@@ -1,13 +1,13 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, notFound, origin, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (below = '') => management().get(`/api/federation-links${below}`)
 /** Answers the list of links, and says that the user is an administrator. */
 function answerLinks(links: object[], below = '') {
   get(below).reply(200, links)
-  whoami(['administrator'])
+  mockWhoami(['administrator'])
 }
 const banner = 'Listing federation links on node rabbit@one...\n'
 
@@ -48,7 +48,7 @@ const brokenTerm = `[#{consumer_tag => <<"federation-link-down">>,error => econn
 
 describe('federation_status', () => {
   it('prints the links as Erlang', async () => {
-    overview()
+    mockOverview()
     answerLinks([broken, link])
     expect(await run('federation_status')).toEqual({
       exitCode: 0,
@@ -64,7 +64,7 @@ describe('federation_status', () => {
   })
 
   it('prints links that are down', async () => {
-    overview()
+    mockOverview()
     answerLinks([broken], '/state/down/')
     expect(await run('federation_status', '--only-down')).toEqual({
       exitCode: 0,
@@ -74,7 +74,7 @@ describe('federation_status', () => {
   })
 
   it('prints JSON', async () => {
-    overview()
+    mockOverview()
     answerLinks([{...broken, error: '{auth_failure,"no"}'}])
     expect(await run('federation_status', '--formatter', 'json')).toEqual({
       exitCode: 0,
@@ -85,7 +85,7 @@ describe('federation_status', () => {
   })
 
   it('prints the links of another node that runs', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -103,7 +103,7 @@ describe('federation_status', () => {
     '--formatter json': '[\n]\n',
   })) {
     it(`prints no links with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       answerLinks([])
       const outcome = await run('federation_status', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -111,7 +111,7 @@ describe('federation_status', () => {
   }
 
   it('asks again if the broker fails at a link that is starting', async () => {
-    overview()
+    mockOverview()
     get().times(2).reply(500, '')
     answerLinks([broken])
     expect(await run('-q', 'federation_status')).toEqual({exitCode: 0, stdout: brokenTerm, stderr: ''})
@@ -122,7 +122,7 @@ describe('federation_status', () => {
     [401, 77, 'does not let the user "guest"'],
   ] as const) {
     it(`exits with ${exitCode} when the broker answers ${status}`, async () => {
-      overview()
+      mockOverview()
       get().reply(status, notFound)
       const outcome = await run('federation_status')
       expect(outcome.exitCode).toBe(exitCode)
@@ -131,9 +131,9 @@ describe('federation_status', () => {
   }
 
   it('says that a user with few permissions sees only some links', async () => {
-    overview()
+    mockOverview()
     get().reply(200, [])
-    whoami(['monitoring'])
+    mockWhoami(['monitoring'])
     const stderr = "Note: the list holds only links of virtual hosts that user 'guest' has permissions on.\n"
     expect(await run('-q', 'federation_status')).toMatchObject({exitCode: 0, stderr})
   })

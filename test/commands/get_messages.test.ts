@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {accessRefused, FakeBroker, numbered} from '../helpers/fake_broker.js'
+import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
 const backup = ['get_messages', 'orders', '--remove', '--formatter', 'json_stream']
@@ -12,7 +12,7 @@ const payloadsIn = (lines: string) =>
 let broker: FakeBroker
 beforeEach(() => {
   broker = new FakeBroker()
-  broker.addQueue('orders', numbered(3))
+  broker.addQueue('orders', createMessages(3))
 })
 
 describe('get_messages', () => {
@@ -26,13 +26,13 @@ describe('get_messages', () => {
       stdout: 'm1\nm2',
       stderr: '',
     })
-    expect(broker.payloadsOf('orders')).toEqual(['m1', 'm2', 'm3'])
+    expect(broker.getPayloads('orders')).toEqual(['m1', 'm2', 'm3'])
   })
 
   it('removes the messages that it has printed', async () => {
     const {exitCode, stdout} = await run(...backup, '--count', '2')
     expect({exitCode, printed: payloadsIn(stdout)}).toEqual({exitCode: 0, printed: ['m1', 'm2']})
-    expect(broker.payloadsOf('orders')).toEqual(['m3'])
+    expect(broker.getPayloads('orders')).toEqual(['m3'])
   })
 
   it('prints a message that it has removed in place of one that a consumer took', async () => {
@@ -53,8 +53,8 @@ describe('get_messages', () => {
   })
 
   it('rejects nothing while the dead-letter queue is down', async () => {
-    broker.addQueue('orders', numbered(1), {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
-    broker.addQueue('failed').reported = {state: 'down'}
+    broker.addQueue('orders', createMessages(1), {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
+    broker.addQueue('failed').overrides = {state: 'down'}
     expect(await run('get_messages', 'orders', '--reject')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining("queue 'failed' in vhost '/' is down"),

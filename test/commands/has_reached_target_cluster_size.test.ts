@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck, testMissingCheck, testOtherNode} from '../helpers/base_commands.js'
-import {management, overview} from '../helpers/management.js'
+import {management, mockOverview} from '../helpers/management.js'
 import {runAs} from '../helpers/run.js'
 
 const words = ['has_reached_target_cluster_size']
@@ -10,7 +10,7 @@ const message = 'Target cluster size on node rabbit@one has not been reached: 1 
 
 describe('has_reached_target_cluster_size', () => {
   testHealthCheck({
-    words,
+    argv: words,
     banner: 'Checking if target cluster size has been reached on node rabbit@one ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -20,7 +20,7 @@ describe('has_reached_target_cluster_size', () => {
       arrange: () =>
         get().reply(503, {status: 'failed', reason: 'target cluster size not reached', online: 1, target: 3}),
       message: `Error:\n${message}`,
-      object: {message, online: 1, result: 'error', target: 3},
+      json: {message, online: 1, result: 'error', target: 3},
     },
   })
   testOtherNode(words, 'the target cluster size')
@@ -28,7 +28,7 @@ describe('has_reached_target_cluster_size', () => {
 
   for (const tool of ['rabbitmq-diagnostics', 'rabbitmq-upgrade']) {
     it(`is also a command of ${tool}`, async () => {
-      overview()
+      mockOverview()
       get().reply(200, {status: 'ok'})
       expect(await runAs(tool, {}, ...words, '-s')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     })

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, overview, vhostCreator} from '../helpers/management.js'
+import {management, mockOverview, mockVhostCreationChecks} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'import-'))
@@ -38,10 +38,10 @@ const post = (body: Parameters<ReturnType<typeof management>['post']>[1] = defin
 
 describe('import_definitions', () => {
   testBrokerCommand({
-    words,
+    argv: words,
     banner,
-    first: () => {
-      overview()
+    firstRequest: () => {
+      mockOverview()
       vhosts('orders')
       return post()
     },
@@ -54,7 +54,7 @@ describe('import_definitions', () => {
     it(`sends the file and prints the banner of ${release}`, async () => {
       vhosts('orders')
       post().reply(204)
-      overview(release)
+      mockOverview(release)
       expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}\n${sentence}${advice}\n`, stderr: ''})
     })
   }
@@ -98,7 +98,7 @@ describe('import_definitions', () => {
   it('prints the node and the result as JSON, without a line feed', async () => {
     vhosts('orders')
     post().reply(204)
-    overview()
+    mockOverview()
     const stdout = '{"node":"rabbit@one","result":"ok"}'
     expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
@@ -132,7 +132,7 @@ describe('import_definitions', () => {
     const added = [{name: 'new/ä'}, {name: 'own'}]
     const permissions = [{user: 'guest', vhost: 'own', configure: '', write: '', read: ''}]
     vhosts('old')
-    vhostCreator()
+    mockVhostCreationChecks()
     post({vhosts: added}).reply(204)
     management().delete('/api/permissions/new%2F%C3%A4/guest').reply(204)
     // This failure does not count, because the file overwrites these permissions.
@@ -144,7 +144,7 @@ describe('import_definitions', () => {
 
   it('imports the rest, and exits with 3, if these permissions cannot be removed', async () => {
     vhosts()
-    vhostCreator()
+    mockVhostCreationChecks()
     post({vhosts: definitions.vhosts}).reply(204)
     management().delete('/api/permissions/orders/guest').reply(500, '')
     post({...definitions, vhosts: []}).reply(204)
@@ -154,7 +154,7 @@ describe('import_definitions', () => {
 
   it('says that a part may have been imported, and still removes these permissions', async () => {
     vhosts()
-    vhostCreator()
+    mockVhostCreationChecks()
     post({vhosts: definitions.vhosts}).reply(400, {error: 'bad_request', reason: 'timeout'})
     management().delete('/api/permissions/orders/guest').reply(404, {error: 'Object Not Found', reason: 'Not Found'})
     const stderr = 'Error:\ntimeout\nSome of the definitions may have been imported.\n'

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns: string) =>
@@ -32,7 +32,7 @@ const others = [
 
 describe('list_amqp10_connections', () => {
   it('lists only AMQP 1.0 connections', async () => {
-    overview('4.3.6')
+    mockOverview('4.3.6')
     get('name,user,node').reply(200, [...others, current])
     expect(await run(...words)).toEqual({
       exitCode: 0,
@@ -42,7 +42,7 @@ describe('list_amqp10_connections', () => {
   })
 
   it('prints on 3.10.8 what close_connection accepts', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     get('name,node').reply(200, [...others, old])
     expect(await run(...words)).toEqual({
       exitCode: 0,
@@ -91,7 +91,7 @@ describe('list_amqp10_connections', () => {
     ['4.3.6', current, 'conn_name'],
   ] as const) {
     it(`prints the columns of ${release} with -V`, async () => {
-      overview(release)
+      mockOverview(release)
       management().get('/api/connections').query(true).reply(200, [connection])
       const {stdout} = await run(...words, '-V', '--formatter', 'json')
       const names = Object.keys(JSON.parse(stdout)[0])
@@ -101,7 +101,7 @@ describe('list_amqp10_connections', () => {
 
   it('prints nothing for no rows, as the original does', async () => {
     get('name,node').reply(200, others)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run(...words, 'conn_name')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const keys = 'source,destination,destination_type,routing_key,properties_key'
@@ -21,9 +21,9 @@ const binding = (source: string, destination: string, routing_key: string, more 
 
 describe('list_bindings', () => {
   testList({
-    words,
+    argv: words,
     banner: 'Listing bindings for vhost orders...',
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () =>
       get().reply(200, [
         binding('x', 'q', '', {arguments: {'x-match': 'all', n: 1}}),
@@ -55,8 +55,10 @@ describe('list_bindings', () => {
   })
 
   it('encodes the vhost', async () => {
-    get(keys, awkward.segment).reply(200, [binding('', 'q', 'q')])
-    expect(await run('-s', 'list_bindings', '-p', awkward.name, 'source_kind')).toMatchObject({stdout: 'exchange\n'})
+    get(keys, specialChars.segment).reply(200, [binding('', 'q', 'q')])
+    expect(await run('-s', 'list_bindings', '-p', specialChars.name, 'source_kind')).toMatchObject({
+      stdout: 'exchange\n',
+    })
   })
 
   it('sorts by source, destination, kind, routing key and arguments, printed or not', async () => {
@@ -84,7 +86,7 @@ describe('list_bindings', () => {
   for (const [options, stdout] of Object.entries({'': banner, '--formatter json': '[\n]\n', '--formatter csv': ''})) {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get().reply(404, notFound)
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const outcome = await run(...words, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -92,7 +94,7 @@ describe('list_bindings', () => {
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     get().reply(404, notFound)
-    whoami('management')
+    mockWhoami('management')
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
   })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, whoami} from '../helpers/management.js'
+import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns = 'name,user,consumer_count,messages_unacknowledged') =>
@@ -21,7 +21,7 @@ const channel = {
 }
 
 describe('list_channels', () => {
-  testBrokerCommand({words: ['list_channels', 'name'], banner: 'Listing channels ...', first: () => get('name')})
+  testBrokerCommand({argv: ['list_channels', 'name'], banner: 'Listing channels ...', firstRequest: () => get('name')})
 
   for (const [options, stdout] of Object.entries({
     '': `${banner}pid\tuser\tconsumer_count\tmessages_unacknowledged\n\talice\t2\t5\n\tbob\t0\t\n`,
@@ -80,7 +80,7 @@ describe('list_channels', () => {
   for (const [options, stdout] of Object.entries({'': banner, '-s': '', '--formatter json': '[\n]\n'})) {
     it(`prints nothing for no rows with ${options || 'no option'}, as the original does`, async () => {
       get('name').reply(200, [])
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const outcome = await run('list_channels', 'name', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -88,7 +88,7 @@ describe('list_channels', () => {
 
   it('says that a user with few permissions may not see all', async () => {
     get('name').reply(200, [])
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Note: the list holds only what user 'guest' may see.\n"
     expect(await run('diagnostics', 'list_channels', 'name')).toEqual({exitCode: 0, stdout: banner, stderr})
   })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, whoami} from '../helpers/management.js'
+import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns = 'name,user,peer_host,peer_port,state') =>
@@ -23,9 +23,9 @@ const [near, far] = ['[::1]:9999 -> [::1]:5672', '[::1]:10000 -> [::1]:5672']
 
 describe('list_connections', () => {
   testList({
-    words: ['list_connections'],
+    argv: ['list_connections'],
     banner: 'Listing connections ...',
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () =>
       get().reply(200, [
         {...connection, name: far, user: 'ä "b"', peer_host: '::1', peer_port: 10000},
@@ -153,7 +153,7 @@ describe('list_connections', () => {
   for (const [options, stdout] of Object.entries({'': banner, '-s': '', '--formatter json': '[\n]\n'})) {
     it(`prints nothing for no rows with ${options || 'no option'}, as the original does`, async () => {
       get().reply(200, [])
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const outcome = await run('list_connections', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -161,7 +161,7 @@ describe('list_connections', () => {
 
   it('says that a user with few permissions may not see all', async () => {
     get().reply(200, [])
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Note: the list holds only what user 'guest' may see.\n"
     expect(await run('diagnostics', 'list_connections')).toEqual({exitCode: 0, stdout: banner, stderr})
   })

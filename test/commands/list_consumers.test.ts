@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const keys = 'queue.name,consumer_tag,channel_details.name'
@@ -30,7 +30,7 @@ const consumer = (queue: string, consumer_tag: string, more = {}) => ({
 })
 
 describe('list_consumers', () => {
-  testBrokerCommand({words: [...words, 'queue_name'], banner: banner.trimEnd(), first: () => get(keys)})
+  testBrokerCommand({argv: [...words, 'queue_name'], banner: banner.trimEnd(), firstRequest: () => get(keys)})
 
   const header = 'queue_name\tchannel_pid\tconsumer_tag\tack_required\tprefetch_count\tactive\targuments\n'
   const rows = 'a\t\tt\tfalse\t0\tfalse\t[]\nb\t\ts\ttrue\t2\ttrue\t[{"x-priority",5}]\nb\t\tt "ä"\ttrue\t2\ttrue\t[]\n'
@@ -102,9 +102,9 @@ describe('list_consumers', () => {
   })
 
   it('encodes the vhost', async () => {
-    get(keys, awkward.segment).reply(200, [consumer('q', 't')])
-    types({q: 'classic'}, awkward.segment)
-    expect(await run('-s', 'list_consumers', '-p', awkward.name, 'consumer_tag')).toMatchObject({stdout: 't\n'})
+    get(keys, specialChars.segment).reply(200, [consumer('q', 't')])
+    types({q: 'classic'}, specialChars.segment)
+    expect(await run('-s', 'list_consumers', '-p', specialChars.name, 'consumer_tag')).toMatchObject({stdout: 't\n'})
   })
 
   it('is also a command of rabbitmq-diagnostics', async () => {
@@ -122,7 +122,7 @@ describe('list_consumers', () => {
   })) {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get(keys).reply(404, notFound)
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const outcome = await run(...words, 'queue_name', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -130,7 +130,7 @@ describe('list_consumers', () => {
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     get(keys).reply(404, notFound)
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words, 'queue_name')).toEqual({exitCode: 77, stdout: banner, stderr})
   })

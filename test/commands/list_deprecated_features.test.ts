@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (used = '') => management().get(`/api/deprecated-features${used}`)
@@ -58,7 +58,7 @@ describe('list_deprecated_features', () => {
 
   it('prints one empty result if there are none', async () => {
     get('/used').reply(200, [])
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run('-q', 'list_deprecated_features', '--used', ...table)).toEqual({
       exitCode: 0,
       stdout: '\n',
@@ -68,7 +68,7 @@ describe('list_deprecated_features', () => {
 
   it('says that the release has no such list', async () => {
     get().reply(404, notFound)
-    overview('3.10.8')
+    mockOverview('3.10.8')
     const stderr = 'Error: RabbitMQ 3.10.8 does not have a list of deprecated features, which came with 3.13.\n'
     expect(await run('-q', 'list_deprecated_features')).toEqual({exitCode: 69, stdout: '', stderr})
   })

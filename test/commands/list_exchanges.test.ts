@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns = 'name,type', vhost = 'orders') =>
@@ -11,9 +11,9 @@ const words = ['list_exchanges', '-p', 'orders']
 
 describe('list_exchanges', () => {
   testList({
-    words,
+    argv: words,
     banner: 'Listing exchanges for vhost orders ...',
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () =>
       get().reply(200, [
         {name: 'amq.topic', type: 'topic'},
@@ -37,7 +37,7 @@ describe('list_exchanges', () => {
 
   for (const [vhost, segment] of [
     ['/', '%2F'],
-    [awkward.name, awkward.segment],
+    [specialChars.name, specialChars.segment],
   ] as const) {
     it(`encodes the vhost ${vhost}`, async () => {
       get('name,type', segment).reply(200, [{name: '', type: 'direct'}])
@@ -90,7 +90,7 @@ describe('list_exchanges', () => {
   })) {
     it(`prints no rows for an unknown vhost, with ${options || 'no option'}`, async () => {
       get().reply(404, notFound)
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const outcome = await run(...words, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -98,7 +98,7 @@ describe('list_exchanges', () => {
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     get().reply(404, notFound)
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
@@ -121,7 +121,7 @@ describe('list_exchanges', () => {
         .get('/api/vhosts')
         .query({columns: 'name', disable_stats: 'true'})
         .reply(200, [{name: 'orders'}])
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       expect(await run('-s', 'list_exchanges', '-p', '')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     })
   })

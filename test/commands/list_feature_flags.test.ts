@@ -18,9 +18,9 @@ const banner = 'Listing feature flags ...'
 
 describe('list_feature_flags', () => {
   testList({
-    words: ['list_feature_flags'],
+    argv: ['list_feature_flags'],
     banner,
-    first: get,
+    firstRequest: get,
     arrange: () => get().reply(200, flags),
     header: 'name\tstate',
     rows: 'khepri_db\tdisabled\nquorum_queue\tenabled\n',

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, whoami} from '../helpers/management.js'
+import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = () => management().get('/api/global-parameters')
@@ -9,9 +9,9 @@ const banner = 'Listing global runtime parameters ...'
 
 describe('list_global_parameters', () => {
   testList({
-    words: ['list_global_parameters'],
+    argv: ['list_global_parameters'],
     banner,
-    first: get,
+    firstRequest: get,
     arrange: () =>
       get().reply(200, [
         {name: 'region "ä"', value: 'eu'},
@@ -31,7 +31,7 @@ describe('list_global_parameters', () => {
 
   it('prints one empty result if there are none', async () => {
     get().reply(200, [])
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run('list_global_parameters')).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 })

@@ -7,6 +7,6 @@ describe('list_mqtt_connections', () => {
     command: 'list_mqtt_connections',
     banner: 'Listing MQTT connections ...',
     protocols: ['MQTT 3.1.1', 'MQTT 5-0'],
-    another: 'Web MQTT 5-0',
+    otherProtocol: 'Web MQTT 5-0',
   })
 })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, nodes, notFound, origin, overview} from '../helpers/management.js'
+import {management, mockNodes, mockOverview, notFound, origin} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const words = ['list_node_auth_attempt_stats']
@@ -27,14 +27,14 @@ describe('list_node_auth_attempt_stats', () => {
   }
   for (const [option, stdout] of Object.entries(outputs)) {
     it(`prints its rows with ${option || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       get().reply(200, all)
       expect(await run(...words, ...(option ? [option] : []))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('lists login attempts by source', async () => {
-    overview()
+    mockOverview()
     get('rabbit%40one/source').reply(200, bySource)
     const stdout = '::1\tä/b "c"\thttp\t4\t1\t3\n'
     expect(await run(...words, '--by-source', '-s')).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -46,15 +46,15 @@ describe('list_node_auth_attempt_stats', () => {
     ['--formatter=json', '{"attempts":[],"node":"rabbit@one","result":"ok"}\n'],
   ] as const) {
     it(`says with ${option} that there are none`, async () => {
-      overview()
+      mockOverview()
       get().reply(200, [])
       expect(await run(...words, option)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('asks the node of -n, also as rabbitmq-diagnostics', async () => {
-    overview()
-    nodes({'rabbit@two': true})
+    mockOverview()
+    mockNodes({'rabbit@two': true})
     get('rabbit%40two').reply(200, all)
     const {exitCode, stdout} = await runAs(
       'rabbitmq-diagnostics',
@@ -70,7 +70,7 @@ describe('list_node_auth_attempt_stats', () => {
   })
 
   it('says that the release does not count login attempts', async () => {
-    overview('3.8.9')
+    mockOverview('3.8.9')
     get().reply(404, notFound)
     const stderr = 'Error: RabbitMQ 3.8.9 does not have counters of login attempts, which came with 3.8.10.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/operator-policies/${vhost}`)
@@ -19,9 +19,9 @@ const other = {...policy, name: 'a "ä"', definition: {'message-ttl': 1}, priori
 
 describe('list_operator_policies', () => {
   testList({
-    words,
+    argv: words,
     banner,
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () => get().reply(200, [policy, other]),
     header: 'vhost\tname\tpattern\tapply-to\tdefinition\tpriority',
     rows: 'orders\ta "ä"\t^q\\.\tqueues\t{"message-ttl":1}\t-1\norders\tb\t^q\\.\tqueues\t{"max-length":5,"expires":9}\t3\n',
@@ -37,20 +37,20 @@ describe('list_operator_policies', () => {
   })
 
   it('encodes special characters in the vhost, also as rabbitmq-diagnostics', async () => {
-    get(awkward.segment).reply(200, [policy])
-    const outcome = await run('diagnostics', 'list_operator_policies', '-s', '-p', awkward.name)
+    get(specialChars.segment).reply(200, [policy])
+    const outcome = await run('diagnostics', 'list_operator_policies', '-s', '-p', specialChars.name)
     expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('prints one empty result for no rows', async () => {
     get().reply(200, [])
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 
   it('fails for an unknown vhost', async () => {
     get().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run('-q', ...words)).toEqual({
       exitCode: 65,
       stdout: '',

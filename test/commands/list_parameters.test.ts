@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = () => management().get('/api/parameters')
@@ -16,9 +16,9 @@ const upstreams = [
 
 describe('list_parameters', () => {
   testList({
-    words,
+    argv: words,
     banner,
-    first: get,
+    firstRequest: get,
     arrange: () => get().reply(200, [limits, {...limits, vhost: 'other'}, ...upstreams]),
     header: 'component\tname\tvalue',
     rows: [
@@ -42,14 +42,14 @@ describe('list_parameters', () => {
   it('prints one empty result for a vhost without parameters', async () => {
     get().reply(200, [{...limits, vhost: 'other'}])
     vhost().reply(200, [])
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run('diagnostics', ...words)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 
   testUnknownVhost({
-    words,
+    argv: words,
     banner,
-    absent: () => {
+    arrangeUnknownVhost: () => {
       get().reply(200, [])
       vhost().reply(404, notFound)
     },

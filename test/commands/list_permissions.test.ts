@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testEmptyList, testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {awkward, management, notFound} from '../helpers/management.js'
+import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}/permissions`)
@@ -11,9 +11,9 @@ const grant = {user: 'alice', vhost: 'orders', configure: '^o\\.', write: '', re
 
 describe('list_permissions', () => {
   testList({
-    words,
+    argv: words,
     banner: 'Listing permissions for vhost "orders" ...',
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () => get().reply(200, [{...grant, user: 'guest', configure: '"'}, grant]),
     header: 'user\tconfigure\twrite\tread',
     rows: 'alice\t^o\\.\t\t.*\nguest\t"\t\t.*\n',
@@ -26,7 +26,7 @@ describe('list_permissions', () => {
 
   for (const [vhost, segment] of [
     ['/', '%2F'],
-    [awkward.name, awkward.segment],
+    [specialChars.name, specialChars.segment],
   ] as const) {
     it(`encodes the vhost ${vhost}`, async () => {
       get(segment).reply(200, [grant])
@@ -34,9 +34,9 @@ describe('list_permissions', () => {
     })
   }
 
-  testEmptyList({words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  testEmptyList({argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
 
-  testUnknownVhost({words, banner: banner.trimEnd(), absent: () => get().reply(404, notFound)})
+  testUnknownVhost({argv: words, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
 
   for (const name of ['', '.', '..']) {
     const vhosts = (...names: string[]) =>

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testEmptyList, testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/policies/${vhost}`)
@@ -19,9 +19,9 @@ const other = {...policy, name: 'a "ä"', 'apply-to': 'all', definition: {'alter
 
 describe('list_policies', () => {
   testList({
-    words,
+    argv: words,
     banner: 'Listing policies for vhost "orders" ...',
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () => get().reply(200, [policy, other]),
     header: 'vhost\tname\tpattern\tapply-to\tdefinition\tpriority',
     rows: [
@@ -51,7 +51,7 @@ describe('list_policies', () => {
 
   for (const [vhost, segment] of [
     ['/', '%2F'],
-    [awkward.name, awkward.segment],
+    [specialChars.name, specialChars.segment],
   ] as const) {
     it(`encodes the vhost ${vhost}`, async () => {
       get(segment).reply(200, [other])
@@ -64,9 +64,9 @@ describe('list_policies', () => {
     expect(await run('diagnostics', ...words)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  testEmptyList({words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  testEmptyList({argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
 
-  testUnknownVhost({words, banner: banner.trimEnd(), absent: () => get().reply(404, notFound)})
+  testUnknownVhost({argv: words, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
 
   describe('with a vhost that cannot be sent in a path', () => {
     it('finds its policies in the list of all', async () => {
@@ -86,7 +86,7 @@ describe('list_policies', () => {
       it(`exits with ${exitCode} when the vhosts are ${JSON.stringify(vhosts)} and none has a policy`, async () => {
         management().get('/api/policies').reply(200, [policy])
         management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, vhosts)
-        whoami(['administrator'])
+        mockWhoami(['administrator'])
         expect(await run('-q', 'list_policies', '-p', '..')).toMatchObject({exitCode, stderr})
       })
     }
@@ -95,7 +95,7 @@ describe('list_policies', () => {
   it('exits with 77 when the user cannot see a vhost that cannot be sent in a path', async () => {
     management().get('/api/policies').reply(200, [])
     management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, [])
-    whoami(['policymaker'])
+    mockWhoami(['policymaker'])
     expect(await run('-q', 'list_policies', '-p', '..')).toMatchObject({exitCode: 77})
   })
 

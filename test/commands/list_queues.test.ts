@@ -2,8 +2,8 @@ import nock from 'nock'
 import {beforeEach, describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {fakeClock} from '../helpers/clock.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const statistics = {sort: ''}
@@ -24,13 +24,13 @@ const getTotals = (columns = 'name,messages', vhost = 'orders') =>
 const banner = 'Timeout: 60.0 seconds ...\nListing queues for vhost orders ...\n'
 const words = ['list_queues', '-p', 'orders']
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('list_queues', () => {
   testList({
-    words,
+    argv: words,
     banner: 'Timeout: 60.0 seconds ...\nListing queues for vhost orders ...',
-    first: () => getTotals(),
+    firstRequest: () => getTotals(),
     arrange: () =>
       getTotals().reply(200, [
         {name: 'n', messages: 1},
@@ -45,7 +45,7 @@ describe('list_queues', () => {
 
   for (const [vhost, segment] of [
     ['/', '%2F'],
-    [awkward.name, awkward.segment],
+    [specialChars.name, specialChars.segment],
   ] as const) {
     it(`encodes the vhost ${vhost}`, async () => {
       getTotals('name,messages', segment).reply(200, [{name: 'q', messages: 1}])
@@ -212,7 +212,7 @@ describe('list_queues', () => {
           {name: 'a', type: 'classic', node: 'rabbit@one'},
           {name: 'b', type: 'quorum', leader: 'rabbit@two', members: ['rabbit@two', 'rabbit@one']},
         ])
-        overview(release)
+        mockOverview(release)
         expect(await run('-s', ...words, 'leader', 'members')).toEqual({exitCode: 0, stdout, stderr: ''})
       })
     }
@@ -253,7 +253,7 @@ describe('list_queues', () => {
     }
 
     it('queues whose leader is on the answering node with --local', async () => {
-      overview()
+      mockOverview()
       get('name,node,leader').reply(200, [
         {name: 'a', node: 'rabbit@one'},
         {name: 'b', node: 'rabbit@two'},
@@ -284,7 +284,7 @@ describe('list_queues', () => {
   })) {
     it(`prints nothing for no rows with ${options || 'no option'}, as the original does`, async () => {
       getTotals().reply(200, [])
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const outcome = await run(...words, ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -292,7 +292,7 @@ describe('list_queues', () => {
 
   it('prints no queues for an unknown vhost', async () => {
     getTotals().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
@@ -302,7 +302,7 @@ describe('list_queues', () => {
   ] as const) {
     it(`looks for the vhost in the list ${vhosts[0]} for a user with the monitoring tag`, async () => {
       getTotals().reply(404, notFound)
-      whoami(['monitoring'])
+      mockWhoami(['monitoring'])
       const names = vhosts.map((name) => ({name}))
       management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'}).reply(200, names)
       expect(await run(...words)).toEqual({exitCode, stdout: banner, stderr})
@@ -311,7 +311,7 @@ describe('list_queues', () => {
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     getTotals().reply(404, notFound)
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
   })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns: string) => management().get('/api/stream/connections').query({columns})
@@ -25,7 +25,7 @@ describe('list_stream_connections', () => {
     ['4.3.6', 'name,node', `rabbit@one\t${connection.name}\nrabbit@one\t${other.name}\n`],
   ] as const) {
     it(`prints the columns of ${release} by default`, async () => {
-      overview(release)
+      mockOverview(release)
       get(columns).reply(200, [other, connection])
       expect(await run('list_stream_connections', '-s', '--formatter', 'table')).toEqual({
         exitCode: 0,
@@ -75,7 +75,7 @@ describe('list_stream_connections', () => {
     ['4.3.6', 25],
   ] as const) {
     it(`prints the ${count} columns of ${release} with -V, also if others are asked for`, async () => {
-      overview(release)
+      mockOverview(release)
       management().get('/api/stream/connections').query(true).reply(200, [connection])
       management().get('/api/stream/consumers').query(true).reply(200, [])
       const {exitCode, stdout} = await run('list_stream_connections', '-V', 'ssl', '--formatter', 'json')
@@ -107,7 +107,7 @@ describe('list_stream_connections', () => {
   for (const [options, stdout] of Object.entries({'': banner, '--formatter json': '[\n]\n'})) {
     it(`prints no rows with ${options || 'no option'}`, async () => {
       get('name').reply(200, [])
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const outcome = await run(
         'streams',
         'list_stream_connections',

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns?: string) =>
@@ -42,7 +42,7 @@ describe('list_stream_consumers', () => {
     ],
   ] as const) {
     it(`prints the columns of ${release} for the virtual host`, async () => {
-      overview(release)
+      mockOverview(release)
       get().reply(200, [{...consumer, queue: {name: 'x', vhost: '/'}}, consumer, other])
       expect(await run(...words)).toEqual({exitCode: 0, stdout: `[\n${rows.join('\n,')}\n]\n`, stderr})
     })
@@ -55,10 +55,10 @@ describe('list_stream_consumers', () => {
     })
   })
 
-  for (const vhost of [awkward.name, '', '..', 'nosuch']) {
+  for (const vhost of [specialChars.name, '', '..', 'nosuch']) {
     it(`finds no consumers in the virtual host ${JSON.stringify(vhost)}`, async () => {
       get('queue.name').reply(200, [consumer])
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       expect(await run('list_stream_consumers', '-p', vhost, 'stream')).toEqual({
         exitCode: 0,
         stdout: 'Listing stream consumers ...\n',

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, notFound, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = () => management().get('/api/stream/publishers').query(true)
@@ -22,7 +22,7 @@ describe('list_stream_publishers', () => {
     ['4.3.6', `${columns}\n1\ts ä\tr "ä"\t3\t2\t1\n`],
   ] as const) {
     it(`prints the columns of ${release} for the virtual host`, async () => {
-      overview(release)
+      mockOverview(release)
       get().reply(200, [{...publisher, queue: {name: 'x', vhost: 'other'}}, publisher])
       expect(await run(...words)).toMatchObject({exitCode: 0, stdout: `Listing stream publishers ...\n${stdout}`})
     })
@@ -37,7 +37,7 @@ describe('list_stream_publishers', () => {
   })
 
   it('prints all columns with -V', async () => {
-    overview()
+    mockOverview()
     get().reply(200, [publisher])
     expect(await run('-s', ...words, '-V')).toMatchObject({stdout: '\trabbit@one\t1\ts ä\tr "ä"\t3\t2\t1\n'})
   })

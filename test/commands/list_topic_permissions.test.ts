@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testEmptyList, testList, testUnknownVhost} from '../helpers/base_commands.js'
-import {awkward, management, notFound} from '../helpers/management.js'
+import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/vhosts/${vhost}/topic-permissions`)
@@ -11,9 +11,9 @@ const grant = {user: 'alice', vhost: 'orders', exchange: 'amq.topic', write: '^w
 
 describe('list_topic_permissions', () => {
   testList({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () => get().reply(200, [grant, {...grant, exchange: 'a "b"'}]),
     header: 'user\texchange\twrite\tread',
     rows: 'alice\ta "b"\t^w\t\nalice\tamq.topic\t^w\t\n',
@@ -25,8 +25,8 @@ describe('list_topic_permissions', () => {
   })
 
   it('encodes special characters in the vhost', async () => {
-    get(awkward.segment).reply(200, [grant])
-    expect(await run('-s', 'list_topic_permissions', '-p', awkward.name)).toMatchObject({
+    get(specialChars.segment).reply(200, [grant])
+    expect(await run('-s', 'list_topic_permissions', '-p', specialChars.name)).toMatchObject({
       stdout: 'alice\tamq.topic\t^w\t\n',
     })
   })
@@ -36,8 +36,8 @@ describe('list_topic_permissions', () => {
     expect(await run('diagnostics', ...words)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  testEmptyList({words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
-  testUnknownVhost({words, banner: banner.trimEnd(), absent: () => get().reply(404, notFound)})
+  testEmptyList({argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  testUnknownVhost({argv: words, banner: banner.trimEnd(), arrangeUnknownVhost: () => get().reply(404, notFound)})
 
   it('lists a vhost that cannot be sent in a path', async () => {
     management()

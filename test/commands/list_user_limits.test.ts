@@ -13,11 +13,11 @@ const both = {user: 'alice', value: {'max-connections': 10, 'max-channels': 5}}
 
 describe('list_user_limits', () => {
   testLimitsList({
-    words: ['list_user_limits', '--user'],
+    argv: ['list_user_limits', '--user'],
     name: 'alice',
     banner: 'Listing limits for user "alice" ...',
     get,
-    answer: [both],
+    response: [both],
     limits,
   })
 
@@ -72,9 +72,9 @@ describe('list_user_limits', () => {
 
 describe('list_user_limits --global', () => {
   testList({
-    words: ['list_user_limits', '--global'],
+    argv: ['list_user_limits', '--global'],
     banner: 'Listing limits for all users ...',
-    first: all,
+    firstRequest: all,
     arrange: () => all().reply(200, [{user: 'bob', value: {'max-channels': -1}}, both]),
     header: 'user\tlimits',
     rows: `alice\t${limits}\nbob\t{"max-channels":-1}\n`,

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testEmptyList, testList} from '../helpers/base_commands.js'
-import {awkward, management, notFound} from '../helpers/management.js'
+import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (username = 'alice') => management().get(`/api/users/${username}/permissions`)
@@ -10,9 +10,9 @@ const grant = {user: 'alice', vhost: 'orders', configure: '^o', write: '', read:
 
 describe('list_user_permissions', () => {
   testList({
-    words: ['list_user_permissions', 'alice'],
+    argv: ['list_user_permissions', 'alice'],
     banner: 'Listing permissions for user "alice" ...',
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () => get().reply(200, [grant, {...grant, vhost: '/'}]),
     header: 'vhost\tconfigure\twrite\tread',
     rows: '/\t^o\t\t.*\norders\t^o\t\t.*\n',
@@ -24,12 +24,12 @@ describe('list_user_permissions', () => {
   })
 
   it('encodes special characters in the name', async () => {
-    get(awkward.segment).reply(200, [grant])
-    expect(await run('-s', 'list_user_permissions', awkward.name)).toMatchObject({stdout: 'orders\t^o\t\t.*\n'})
+    get(specialChars.segment).reply(200, [grant])
+    expect(await run('-s', 'list_user_permissions', specialChars.name)).toMatchObject({stdout: 'orders\t^o\t\t.*\n'})
   })
 
   const words = ['list_user_permissions', 'alice']
-  testEmptyList({words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
+  testEmptyList({argv: words, banner: banner.trimEnd(), arrange: () => get().reply(200, [])})
 
   for (const options of [[], ['--formatter', 'json']]) {
     it(`fails for an unknown user with ${options.join(' ') || 'no option'}`, async () => {

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (username = 'alice') => management().get(`/api/users/${username}/topic-permissions`)
@@ -12,7 +12,7 @@ const rows = '/\tamq.topic\t^w\t\norders\tamq.topic\t^w\t\n'
 const header = 'vhost\texchange\twrite\tread\n'
 
 describe('list_user_topic_permissions', () => {
-  testBrokerCommand({words, banner: banner.trimEnd(), first: () => get()})
+  testBrokerCommand({argv: words, banner: banner.trimEnd(), firstRequest: () => get()})
 
   for (const [options, stdout] of Object.entries({
     '': `${banner}${rows}`,
@@ -36,8 +36,8 @@ describe('list_user_topic_permissions', () => {
   }
 
   it('encodes special characters in the name', async () => {
-    get(awkward.segment).reply(200, [grant])
-    expect(await run('-q', 'list_user_topic_permissions', awkward.name)).toMatchObject({
+    get(specialChars.segment).reply(200, [grant])
+    expect(await run('-q', 'list_user_topic_permissions', specialChars.name)).toMatchObject({
       stdout: 'orders\tamq.topic\t^w\t\n',
     })
   })
@@ -49,7 +49,7 @@ describe('list_user_topic_permissions', () => {
 
   it('prints one empty result for no rows', async () => {
     get().reply(200, [])
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
   })
 

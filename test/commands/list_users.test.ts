@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, whoami} from '../helpers/management.js'
+import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = () => management().get('/api/users').query({columns: 'name,tags'})
@@ -13,9 +13,9 @@ const users = [
 
 describe('list_users', () => {
   testList({
-    words: ['list_users'],
+    argv: ['list_users'],
     banner: 'Listing users ...',
-    first: get,
+    firstRequest: get,
     arrange: () => get().reply(200, users),
     header: 'user\ttags',
     rows: 'alice "a"\t[monitoring, c d]\nguest\t[administrator]\né\t[]\n',
@@ -37,7 +37,7 @@ describe('list_users', () => {
 
   it('says that an empty list may be filtered for a user with few permissions', async () => {
     get().reply(200, [])
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Note: the list holds only what user 'guest' may see.\n"
     expect(await run('list_users', '-q')).toEqual({exitCode: 0, stdout: '\n', stderr})
   })

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {testList, testUnknownVhost} from '../helpers/base_commands.js'
 import {testLimitsList} from '../helpers/limits.js'
-import {management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (vhost = 'orders') => management().get(`/api/vhost-limits/${vhost}`)
@@ -13,7 +13,7 @@ const limits = '{"max-connections":10,"max-queues":5}'
 const both = {vhost: 'orders', value: {'max-queues': 5, 'max-connections': 10}}
 
 describe('list_vhost_limits', () => {
-  testLimitsList({words: ['list_vhost_limits', '-p'], name: 'orders', banner, get, answer: [both], limits})
+  testLimitsList({argv: ['list_vhost_limits', '-p'], name: 'orders', banner, get, response: [both], limits})
 
   it('prints limits quoted as CSV', async () => {
     get().reply(200, [both])
@@ -23,7 +23,7 @@ describe('list_vhost_limits', () => {
 
   it('prints limits with the node as JSON', async () => {
     get().reply(200, [both])
-    overview()
+    mockOverview()
     const stdout = `${JSON.stringify({node: 'rabbit@one', result: 'ok', value: limits})}\n`
     expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 0, stdout, stderr: ''})
   })
@@ -53,14 +53,14 @@ describe('list_vhost_limits', () => {
     })
   })
 
-  testUnknownVhost({words, banner, absent: () => get().reply(404, notFound)})
+  testUnknownVhost({argv: words, banner, arrangeUnknownVhost: () => get().reply(404, notFound)})
 })
 
 describe('list_vhost_limits --global', () => {
   testList({
-    words: ['list_vhost_limits', '--global'],
+    argv: ['list_vhost_limits', '--global'],
     banner: 'Listing limits for all vhosts ...',
-    first: all,
+    firstRequest: all,
     arrange: () => all().reply(200, [both, {vhost: '/', value: []}]),
     header: 'vhost\tlimits',
     rows: `/\t{}\norders\t${limits}\n`,
@@ -70,7 +70,7 @@ describe('list_vhost_limits --global', () => {
 
   it('says that an empty list may be filtered for a user with few permissions', async () => {
     all().reply(200, [])
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Note: the list holds only what user 'guest' may see.\n"
     expect(await run('-q', 'list_vhost_limits', '--global')).toEqual({exitCode: 0, stdout: '\n', stderr})
   })

@@ -1,16 +1,16 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../helpers/base_commands.js'
-import {management, whoami} from '../helpers/management.js'
+import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns = 'name') => management().get('/api/vhosts').query({columns, disable_stats: 'true'})
 
 describe('list_vhosts', () => {
   testList({
-    words: ['list_vhosts'],
+    argv: ['list_vhosts'],
     banner: 'Listing vhosts ...',
-    first: () => get(),
+    firstRequest: () => get(),
     arrange: () => get().reply(200, [{name: 'orders'}, {name: '/'}, {name: ''}, {name: 'a "b"'}]),
     header: 'name',
     rows: '\n/\na "b"\norders\n',
@@ -66,7 +66,7 @@ describe('list_vhosts', () => {
   ] as const) {
     it(`${shown ? 'says' : 'does not say'} that an empty list may be filtered for the tags ${JSON.stringify(tags)}`, async () => {
       get().reply(200, [])
-      whoami(tags)
+      mockWhoami(tags)
       expect(await run('-s', 'list_vhosts')).toMatchObject({exitCode: 0, stderr: shown})
     })
   }

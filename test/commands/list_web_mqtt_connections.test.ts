@@ -7,6 +7,6 @@ describe('list_web_mqtt_connections', () => {
     command: 'list_web_mqtt_connections',
     banner: 'Listing Web MQTT connections ...',
     protocols: ['Web MQTT 3-1-1', 'Web MQTT 5-0'],
-    another: 'MQTT 5-0',
+    otherProtocol: 'MQTT 5-0',
   })
 })

@@ -1,15 +1,15 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../helpers/clock.js'
-import {accessRefused, FakeBroker, numbered} from '../helpers/fake_broker.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {accessRefused, createMessages, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
-const contents = () => ({a: broker.payloadsOf('a'), b: broker.payloadsOf('b')})
+const contents = () => ({a: broker.getPayloads('a'), b: broker.getPayloads('b')})
 
 let broker: FakeBroker
 beforeEach(() => {
-  fakeClock()
+  useFakeClock()
   broker = new FakeBroker()
-  broker.addQueue('a', numbered(3))
+  broker.addQueue('a', createMessages(3))
   broker.addQueue('b')
 })
 
@@ -34,7 +34,7 @@ describe('move_messages', () => {
   })
 
   it('starts one shovel for each 1,000 messages', async () => {
-    broker.addQueue('a', numbered(2500))
+    broker.addQueue('a', createMessages(2500))
     expect(await run('move_messages', 'a', 'b')).toMatchObject({exitCode: 0})
     expect(broker.startedShovels.map((shovel) => shovel['src-delete-after'])).toEqual([1000, 1000, 500])
   })
@@ -77,7 +77,7 @@ describe('move_messages', () => {
     ['an auto-delete queue', {auto_delete: true}],
     ['down', {state: 'down'}],
   ])('moves nothing if the source is %s', async (text, reported) => {
-    broker.addQueue('a', numbered(3)).reported = reported
+    broker.addQueue('a', createMessages(3)).overrides = reported
     expect(await run('move_messages', 'a', 'b')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining(`is ${text}`),
@@ -88,7 +88,7 @@ describe('move_messages', () => {
   it('exits with 3 if the destination goes down during the move', async () => {
     const destination = broker.addQueue('b')
     broker.on(/^POST \/definitions/, () => {
-      destination.reported = {state: 'down'}
+      destination.overrides = {state: 'down'}
     })
     expect(await run('move_messages', 'a', 'b')).toMatchObject({
       exitCode: 3,

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {commands, nodeCommands, split, wrongWords} from '../helpers/node_words.js'
+import {commands, listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_words.js'
 import {run} from '../helpers/run.js'
 
 /** The commands that the API cannot serve. They need a node's own tool. */
@@ -12,7 +12,7 @@ describe.each(all)('$id without --via', ({id, viaReason}) => {
   const tool = words.length > 1 ? `rabbitmq-${words[0]}` : 'rabbitmqctl'
 
   it('names the command, the reason and the setting, and exits with 69', async () => {
-    const {exitCode, stdout, stderr} = await run(...words, ...split(nodeCommands[id]?.fits ?? ''))
+    const {exitCode, stdout, stderr} = await run(...words, ...splitArgs(nodeCommands[id]?.validArgs ?? ''))
     expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
     expect(viaReason).toMatch(/^\w.* .*[^.]$/)
     expect(stderr).toBe(
@@ -20,9 +20,9 @@ describe.each(all)('$id without --via', ({id, viaReason}) => {
     )
   })
 
-  for (const [line, code, problem] of wrongWords(id)) {
+  for (const [line, code, problem] of listInvalidCases(id)) {
     it(`refuses ${line || 'no arguments'}`, async () => {
-      const {exitCode, stdout, stderr} = await run(...words, ...split(line))
+      const {exitCode, stdout, stderr} = await run(...words, ...splitArgs(line))
       expect({exitCode, stdout}).toEqual({exitCode: code, stdout: ''})
       // rmqctl may add a line of advice.
       expect(stderr.split('\nUsage: ')[0]?.replace(/\nFor a virtual host, .*$/, '')).toBe(`Error: ${problem}`)

@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../helpers/clock.js'
-import {management, nodes, origin, overview} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockNodes, mockOverview, origin} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const advice = 'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.\n'
@@ -12,7 +12,7 @@ const notice = (seconds = 70, node = 'rabbit@one') =>
   ].join('')
 const get = (node?: string) => management().get(`/api/healthchecks/node${node ? `/rabbit%40${node}` : ''}`)
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('node_health_check', () => {
   const passed = {
@@ -23,14 +23,14 @@ describe('node_health_check', () => {
   }
   for (const [option, stdout] of Object.entries(passed)) {
     it(`runs the check up to 3.12, with ${option || 'no option'}`, async () => {
-      overview('3.12.14')
+      mockOverview('3.12.14')
       get().reply(200, {status: 'ok'})
       expect(await run('node_health_check', ...(option ? [option] : []))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('exits with 70 if the check fails, and prints the reason', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     get().reply(503, {status: 'failed', reason: 'resource alarm(s) in effect:[memory]'})
     expect(await run('node_health_check', '-t', '9')).toEqual({
       exitCode: 70,
@@ -40,15 +40,15 @@ describe('node_health_check', () => {
   })
 
   it('asks the node of -n', async () => {
-    overview('3.10.8')
-    nodes({'rabbit@two': true})
+    mockOverview('3.10.8')
+    mockNodes({'rabbit@two': true})
     get('two').reply(200, {status: 'ok'})
     const {exitCode, stdout} = await run('node_health_check', '--url', origin, '-n', 'rabbit@two')
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: `${notice(70, 'rabbit@two')}Health check passed\n`})
   })
 
   it('fails if the broker cannot run the check', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     get().reply(500, {error: 'internal', reason: 'timeout'})
     expect(await run('node_health_check', '-q')).toMatchObject({exitCode: 69, stdout: ''})
   })
@@ -59,7 +59,7 @@ describe('node_health_check', () => {
     ['--formatter=json', '{"node":"rabbit@one","result":"ok"}\n'],
   ] as const) {
     it(`does nothing from 3.13 on, with ${option}`, async () => {
-      overview('3.13.0')
+      mockOverview('3.13.0')
       expect(await runAs('rabbitmq-diagnostics', {}, 'node_health_check', option)).toEqual({
         exitCode: 0,
         stdout,

@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {fakeClock} from '../helpers/clock.js'
-import {management, origin, overview} from '../helpers/management.js'
+import {useFakeClock} from '../helpers/clock.js'
+import {management, mockOverview, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const banner = (node = 'rabbit@one', ms = 60_000) =>
@@ -13,10 +13,10 @@ const nodes = (...nodes: object[]) =>
 const at = (node: string) => ['--url', origin, '-n', node, 'ping']
 const failed = (node: string, ms = 60_000) => `Error:\nFailed to connect and authenticate to ${node} in ${ms} ms\n`
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('ping', () => {
-  testBrokerCommand({words: at('rabbit@one'), banner: banner(), first: get})
+  testBrokerCommand({argv: at('rabbit@one'), banner: banner(), firstRequest: get})
 
   for (const [options, stdout] of Object.entries({
     '': `${banner()}\nPing succeeded\n`,
@@ -29,14 +29,14 @@ describe('ping', () => {
     '--dry-run': `${banner()}\n`,
   })) {
     it(`asks once which node answers, with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       const outcome = await run('diagnostics', 'ping', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('succeeds if the node of -n is the one that answers', async () => {
-    overview()
+    mockOverview()
     expect(await run(...at('rabbit@one'), '-q')).toEqual({exitCode: 0, stdout: 'Ping succeeded\n', stderr: ''})
   })
 
@@ -47,7 +47,7 @@ describe('ping', () => {
   ]
 
   it('succeeds for another node of the cluster that runs', async () => {
-    overview()
+    mockOverview()
     nodes(...cluster)
     const stdout = `${banner('rabbit@two')}\nPing succeeded\n`
     expect(await run(...at('rabbit@two'))).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -63,7 +63,7 @@ describe('ping', () => {
         [['-q'], ''],
         [['--formatter', 'json'], ''],
       ] as const) {
-        overview()
+        mockOverview()
         nodes(...cluster)
         const outcome = await run(...at(node), '-t', '3', ...options)
         expect(outcome).toEqual({exitCode: 69, stdout, stderr: failed(node, 3000)})

@@ -1,7 +1,6 @@
 import {describe, expect, it} from 'vitest'
-
-import {management, whoami} from '../helpers/management.js'
-import {definitionsFile} from '../helpers/provisioning.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 describe('publish_message', () => {
@@ -10,7 +9,7 @@ describe('publish_message', () => {
   })
 
   it('does not warn of --file, which means nothing to other commands', async () => {
-    const file = definitionsFile('hello')
+    const file = writeDefinitionsFile('hello')
     const {exitCode, stderr} = await run('publish_message', '--dry-run', '--routing-key', 'invoices', '--file', file)
     expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: 'Nothing was done, because of --dry-run.\n'})
   })
@@ -18,7 +17,7 @@ describe('publish_message', () => {
   it('says which permissions an administrator lacks', async () => {
     management().post('/api/exchanges/orders/amq.default/publish').reply(401, {reason: 'Access refused.'})
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(200, {name: 'orders'})
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('publish_message', '-p', 'orders', '--routing-key', 'invoices', 'hello')
     expect(exitCode).toBe(77)
     expect(stderr).toContain("run set_permissions -p 'orders' 'guest' '.*' '.*' '.*'\n")

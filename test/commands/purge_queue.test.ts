@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction, testSelection} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const purge = (vhost = 'orders', name = 'q') => management().delete(`/api/queues/${vhost}/${name}/contents`)
@@ -20,9 +20,9 @@ const words = ['purge_queue', '-p', 'orders', 'q']
 
 describe('purge_queue', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => purge(),
+    firstRequest: () => purge(),
     arrange: () => purge().reply(204),
     advice:
       "Even an administrator needs permissions in the virtual host for this: run set_permissions -p 'orders' 'guest' '.*' '.*' '.*'",
@@ -30,7 +30,7 @@ describe('purge_queue', () => {
 
   it('quotes names for the shell in its advice', async () => {
     purge("it's%20%24").reply(401, {error: 'not_authorised', reason: 'Access refused.'})
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const {exitCode, stderr} = await run('purge_queue', '-p', "it's $", 'q')
     expect(exitCode).toBe(77)
     expect(stderr).toContain(`set_permissions -p 'it'\\''s $' 'guest' '.*' '.*' '.*'\n`)
@@ -44,8 +44,11 @@ describe('purge_queue', () => {
   })
 
   it('encodes special characters in names', async () => {
-    purge(awkward.segment, awkward.segment).reply(204)
-    expect(await run('purge_queue', '-p', awkward.name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    purge(specialChars.segment, specialChars.segment).reply(204)
+    expect(await run('purge_queue', '-p', specialChars.name, specialChars.name)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
   })
 
   for (const [release, exitCode, stderr] of [
@@ -56,7 +59,7 @@ describe('purge_queue', () => {
       for (const options of [[], ['--formatter', 'json']]) {
         purge().reply(404, notFound)
         find().reply(200, {items: []})
-        overview(release)
+        mockOverview(release)
         const outcome = await run(...words, ...options)
         expect(outcome).toEqual({exitCode, stdout: options.length > 0 ? '' : banner, stderr})
       }
@@ -65,8 +68,8 @@ describe('purge_queue', () => {
     it(`fails for an unknown vhost as ${release} does`, async () => {
       purge().reply(404, notFound)
       find().reply(404, notFound)
-      whoami(['administrator'])
-      overview(release)
+      mockWhoami(['administrator'])
+      mockOverview(release)
       expect(await run(...words)).toEqual({exitCode, stdout: banner, stderr})
     })
   }
@@ -74,7 +77,7 @@ describe('purge_queue', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     purge().reply(404, notFound)
     find().reply(404, notFound)
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
   })
@@ -102,9 +105,9 @@ describe('purge_queue', () => {
   })
 
   testSelection({
-    words: ['purge_queue', '-p', 'orders'],
-    many: 'queues',
-    done: 'purged',
+    argv: ['purge_queue', '-p', 'orders'],
+    pluralNoun: 'queues',
+    pastParticiple: 'purged',
     list: (names) => {
       const columns = 'name,type,exclusive,messages'
       const query = {columns, disable_stats: 'true', enable_queue_totals: 'true', sort: ''}

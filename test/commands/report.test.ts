@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, notFound, origin, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const banner = 'Reporting server status of node rabbit@one ...\n'
@@ -113,7 +113,7 @@ describe('report', () => {
   })
 
   it('prints only its banner in a dry run', async () => {
-    overview()
+    mockOverview()
     expect(await run('report', '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 })

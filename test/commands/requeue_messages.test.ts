@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../helpers/clock.js'
+import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
@@ -11,7 +11,7 @@ const deadLetter = (queue: string) => ({
 
 let broker: FakeBroker
 beforeEach(() => {
-  fakeClock()
+  useFakeClock()
   broker = new FakeBroker()
   for (const name of ['orders', 'mails']) broker.addQueue(name, [], toFailed)
 })
@@ -28,7 +28,7 @@ describe('requeue_messages', () => {
     expect(stdout).toContain(
       "1 message went back to 'orders'\n1 message went back to 'mails'\n1 message stayed in 'failed'\n",
     )
-    expect(['orders', 'mails', 'failed'].map(broker.payloadsOf)).toEqual([['from orders'], ['from mails'], ['other']])
+    expect(['orders', 'mails', 'failed'].map(broker.getPayloads)).toEqual([['from orders'], ['from mails'], ['other']])
     expect(broker.leftovers).toEqual([])
   })
 
@@ -39,12 +39,12 @@ describe('requeue_messages', () => {
       exitCode: 3,
       stderr: expect.stringContaining('only 1 of 2 messages'),
     })
-    expect(['orders', 'failed'].map(broker.payloadsOf)).toEqual([['old', 'from orders'], ['from orders']])
+    expect(['orders', 'failed'].map(broker.getPayloads)).toEqual([['old', 'from orders'], ['from orders']])
   })
 
   it('moves nothing while a queue that dead-letters here is down', async () => {
     broker.addQueue('failed', [deadLetter('orders')])
-    broker.addQueue('orders', [], toFailed).reported = {state: 'down'}
+    broker.addQueue('orders', [], toFailed).overrides = {state: 'down'}
     expect(await run('requeue_messages', 'failed')).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining("queue 'orders' in vhost '/' is down"),
@@ -56,7 +56,7 @@ describe('requeue_messages', () => {
     broker.addQueue('failed', [deadLetter('orders')])
     broker.on(/^POST \/bindings/, () => accessRefused)
     expect(await run('-q', 'requeue_messages', 'failed')).toMatchObject({exitCode: 77, stdout: ''})
-    expect(broker.payloadsOf('failed')).toEqual(['from orders'])
+    expect(broker.getPayloads('failed')).toEqual(['from orders'])
     expect(broker.leftovers).toEqual([])
   })
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, origin, overview} from '../helpers/management.js'
+import {management, mockOverview, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const all = () => management().delete('/api/reset')
@@ -9,9 +9,9 @@ const one = (node = 'rabbit%40one') => management().delete(`/api/reset/${node}`)
 
 describe('reset_stats_db', () => {
   testBrokerCommand({
-    words: ['reset_stats_db', '--all'],
+    argv: ['reset_stats_db', '--all'],
     banner: 'Resetting statistics database in all nodes',
-    first: all,
+    firstRequest: all,
   })
 
   for (const [options, stdout] of Object.entries({
@@ -21,7 +21,7 @@ describe('reset_stats_db', () => {
     '--formatter json': '',
   })) {
     it(`resets the statistics of the node that answers, with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       one().reply(204)
       const outcome = await run('reset_stats_db', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -29,7 +29,7 @@ describe('reset_stats_db', () => {
   }
 
   it('resets the statistics of another node that runs', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -40,7 +40,7 @@ describe('reset_stats_db', () => {
   })
 
   it('fails for a node that does not run', async () => {
-    overview()
+    mockOverview()
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, [])
     expect(await run('reset_stats_db', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 69, stdout: ''})
   })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {awkward, management, notFound, origin, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, origin, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const list = () => management().get('/api/federation-links')
@@ -19,7 +19,7 @@ describe('restart_federation_link restarts a link', () => {
     '--formatter json': '',
   })) {
     it(`restarts the link in its virtual host, with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       list().reply(200, [{...link, id: 'other', vhost: 'other'}, link])
       restart().reply(204)
       expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -27,31 +27,31 @@ describe('restart_federation_link restarts a link', () => {
   }
 
   it('restarts a link of another node', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
       .reply(200, [{name: 'rabbit@two', running: true}])
-    list().reply(200, [{...link, node: 'rabbit@two', vhost: awkward.name}, link])
-    restart(awkward.segment, '5c470aa2', 'rabbit%40two').reply(204)
+    list().reply(200, [{...link, node: 'rabbit@two', vhost: specialChars.name}, link])
+    restart(specialChars.segment, '5c470aa2', 'rabbit%40two').reply(204)
     expect(await run('-q', ...words, '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('fails for an id that no link of the node has', async () => {
-    overview()
+    mockOverview()
     list().reply(200, [{...link, node: 'rabbit@two'}])
     expect(await run(...words)).toEqual(unknown)
   })
 
   it('fails if the link is gone meanwhile', async () => {
-    overview()
+    mockOverview()
     list().reply(200, [link])
     restart().reply(404, notFound)
     expect(await run(...words)).toEqual(unknown)
   })
 
   it('exits with 77 if the user lacks the permission', async () => {
-    overview()
+    mockOverview()
     list().reply(200, [link])
     restart().reply(401, {error: 'not_authorised', reason: 'Access refused'})
     expect(await run(...words)).toMatchObject({exitCode: 77, stdout: banner})

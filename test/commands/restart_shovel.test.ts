@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {awkward, management, notFound, origin, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const restart = (name = 's', vhost = 'orders') => management().delete(`/api/shovels/vhost/${vhost}/${name}/restart`)
@@ -16,20 +16,23 @@ describe('restart_shovel', () => {
     '--formatter csv': '',
   })) {
     it(`prints ${stdout ? 'its banner' : 'nothing'} with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       restart().reply(204)
       expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('encodes names', async () => {
-    overview()
-    restart(awkward.segment, awkward.segment).reply(204)
-    expect(await run('-q', 'restart_shovel', '-p', awkward.name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    mockOverview()
+    restart(specialChars.segment, specialChars.segment).reply(204)
+    expect(await run('-q', 'restart_shovel', '-p', specialChars.name, specialChars.name)).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
   })
 
   it('fails for an unknown shovel', async () => {
-    overview()
+    mockOverview()
     restart().reply(404, notFound)
     parameter().reply(404, notFound)
     expect(await run(...words)).toEqual({
@@ -41,10 +44,10 @@ describe('restart_shovel', () => {
   })
 
   it('does not call a shovel unknown if its state is hidden', async () => {
-    overview()
+    mockOverview()
     restart().reply(404, notFound)
     parameter().reply(200, {})
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run(...words)).toEqual({
       exitCode: 69,
       stdout: banner,
@@ -54,20 +57,20 @@ describe('restart_shovel', () => {
   })
 
   it('fails for a node that does not run', async () => {
-    overview()
+    mockOverview()
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, [])
     const outcome = await run('restart_shovel', 's', '--url', origin, '-n', 'rabbit@two')
     expect(outcome).toMatchObject({exitCode: 69, stdout: ''})
   })
 
   it('exits with 77 if the user lacks the permission', async () => {
-    overview()
+    mockOverview()
     restart().reply(401, {error: 'not_authorised', reason: 'Access refused'})
     expect(await run(...words)).toMatchObject({exitCode: 77})
   })
 
   it('checks only the node in a dry run', async () => {
-    overview()
+    mockOverview()
     expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 })

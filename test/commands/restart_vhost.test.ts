@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {awkward, management, notFound, origin, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const getVhost = (vhost = 'orders') =>
@@ -22,21 +22,21 @@ describe('restart_vhost', () => {
   ] as const) {
     const argv = [...words, ...options.split(' ').filter(Boolean)]
     it(`starts a stopped vhost, with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       states({'rabbit@one': 'stopped', 'rabbit@two': 'running'})
       start().reply(204)
       expect(await run(...argv)).toEqual({exitCode: 0, stdout: show(started), stderr: ''})
     })
 
     it(`does nothing for a running vhost, with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       states({'rabbit@one': 'running', 'rabbit@two': 'stopped'})
       expect(await run(...argv)).toEqual({exitCode: 0, stdout: show(runs), stderr: ''})
     })
   }
 
   it('starts the vhost on the node of -n', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -52,7 +52,7 @@ describe('restart_vhost', () => {
   })
 
   it('fails if that node does not run', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -63,17 +63,17 @@ describe('restart_vhost', () => {
   })
 
   it('encodes special characters in the vhost', async () => {
-    overview()
-    getVhost(awkward.segment).reply(200, {cluster_state: {'rabbit@one': 'stopped'}})
-    start('rabbit%40one', awkward.segment).reply(204)
-    expect(await run('restart_vhost', '-p', awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    mockOverview()
+    getVhost(specialChars.segment).reply(200, {cluster_state: {'rabbit@one': 'stopped'}})
+    start('rabbit%40one', specialChars.segment).reply(204)
+    expect(await run('restart_vhost', '-p', specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const options of [[], ['--formatter', 'json']]) {
     it(`fails for an unknown vhost with ${options.join(' ') || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       getVhost().reply(404, notFound)
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const {exitCode, stderr} = await run(...words, ...options)
       expect({exitCode, stderr}).toEqual({
         exitCode: 70,
@@ -83,7 +83,7 @@ describe('restart_vhost', () => {
   }
 
   it('prints the reason if the vhost does not start', async () => {
-    overview()
+    mockOverview()
     states({'rabbit@one': 'stopped'})
     start().reply(400, {error: 'bad_request', reason: 'Request to node rabbit@one failed with {shutdown,disk}'})
     expect(await run(...words)).toEqual({
@@ -95,15 +95,15 @@ describe('restart_vhost', () => {
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
-    overview()
+    mockOverview()
     getVhost().reply(404, notFound)
-    whoami(['management'])
+    mockWhoami(['management'])
     expect(await run(...words)).toMatchObject({exitCode: 77})
   })
 
   for (const status of [401, 403]) {
     it(`exits with 77 when the broker answers ${status}`, async () => {
-      overview()
+      mockOverview()
       states({'rabbit@one': 'stopped'})
       start().reply(status, {error: 'not_authorised', reason: 'Access refused'})
       expect(await run(...words)).toMatchObject({exitCode: 77})

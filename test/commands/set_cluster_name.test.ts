@@ -1,20 +1,20 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management} from '../helpers/management.js'
+import {management, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const put = (name = 'production') => management().put('/api/cluster-name', {name})
 
 describe('set_cluster_name', () => {
   testAction({
-    words: ['set_cluster_name', 'production'],
+    argv: ['set_cluster_name', 'production'],
     banner: 'Setting cluster name to production ...',
-    first: () => put(),
+    firstRequest: () => put(),
     arrange: () => put().reply(204),
   })
 
-  for (const name of ['', '.', ' lead ', 'tab\t"ä"', awkward.name]) {
+  for (const name of ['', '.', ' lead ', 'tab\t"ä"', specialChars.name]) {
     it(`accepts the name ${JSON.stringify(name)}`, async () => {
       put(name).reply(204)
       const outcome = await run('set_cluster_name', name)

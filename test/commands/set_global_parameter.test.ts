@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management} from '../helpers/management.js'
+import {management, specialChars} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const put = () => management().put('/api/global-parameters/region', {value: 'eu'})
@@ -9,9 +9,9 @@ const words = ['set_global_parameter', 'region', '"eu"']
 
 describe('set_global_parameter', () => {
   testAction({
-    words,
+    argv: words,
     banner: 'Setting global runtime parameter "region" to ""eu"" ...',
-    first: put,
+    firstRequest: put,
     arrange: () => put().reply(204),
   })
 
@@ -23,8 +23,8 @@ describe('set_global_parameter', () => {
   }
 
   it('encodes special characters in names', async () => {
-    management().put(`/api/global-parameters/${awkward.segment}`, {value: 1}).reply(201)
-    expect(await run('-q', 'set_global_parameter', awkward.name, '1')).toMatchObject({exitCode: 0, stderr: ''})
+    management().put(`/api/global-parameters/${specialChars.segment}`, {value: 1}).reply(201)
+    expect(await run('-q', 'set_global_parameter', specialChars.name, '1')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   it('refuses a value that is not JSON before any request', async () => {

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {testBrokenJson} from '../helpers/json_arguments.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {testInvalidJson} from '../helpers/json_arguments.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const put = (vhost = 'orders', name = 'ceiling') => management().put(`/api/operator-policies/${vhost}/${name}`)
@@ -12,7 +12,7 @@ const banner =
   'Setting operator policy override "ceiling" for pattern "^q" to "{"max-length":5}" with priority "0" for vhost "orders" ...\n'
 
 describe('set_operator_policy', () => {
-  testAction({words, banner: banner.trimEnd(), first: () => put(), arrange: () => put().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
 
   it('stores pattern, definition, priority and what it applies to', async () => {
     management()
@@ -28,12 +28,12 @@ describe('set_operator_policy', () => {
   })
 
   it('encodes special characters in names', async () => {
-    put(awkward.segment, awkward.segment).reply(201)
-    const command = ['set_operator_policy', '-p', awkward.name, awkward.name, '', '{"expires":1}']
+    put(specialChars.segment, specialChars.segment).reply(201)
+    const command = ['set_operator_policy', '-p', specialChars.name, specialChars.name, '', '{"expires":1}']
     expect(await run(...command)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  testBrokenJson(['-q', 'set_operator_policy', 'ceiling', '^q'])
+  testInvalidJson(['-q', 'set_operator_policy', 'ceiling', '^q'])
 
   it('refuses a definition that is not an object before any request', async () => {
     const {exitCode, stderr} = await run('set_operator_policy', 'ceiling', '^q', '[]')
@@ -61,7 +61,7 @@ describe('set_operator_policy', () => {
     it(`fails for an unknown vhost, for which some releases answer ${status}`, async () => {
       put().reply(status, {error: 'not_found', reason: 'vhost_not_found'})
       list().reply(404, notFound)
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const stderr = "Virtual host 'orders' does not exist\n"
       expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
     })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const put = () => management().put('/api/parameters/federation-upstream/orders/eu', {value: {uri: 'amqp://'}})
@@ -10,7 +10,7 @@ const banner =
   'Setting runtime parameter "eu" for component "federation-upstream" to "{"uri":"amqp://"}" in vhost "orders" ...\n'
 
 describe('set_parameter', () => {
-  testAction({words, banner: banner.trimEnd(), first: put, arrange: () => put().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: put, arrange: () => put().reply(204)})
 
   for (const value of ['5', '-0.5', '1.0', '9007199254740993', '"ä"', 'true', 'null', '[]', '{"a":[1.0,{"b":null}]}']) {
     it(`sends the value ${value} unchanged`, async () => {
@@ -20,7 +20,7 @@ describe('set_parameter', () => {
   }
 
   it('encodes special characters in names', async () => {
-    const {name, segment} = awkward
+    const {name, segment} = specialChars
     management().put(`/api/parameters/${segment}/${segment}/${segment}`, {value: 1}).reply(201)
     expect(await run('-q', 'set_parameter', '-p', name, name, name, '1')).toMatchObject({exitCode: 0, stderr: ''})
   })
@@ -47,7 +47,7 @@ describe('set_parameter', () => {
 
   it('fails for an unknown vhost', async () => {
     put().reply(404, {error: 'not_found', reason: 'vhost_not_found'})
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run(...words)).toEqual({
       exitCode: 65,
       stdout: banner,
@@ -57,7 +57,7 @@ describe('set_parameter', () => {
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     put().reply(404, notFound)
-    whoami(['policymaker'])
+    mockWhoami(['policymaker'])
     expect(await run(...words)).toMatchObject({exitCode: 77})
   })
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const put = (vhost: string, username: string) => management().put(`/api/permissions/${vhost}/${username}`)
@@ -11,9 +11,9 @@ const words = ['set_permissions', '-p', 'orders', 'alice', '^o', '.*', '']
 
 describe('set_permissions', () => {
   testAction({
-    words,
+    argv: words,
     banner: 'Setting permissions for user "alice" in vhost "orders" ...',
-    first: () => put('orders', 'alice'),
+    firstRequest: () => put('orders', 'alice'),
     arrange: () => put('orders', 'alice').reply(204),
   })
 
@@ -37,8 +37,10 @@ describe('set_permissions', () => {
   })
 
   it('encodes special characters in names', async () => {
-    put(awkward.segment, awkward.segment).reply(201)
-    expect(await run('set_permissions', '-p', awkward.name, awkward.name, '', '', '')).toMatchObject({exitCode: 0})
+    put(specialChars.segment, specialChars.segment).reply(201)
+    expect(await run('set_permissions', '-p', specialChars.name, specialChars.name, '', '', '')).toMatchObject({
+      exitCode: 0,
+    })
   })
 
   describe('for an unknown user or vhost', () => {
@@ -53,7 +55,7 @@ describe('set_permissions', () => {
       put('orders', 'alice').reply(400, missing)
       management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
       management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
-      whoami(['administrator'])
+      mockWhoami(['administrator'])
       const stderr = 'Error:\nVirtual host orders does not exist\n'
       expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
     })
@@ -61,7 +63,7 @@ describe('set_permissions', () => {
     it('prints the error as a JSON object on stderr, with the same exit code', async () => {
       put('orders', 'alice').reply(400, missing)
       management().get('/api/users/alice').reply(404, notFound)
-      overview()
+      mockOverview()
       const stderr = '{"message":"User alice does not exist","node":"rabbit@one","result":"error"}\n'
       expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
     })
@@ -87,7 +89,7 @@ describe('set_permissions', () => {
   ] as const) {
     it(`prints the error in a pattern as ${release} does: ${shown}`, async () => {
       put('orders', 'alice').reply(400, {error: 'bad_request', reason: ['invalid_regexp', pattern, problem]})
-      overview(release)
+      mockOverview(release)
       const stderr = `Error:\n{:invalid_regexp, ${shown}}\n`
       expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
     })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const getVhosts = () => management().get('/api/vhosts').query({columns: 'name', disable_stats: 'true'})
@@ -18,21 +18,21 @@ const refusal = {error: 'bad_request', reason: 'No'}
 
 describe('set_permissions_globally', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: getVhosts,
+    firstRequest: getVhosts,
     arrange: () => {
-      vhosts('/', 'orders', awkward.name)
+      vhosts('/', 'orders', specialChars.name)
       put('%2F').reply(201)
       put('orders').reply(204)
-      put(awkward.segment).reply(201)
+      put(specialChars.segment).reply(201)
     },
   })
 
   it('encodes special characters in the user', async () => {
     vhosts('/')
-    management().put(`/api/permissions/%2F/${awkward.segment}`, patterns).reply(201)
-    expect(await run('set_permissions_globally', awkward.name, '^c', '', '.*')).toMatchObject({exitCode: 0})
+    management().put(`/api/permissions/%2F/${specialChars.segment}`, patterns).reply(201)
+    expect(await run('set_permissions_globally', specialChars.name, '^c', '', '.*')).toMatchObject({exitCode: 0})
   })
 
   it('fails for an unknown user at the first vhost', async () => {
@@ -47,7 +47,7 @@ describe('set_permissions_globally', () => {
     vhosts('/')
     put('%2F').reply(400, {error: 'bad_request', reason: 'vhost_or_user_not_found'})
     management().get('/api/users/alice').reply(404, notFound)
-    overview()
+    mockOverview()
     const stderr = '{"message":"User alice does not exist","node":"rabbit@one","result":"error"}\n'
     expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 67, stdout: '', stderr})
   })
@@ -61,7 +61,7 @@ describe('set_permissions_globally', () => {
   it('prints the error in a pattern', async () => {
     vhosts('/', 'orders')
     put('%2F').reply(400, {error: 'bad_request', reason: ['invalid_regexp', '^c', ['missing )', 1]]})
-    overview()
+    mockOverview()
     const stderr = 'Error:\n{:invalid_regexp, ~c"^c", {~c"missing )", 1}}\n'
     expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
@@ -95,7 +95,7 @@ describe('set_permissions_globally', () => {
     put('a').reply(400, {error: 'bad_request', reason: 'vhost_or_user_not_found'})
     management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
     management().get('/api/vhosts/a').query({disable_stats: 'true'}).reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     put('b').reply(204)
     expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {testBrokenJson} from '../helpers/json_arguments.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {testInvalidJson} from '../helpers/json_arguments.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const put = (vhost = 'orders', name = 'limit') => management().put(`/api/policies/${vhost}/${name}`)
@@ -13,9 +13,9 @@ const banner =
 
 describe('set_policy', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => put(),
+    firstRequest: () => put(),
     arrange: () => put().reply(204),
   })
 
@@ -75,8 +75,10 @@ describe('set_policy', () => {
   }
 
   it('encodes special characters in names', async () => {
-    put(awkward.segment, awkward.segment).reply(201)
-    expect(await run('set_policy', '-p', awkward.name, awkward.name, '', '{"a":1}')).toMatchObject({exitCode: 0})
+    put(specialChars.segment, specialChars.segment).reply(201)
+    expect(await run('set_policy', '-p', specialChars.name, specialChars.name, '', '{"a":1}')).toMatchObject({
+      exitCode: 0,
+    })
   })
 
   for (const [text, message] of [
@@ -93,8 +95,8 @@ describe('set_policy', () => {
     })
   }
 
-  testBrokenJson(['-q', 'set_policy', 'limit', '^q'])
-  testBrokenJson(['set_policy', 'limit', '^q', '--formatter', 'json'])
+  testInvalidJson(['-q', 'set_policy', 'limit', '^q'])
+  testInvalidJson(['set_policy', 'limit', '^q', '--formatter', 'json'])
 
   for (const [reason, shown] of [
     [
@@ -118,7 +120,7 @@ describe('set_policy', () => {
   it('fails for an unknown vhost', async () => {
     put().reply(404, {error: 'not_found', reason: 'vhost_not_found'})
     list().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const stderr = "Virtual host 'orders' does not exist\n"
     expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
   })
@@ -126,7 +128,7 @@ describe('set_policy', () => {
   it('exits with 77 when the user cannot see the vhost', async () => {
     put().reply(404, notFound)
     list().reply(404, notFound)
-    whoami(['policymaker'])
+    mockWhoami(['policymaker'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words)).toEqual({exitCode: 77, stdout: banner, stderr})
   })

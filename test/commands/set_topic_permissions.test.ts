@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const put = (vhost = 'orders', username = 'alice') => management().put(`/api/topic-permissions/${vhost}/${username}`)
@@ -11,7 +11,7 @@ const words = ['set_topic_permissions', '-p', 'orders', 'alice', 'amq.topic', '^
 const json = ['--formatter', 'json']
 
 describe('set_topic_permissions', () => {
-  testAction({words, banner: banner.trimEnd(), first: () => put(), arrange: () => put().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
 
   it('stores the patterns for the exchange, the user and the vhost', async () => {
     management().put('/api/topic-permissions/%2F/alice', {exchange: '', write: '', read: 'ä'}).reply(201)
@@ -24,13 +24,13 @@ describe('set_topic_permissions', () => {
 
   it('encodes special characters in names', async () => {
     management()
-      .put(`/api/topic-permissions/${awkward.segment}/${awkward.segment}`, {
-        exchange: awkward.name,
+      .put(`/api/topic-permissions/${specialChars.segment}/${specialChars.segment}`, {
+        exchange: specialChars.name,
         write: '',
         read: '',
       })
       .reply(201)
-    const names = ['-p', awkward.name, awkward.name, awkward.name]
+    const names = ['-p', specialChars.name, specialChars.name, specialChars.name]
     expect(await run('set_topic_permissions', ...names, '', '')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
@@ -42,7 +42,7 @@ describe('set_topic_permissions', () => {
     put().reply(400, missing)
     management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
   }
   const noExchange = () => {
     put().reply(400, {error: 'bad_request', reason: ['no_such_exchange', 'amq.topic']})
@@ -60,7 +60,7 @@ describe('set_topic_permissions', () => {
 
     it(`prints the error as JSON: ${message}`, async () => {
       arrange()
-      overview()
+      mockOverview()
       const stderr = `${JSON.stringify({message, node: 'rabbit@one', result: 'error'})}\n`
       expect(await run(...words, ...json)).toEqual({exitCode, stdout: '', stderr})
     })
@@ -73,7 +73,7 @@ describe('set_topic_permissions', () => {
       ['4.3.6', '~c"missing )"'],
     ]) {
       put().reply(400, {error: 'bad_request', reason})
-      overview(release)
+      mockOverview(release)
       const stderr = `Error:\n{:invalid_regexp, "(\\"", {${problem}, 2}}\n`
       expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
     }
@@ -83,7 +83,7 @@ describe('set_topic_permissions', () => {
     put().reply(404, notFound)
     management().get('/api/users/alice').reply(200, {name: 'alice', tags: []})
     management().get('/api/vhosts/orders').query({disable_stats: 'true'}).reply(404, notFound)
-    whoami(['management'])
+    mockWhoami(['management'])
     expect(await run(...words)).toMatchObject({exitCode: 77})
   })
 })

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {testBrokenJson} from '../helpers/json_arguments.js'
-import {awkward, management, notFound} from '../helpers/management.js'
+import {testInvalidJson} from '../helpers/json_arguments.js'
+import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const put = (limit: string, value: unknown, username = 'alice') =>
@@ -14,9 +14,9 @@ const bad = (reason: unknown) => ({error: 'bad_request', reason})
 
 describe('set_user_limits', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => put('max-channels', 5),
+    firstRequest: () => put('max-channels', 5),
     arrange: () => put('max-channels', 5).reply(204),
   })
 
@@ -33,9 +33,9 @@ describe('set_user_limits', () => {
   })
 
   it('encodes special characters in names', async () => {
-    put(awkward.segment, 1, awkward.segment).reply(204)
-    const definition = JSON.stringify({[awkward.name]: 1})
-    expect(await run('set_user_limits', awkward.name, definition)).toMatchObject({exitCode: 0, stderr: ''})
+    put(specialChars.segment, 1, specialChars.segment).reply(204)
+    const definition = JSON.stringify({[specialChars.name]: 1})
+    expect(await run('set_user_limits', specialChars.name, definition)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const [definition, limit, value] of [
@@ -85,7 +85,7 @@ describe('set_user_limits', () => {
     })
   }
 
-  testBrokenJson(['-q', 'set_user_limits', 'alice'])
+  testInvalidJson(['-q', 'set_user_limits', 'alice'])
 
   const unknown = (limit: string, value: number, reason: string) =>
     put(limit, value).reply(400, bad(`Unrecognised terms [${reason}] in user-limits`))

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const user = (username = 'alice') => management().get(`/api/users/${username}`)
@@ -12,9 +12,9 @@ const hash = {
 
 describe('set_user_tags', () => {
   testAction({
-    words: ['set_user_tags', 'alice', 'monitoring', 'policymaker'],
+    argv: ['set_user_tags', 'alice', 'monitoring', 'policymaker'],
     banner: 'Setting tags for user "alice" to [monitoring, policymaker] ...',
-    first: () => user(),
+    firstRequest: () => user(),
     arrange: () => {
       user().reply(200, {name: 'alice', ...hash, tags: ['administrator']})
       management()
@@ -29,11 +29,11 @@ describe('set_user_tags', () => {
     ['3.9', ['administrator'], ['a', 'b']],
   ] as const) {
     it(`sends back the hash of the password, and the tags in the form of ${release}`, async () => {
-      user(awkward.segment).reply(200, {name: awkward.name, ...hash, tags: former})
+      user(specialChars.segment).reply(200, {name: specialChars.name, ...hash, tags: former})
       management()
-        .put(`/api/users/${awkward.segment}`, {...hash, tags: sent})
+        .put(`/api/users/${specialChars.segment}`, {...hash, tags: sent})
         .reply(204)
-      expect(await run('set_user_tags', awkward.name, 'a', 'b')).toMatchObject({exitCode: 0, stderr: ''})
+      expect(await run('set_user_tags', specialChars.name, 'a', 'b')).toMatchObject({exitCode: 0, stderr: ''})
     })
   }
 
@@ -62,7 +62,7 @@ describe('set_user_tags', () => {
 
   it('prints the error for an unknown user as JSON, with the same exit code', async () => {
     user().reply(404, notFound)
-    overview()
+    mockOverview()
     const stderr = '{"message":"User alice does not exists","node":"rabbit@one","result":"error"}\n'
     const outcome = await run('set_user_tags', 'alice', 'a', '--formatter', 'json')
     expect(outcome).toEqual({exitCode: 67, stdout: '', stderr})

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {testBrokenJson} from '../helpers/json_arguments.js'
-import {awkward, management, notFound, whoami} from '../helpers/management.js'
+import {testInvalidJson} from '../helpers/json_arguments.js'
+import {management, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const put = (vhost = 'orders', value: unknown = {'max-queues': 5}) =>
@@ -11,7 +11,7 @@ const words = ['set_vhost_limits', '-p', 'orders', '{"max-queues":5}']
 const banner = 'Setting vhost limits to "{"max-queues":5}" for vhost "orders" ...\n'
 
 describe('set_vhost_limits', () => {
-  testAction({words, banner: banner.trimEnd(), first: () => put(), arrange: () => put().reply(204)})
+  testAction({argv: words, banner: banner.trimEnd(), firstRequest: () => put(), arrange: () => put().reply(204)})
 
   it('sends all limits in one request, which replaces the old ones', async () => {
     put('%2F', {'max-queues': 0, 'max-connections': -1}).reply(201)
@@ -26,8 +26,8 @@ describe('set_vhost_limits', () => {
   })
 
   it('encodes special characters in the vhost', async () => {
-    put(awkward.segment, {}).reply(204)
-    expect(await run('set_vhost_limits', '-p', awkward.name, '{}')).toMatchObject({exitCode: 0, stderr: ''})
+    put(specialChars.segment, {}).reply(204)
+    expect(await run('set_vhost_limits', '-p', specialChars.name, '{}')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const [text, message] of [
@@ -40,7 +40,7 @@ describe('set_vhost_limits', () => {
     })
   }
 
-  testBrokenJson(['-q', 'set_vhost_limits'])
+  testInvalidJson(['-q', 'set_vhost_limits'])
 
   it('prints the error of the broker', async () => {
     const reason = 'Validation failed\n\nUnrecognised terms [{&lt;&lt;"bogus"&gt;&gt;,10}] in limits\n'
@@ -51,14 +51,14 @@ describe('set_vhost_limits', () => {
 
   it('fails for an unknown vhost', async () => {
     put().reply(404, {error: 'not_found', reason: 'vhost_not_found'})
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const stderr = "Virtual host 'orders' does not exist\n"
     expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
     put().reply(404, notFound)
-    whoami(['policymaker'])
+    mockWhoami(['policymaker'])
     expect(await run(...words)).toMatchObject({exitCode: 77})
   })
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const getVhost = (vhost = 'orders') =>
@@ -13,9 +13,9 @@ const banner = 'Setting tags for virtual host "orders" to [a, b,c] ...\n'
 
 describe('set_vhost_tags', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => getVhost(),
+    firstRequest: () => getVhost(),
     arrange: () => {
       getVhost().reply(200, {metadata})
       put({description: 'kept', tags: ['a', 'b,c'], default_queue_type: 'quorum'}).reply(204)
@@ -37,20 +37,20 @@ describe('set_vhost_tags', () => {
 
   it('sends no old settings to a version that has none', async () => {
     getVhost().reply(200, {})
-    overview('3.7.28')
+    mockOverview('3.7.28')
     put({description: '', tags: ['a', 'b,c']}).reply(204)
     expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 
   it('clears the tags if none are given', async () => {
-    getVhost(awkward.segment).reply(200, {metadata})
-    put({description: 'kept', tags: [], default_queue_type: 'quorum'}, awkward.segment).reply(204)
-    const stdout = `Setting tags for virtual host "${awkward.name}" to [] ...\n`
-    expect(await run('set_vhost_tags', awkward.name)).toEqual({exitCode: 0, stdout, stderr: ''})
+    getVhost(specialChars.segment).reply(200, {metadata})
+    put({description: 'kept', tags: [], default_queue_type: 'quorum'}, specialChars.segment).reply(204)
+    const stdout = `Setting tags for virtual host "${specialChars.name}" to [] ...\n`
+    expect(await run('set_vhost_tags', specialChars.name)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('refuses a tag that 3.10.8 would garble', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     const stderr =
       "Error: the management API of this release would garble the tag 'ä', so nothing was changed: use another tag.\n"
     expect(await run('-q', 'set_vhost_tags', 'orders', 'ä')).toEqual({exitCode: 65, stdout: '', stderr})
@@ -58,7 +58,7 @@ describe('set_vhost_tags', () => {
 
   it('sends such a tag to 4.x', async () => {
     getVhost().reply(200, {metadata})
-    overview('4.0.5')
+    mockOverview('4.0.5')
     put({description: 'kept', tags: ['ä'], default_queue_type: 'quorum'}).reply(204)
     expect(await run('-q', 'set_vhost_tags', 'orders', 'ä')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
@@ -67,7 +67,7 @@ describe('set_vhost_tags', () => {
     const isHeld = tag !== ''
     it(`${isHeld ? 'refuses' : 'sends'} the tag ${JSON.stringify(tag)}`, async () => {
       if (!isHeld) getVhost().reply(200, {metadata})
-      if (/[^\0-\x7f]/.test(tag)) overview()
+      if (/[^\0-\x7f]/.test(tag)) mockOverview()
       if (!isHeld) put({description: 'kept', tags: [tag], default_queue_type: 'quorum'}).reply(204)
       const {exitCode, stderr} = await run('set_vhost_tags', 'orders', tag)
       expect(exitCode).toBe(isHeld ? 65 : 0)
@@ -81,15 +81,15 @@ describe('set_vhost_tags', () => {
 
   it('fails for an unknown vhost and does not create it', async () => {
     getVhost().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const stderr = 'Error:\nVirtual host "orders" does not exist\n'
     expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
   })
 
   it('prints the error as JSON, with the same exit code', async () => {
     getVhost().reply(404, notFound)
-    whoami(['administrator'])
-    overview()
+    mockWhoami(['administrator'])
+    mockOverview()
     const message = 'Virtual host "orders" does not exists'
     const stderr = `${JSON.stringify({message, node: 'rabbit@one', result: 'error'})}\n`
     expect(await run(...words, '--formatter', 'json')).toEqual({exitCode: 65, stdout: '', stderr})

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, notFound, origin, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = () => management().get('/api/shovels')
@@ -40,7 +40,7 @@ const terminated = {
 
 /** The user is an administrator with permissions on the first virtual hosts, of all that exist. */
 function allowVhosts(granted: string[], all: string[] = ['/']) {
-  whoami(['administrator'])
+  mockWhoami(['administrator'])
   management()
     .get('/api/users/guest/permissions')
     .reply(
@@ -57,7 +57,7 @@ function allowVhosts(granted: string[], all: string[] = ['/']) {
 }
 
 function arrange(shovels: object[], release = '4.3.6') {
-  overview(release)
+  mockOverview(release)
   get().reply(200, shovels)
   allowVhosts(['/'])
 }
@@ -141,7 +141,7 @@ describe('shovel_status', () => {
   }
 
   it('says which shovels are hidden, also to an administrator', async () => {
-    overview()
+    mockOverview()
     get().reply(200, [starting])
     allowVhosts(['/'], ['/', 'a', 'b "ä"'])
     expect(await run('-s', 'shovel_status')).toEqual({
@@ -152,15 +152,15 @@ describe('shovel_status', () => {
   })
 
   it('says that a user with the monitoring tag sees only some shovels', async () => {
-    overview()
+    mockOverview()
     get().reply(200, [starting])
-    whoami(['monitoring'])
+    mockWhoami(['monitoring'])
     const {stderr} = await run('-s', 'shovel_status')
     expect(stderr).toBe("Note: the list holds only shovels of virtual hosts that user 'guest' has permissions on.\n")
   })
 
   it('says which plugin is disabled', async () => {
-    overview()
+    mockOverview()
     get().reply(404, notFound)
     expect(await run('shovel_status')).toEqual({
       exitCode: 69,
@@ -170,7 +170,7 @@ describe('shovel_status', () => {
   })
 
   it('exits with 77 if the user may not see shovels', async () => {
-    overview()
+    mockOverview()
     get().reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
     expect(await run('shovel_status')).toMatchObject({exitCode: 77, stdout: banner})
   })

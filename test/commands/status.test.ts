@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../helpers/base_commands.js'
-import {management, notFound, origin, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const [one, two] = ['rabbit@one', 'rabbit@two'] as const
@@ -167,9 +167,10 @@ const below = (stdout: string, heading: string) => stdout.split(`${heading}\n\n`
 
 describe('status', () => {
   testBrokerCommand({
-    words: ['--url', origin, '-n', one, 'status'],
+    argv: ['--url', origin, '-n', one, 'status'],
     banner: banner.trimEnd(),
-    first: () => management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
+    firstRequest: () =>
+      management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
   })
 
   for (const [options, stdout] of Object.entries({
@@ -180,7 +181,7 @@ describe('status', () => {
     '--formatter csv': `"${old.trimEnd()}"\n`,
   })) {
     it(`prints all sections with ${options || 'no option'}`, async () => {
-      overview('3.10.8')
+      mockOverview('3.10.8')
       arrange(supported())
       const outcome = await run('status', ...options.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: gaps})
@@ -188,7 +189,7 @@ describe('status', () => {
   }
 
   it('leaves out lines without a value on a terminal, and names them in one line', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     arrange(supported())
     const {isTTY} = process.stdout
     process.stdout.isTTY = true
@@ -203,7 +204,7 @@ describe('status', () => {
   })
 
   it('prints the JSON keys of 3.10.8', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     arrange(supported())
     const {exitCode, stdout} = await run('diagnostics', 'status', '--formatter', 'json')
     expect(exitCode).toBe(0)
@@ -215,7 +216,7 @@ describe('status', () => {
   })
 
   it('prints an Erlang term without what the API lacks', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     arrange(supported())
     const {stdout} = await run('status', '-q', '--formatter', 'erlang')
     expect(stdout).toMatch(/^\[\{pid,4321\},\n \{running_applications,\[\{rabbit,"It is rabbit","3\.10\.8"\},\n/)
@@ -235,7 +236,7 @@ describe('status', () => {
     ['tb', '0.0101 tb', '0.0001 tb'],
   ] as const) {
     it(`prints sizes in ${unit}`, async () => {
-      overview('3.10.8')
+      mockOverview('3.10.8')
       arrange()
       const {stdout} = await run('status', '--unit', unit)
       expect(stdout).toContain(`Total memory used: ${total}\n`)
@@ -245,8 +246,8 @@ describe('status', () => {
 
   const all = 'bytes, mb, mib, gb, gib, tb, tib'
   for (const [what, arrangeRelease, units] of [
-    ['3.10.8', () => overview('3.10.8'), 'bytes, mb, gb'],
-    ['4.0.5', () => overview('4.0.5'), all],
+    ['3.10.8', () => mockOverview('3.10.8'), 'bytes, mb, gb'],
+    ['4.0.5', () => mockOverview('4.0.5'), all],
     ['a broker that refuses', () => management().get('/api/overview').query(true).reply(401, notFound), all],
   ] as const) {
     it(`refuses an unknown unit, in the words for ${what}`, async () => {
@@ -265,7 +266,7 @@ describe('status', () => {
   })
 
   it('prints alarms, and the name of another product', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     arrange(
       cluster('3.10.8', {product_name: 'Hare', product_version: '1.2'}),
       node({mem_alarm: true, disk_free_alarm: true}),
@@ -277,7 +278,7 @@ describe('status', () => {
 
   describe('of later releases', () => {
     it('prints tags and the environment, and counts all client connections', async () => {
-      overview('4.0.5')
+      mockOverview('4.0.5')
       arrange(cluster('4.0.5', {node_tags: {zone: 'a'}}), node({being_drained: true, sockets_total: 0}), environment)
       const {stdout, stderr} = await run('status')
       expect(below(stdout, 'Tags')).toBe('zone: a')
@@ -293,7 +294,7 @@ describe('status', () => {
     })
 
     it('prints the crypto library, and no count of files, from 4.3 on', async () => {
-      overview('4.3.6')
+      mockOverview('4.3.6')
       arrange(cluster('4.3.6', {crypto_lib_version: 'OpenSSL 3', node_tags: {}}), node({being_drained: false}), 401)
       const {exitCode, stdout, stderr} = await run('status')
       expect(exitCode).toBe(0)
@@ -307,7 +308,7 @@ describe('status', () => {
   })
 
   it('prints only what the API knows about the node of -n', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
@@ -326,7 +327,7 @@ describe('status', () => {
   })
 
   it('says that a node that has just started has no statistics', async () => {
-    overview('4.3.6')
+    mockOverview('4.3.6')
     arrange(cluster('4.3.6'), {name: one})
     const {exitCode, stdout, stderr} = await run('status')
     expect(exitCode).toBe(0)
@@ -337,7 +338,7 @@ describe('status', () => {
   })
 
   it('exits with 77 if the user may not see nodes', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     management().get('/api/overview').query({columns: columns.overview}).reply(200, supported())
     management()
       .get('/api/nodes/rabbit%40one')

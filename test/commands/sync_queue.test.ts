@@ -1,7 +1,7 @@
 import {afterEach, describe, expect, it, vi} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview} from '../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const at = (queue = 'invoices', vhost = 'orders') => `/api/queues/${vhost}/${queue}`
@@ -20,9 +20,9 @@ afterEach(() => void vi.useRealTimers())
 
 describe('sync_queue', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => get(),
+    firstRequest: () => get(),
     arrange() {
       get().reply(200, queue('running', []))
       post().reply(204)
@@ -73,11 +73,11 @@ describe('sync_queue', () => {
   }
 
   it('encodes special characters in names', async () => {
-    const path = at(awkward.segment, awkward.segment)
+    const path = at(specialChars.segment, specialChars.segment)
     get(path).reply(200, queue('running', []))
     post(path).reply(204)
     get(path).reply(200, queue('running', ['rabbit@two', 'rabbit@three']))
-    expect(await run('sync_queue', '-p', awkward.name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('sync_queue', '-p', specialChars.name, specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const [what, status, body, reason] of [
@@ -92,7 +92,7 @@ describe('sync_queue', () => {
         [['--formatter', 'json'], ''],
       ] as const) {
         get().reply(status, body)
-        overview('3.10.8')
+        mockOverview('3.10.8')
         const outcome = await run(...words, ...options)
         expect(outcome).toEqual({exitCode: 69, stdout, stderr: `Error:\n${reason}\n`})
       }
@@ -106,7 +106,7 @@ describe('sync_queue', () => {
   ] as const) {
     it(`says that the release has no mirrors, for ${JSON.stringify(body)}`, async () => {
       get().reply(status, body)
-      overview('4.0.5')
+      mockOverview('4.0.5')
       const stderr =
         'Error: RabbitMQ 4.0.5 cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.\n'
       expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})

@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../helpers/clock.js'
+import {useFakeClock} from '../helpers/clock.js'
 import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
@@ -17,7 +17,7 @@ describe('trace_tail', () => {
 describe('trace_tail on a broker', () => {
   let broker: FakeBroker
   beforeEach(() => {
-    fakeClock()
+    useFakeClock()
     broker = new FakeBroker()
     broker.addExchange('events', 'topic')
   })

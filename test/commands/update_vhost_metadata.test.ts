@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const getVhost = (vhost = 'orders') =>
@@ -16,9 +16,9 @@ const done = {exitCode: 0, stdout: banner, stderr: ''}
 
 describe('update_vhost_metadata', () => {
   testAction({
-    words,
+    argv: words,
     banner: banner.trimEnd(),
-    first: () => getVhost(),
+    firstRequest: () => getVhost(),
     arrange: () => {
       answerVhost()
       put({...kept, description: 'new'}).reply(204)
@@ -39,15 +39,15 @@ describe('update_vhost_metadata', () => {
   }
 
   it('encodes special characters in the name', async () => {
-    getVhost(awkward.segment).reply(200, {metadata: kept})
-    put({...kept, description: 'new'}, awkward.segment).reply(204)
-    expect(await run('update_vhost_metadata', awkward.name, '-d', 'new')).toMatchObject({exitCode: 0, stderr: ''})
+    getVhost(specialChars.segment).reply(200, {metadata: kept})
+    put({...kept, description: 'new'}, specialChars.segment).reply(204)
+    expect(await run('update_vhost_metadata', specialChars.name, '-d', 'new')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const release of ['3.11.17', '3.12.0', '4.0.5-rc.1', '10.0.0']) {
     it(`changes the default queue type on ${release}`, async () => {
       answerVhost()
-      overview(release)
+      mockOverview(release)
       put({...kept, default_queue_type: 'stream'}).reply(204)
       expect(await run('update_vhost_metadata', 'orders', '--default-queue-type', 'stream')).toEqual(done)
     })
@@ -55,7 +55,7 @@ describe('update_vhost_metadata', () => {
 
   for (const release of ['3.8.9', '3.10.8', '3.11.9']) {
     it(`changes nothing if ${release} would ignore the default queue type`, async () => {
-      overview(release)
+      mockOverview(release)
       const stderr = `Error: RabbitMQ ${release} does not have a default queue type that can be changed, which came with 3.11.17.\n`
       const outcome = await run(...words, '--default-queue-type', 'stream')
       expect(outcome).toEqual({exitCode: 69, stdout: banner, stderr})
@@ -82,7 +82,7 @@ describe('update_vhost_metadata', () => {
 
     it(`changes nothing if the release has no protection, with ${option}`, async () => {
       management()[method](protection).reply(405)
-      overview('4.0.5')
+      mockOverview('4.0.5')
       const stderr =
         'Error: RabbitMQ 4.0.5 does not have deletion protection of virtual hosts, which came with 4.0.6.\n'
       expect(await run(...words, option)).toEqual({exitCode: 69, stdout: banner, stderr})
@@ -107,7 +107,7 @@ describe('update_vhost_metadata', () => {
 
   it('fails for an unknown vhost and does not create it', async () => {
     getVhost().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const stderr = "Virtual host 'orders' does not exist\n"
     expect(await run(...words)).toEqual({exitCode: 65, stdout: banner, stderr})
   })

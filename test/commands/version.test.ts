@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {management, overview} from '../helpers/management.js'
+import {management, mockOverview} from '../helpers/management.js'
 import {run, runAs} from '../helpers/run.js'
 
 const {version} = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'))
@@ -11,7 +11,7 @@ const release = '4.3.6'
 describe('version', () => {
   for (const words of [['version'], ['-q', 'version'], ['-s', 'version'], ['--version'], ['diagnostics', 'version']]) {
     it(`prints both versions, as ${words.join(' ')}`, async () => {
-      overview()
+      mockOverview()
       const stdout = `rmqctl ${version}\nRabbitMQ ${release}\n`
       expect(await run(...words)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -19,23 +19,23 @@ describe('version', () => {
 
   for (const tool of ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins']) {
     it(`prints the release of the broker as ${tool}`, async () => {
-      overview()
+      mockOverview()
       expect(await runAs(tool, {}, 'version')).toEqual({exitCode: 0, stdout: `${release}\n`, stderr: ''})
     })
   }
 
   it('prints an object as JSON', async () => {
-    overview()
+    mockOverview()
     const {stdout} = await runAs('rabbitmqctl', {}, 'version', '--formatter', 'json')
     expect(stdout).toBe(`{"node":"rabbit@one","result":"ok","value":{"version":"${release}"}}\n`)
-    overview()
+    mockOverview()
     expect(JSON.parse((await run('version', '--formatter', 'json')).stdout)).toMatchObject({
       value: {rmqctl: version, version: release},
     })
   })
 
   it('prints a row as CSV', async () => {
-    overview()
+    mockOverview()
     const stdout = `"version"\n"${release}"\n`
     expect(await runAs('rabbitmqctl', {}, 'version', '--formatter', 'csv')).toEqual({exitCode: 0, stdout, stderr: ''})
   })

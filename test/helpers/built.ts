@@ -1,9 +1,9 @@
 import {fileURLToPath} from 'node:url'
 
-const inRoot = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
+const resolveFromRoot = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
 
-export const root = inRoot('')
+export const root = resolveFromRoot('')
 
-/** The files of the build, which have no types of their own. */
-export const main = inRoot('dist/main.cjs')
-export const program = inRoot('bin/run.cjs')
+/** The paths of the built program, which has no type declarations. */
+export const mainBundle = resolveFromRoot('dist/main.cjs')
+export const program = resolveFromRoot('bin/run.cjs')

@@ -4,7 +4,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 /** The paths of a certificate and its key, as PEM files. */
-export interface Pair {
+export interface CertificatePair {
   cert: string
   key: string
 }
@@ -17,60 +17,71 @@ interface Subject {
 
 type Validity = [notBefore: Date, notAfter: Date]
 
-/** A CA in a folder of its own. Node.js cannot create X.509 certificates, so this encodes them as RFC 5280 specifies. */
-export class Authority implements Pair {
-  readonly folder = mkdtempSync(join(tmpdir(), 'rmqctl-ca-'))
-  readonly cert = join(this.folder, 'ca.pem')
-  readonly key = join(this.folder, 'ca.key')
-  readonly #self = createSubject('ca')
+/**
+ * A CA in a temporary directory. Node.js cannot create X.509 certificates, so this class encodes them according to RFC
+ * 5280.
+ */
+export class CertificateAuthority implements CertificatePair {
+  readonly directory = mkdtempSync(join(tmpdir(), 'rmqctl-ca-'))
+  readonly cert = join(this.directory, 'ca.pem')
+  readonly key = join(this.directory, 'ca.key')
+  readonly #subject = createSubject('ca')
 
-  /** @param days how long the certificate of the CA is valid */
+  /** @param days the validity period of the CA certificate */
   constructor(days = 90) {
-    this.#issue(this.#self, validFor(days), extension(oids.basicConstraints, sequence(isTrue), isTrue))
+    this.#issue(
+      this.#subject,
+      createValidity(days),
+      encodeExtension(oids.basicConstraints, encodeSequence(encodedTrue), encodedTrue),
+    )
   }
 
-  /** @param names the subjectAltName, such as `DNS:localhost,IP:127.0.0.1` */
-  sign(name: string, names: string, days = 2): Pair {
-    return this.#issue(createSubject(name), validFor(days), subjectAltName(names))
+  /** @param altNames the subjectAltName, such as `DNS:localhost,IP:127.0.0.1` */
+  sign(name: string, altNames: string, days = 2): CertificatePair {
+    return this.#issue(createSubject(name), createValidity(days), encodeSubjectAltName(altNames))
   }
 
   /** Signs a certificate that is not valid before 2090. */
-  postdate(name: string, names: string): Pair {
-    return this.#issue(createSubject(name), [new Date('2090-01-01'), new Date('2091-01-01')], subjectAltName(names))
+  signNotYetValid(name: string, altNames: string): CertificatePair {
+    return this.#issue(
+      createSubject(name),
+      [new Date('2090-01-01'), new Date('2091-01-01')],
+      encodeSubjectAltName(altNames),
+    )
   }
 
-  #issue(subject: Subject, validity: Validity, ownExtension: Buffer): Pair {
-    const algorithm = sequence(oids.ecdsaWithSha256)
-    const extensions = sequence(
-      ownExtension,
-      extension(oids.subjectKeyId, der(tags.octetString, keyIdOf(subject))),
-      extension(oids.authorityKeyId, sequence(der(tags.keyId, keyIdOf(this.#self)))),
+  #issue(subject: Subject, validity: Validity, extraExtension: Buffer): CertificatePair {
+    const algorithm = encodeSequence(oids.ecdsaWithSha256)
+    const extensions = encodeSequence(
+      extraExtension,
+      encodeExtension(oids.subjectKeyId, encodeDer(tags.octetString, computeKeyId(subject))),
+      encodeExtension(oids.authorityKeyId, encodeSequence(encodeDer(tags.keyId, computeKeyId(this.#subject)))),
     )
-    const signed = sequence(
-      der(tags.version, der(tags.integer, Buffer.of(2))),
+    const tbsCertificate = encodeSequence(
+      encodeDer(tags.version, encodeDer(tags.integer, Buffer.of(2))),
       // The first byte keeps the serial number positive.
-      der(tags.integer, Buffer.of(1), randomBytes(15)),
+      encodeDer(tags.integer, Buffer.of(1), randomBytes(15)),
       algorithm,
-      encodeName(this.#self),
-      sequence(...validity.map(encodeTime)),
+      encodeName(this.#subject),
+      encodeSequence(...validity.map(encodeTime)),
       encodeName(subject),
       encodePublicKey(subject),
-      der(tags.extensions, extensions),
+      encodeDer(tags.extensions, extensions),
     )
-    const signature = der(tags.bitString, Buffer.of(0), sign('sha256', signed, this.#self.privateKey))
-    const lines = sequence(signed, algorithm, signature)
+    const signature = encodeDer(tags.bitString, Buffer.of(0), sign('sha256', tbsCertificate, this.#subject.privateKey))
+    const lines = encodeSequence(tbsCertificate, algorithm, signature)
       .toString('base64')
       .replace(/.{1,64}/g, '$&\n')
-    const pair = {cert: join(this.folder, `${subject.name}.pem`), key: join(this.folder, `${subject.name}.key`)}
+    const pair = {cert: join(this.directory, `${subject.name}.pem`), key: join(this.directory, `${subject.name}.key`)}
     writeFileSync(pair.cert, `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`)
     writeFileSync(pair.key, subject.privateKey.export({type: 'pkcs8', format: 'pem'}), {mode: 0o600})
     return pair
   }
 }
 
-export const contents = ({cert, key}: Pair) => ({cert: readFileSync(cert), key: readFileSync(key)})
+export const readPair = ({cert, key}: CertificatePair) => ({cert: readFileSync(cert), key: readFileSync(key)})
 
-/** Writes a copy of a private key that needs a passphrase. */
+/** Writes a passphrase-protected copy of a private key. */
 export function encryptKey(key: string, passphrase: string, target: string): void {
   const pem = createPrivateKey(readFileSync(key)).export({
     type: 'pkcs8',
@@ -83,7 +94,7 @@ export function encryptKey(key: string, passphrase: string, target: string): voi
 
 const createSubject = (name: string): Subject => ({name, ...generateKeyPairSync('ec', {namedCurve: 'prime256v1'})})
 
-function validFor(days: number): Validity {
+function createValidity(days: number): Validity {
   const now = Date.now()
   return [new Date(now), new Date(now + days * 86_400_000)]
 }
@@ -107,49 +118,49 @@ const tags = {
 }
 
 /** Encodes one DER value of less than 64 KB. */
-function der(tag: number, ...parts: Buffer[]): Buffer {
+function encodeDer(tag: number, ...parts: Buffer[]): Buffer {
   const body = Buffer.concat(parts)
   const {length} = body
   const size = length < 128 ? [length] : length < 256 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
   return Buffer.concat([Buffer.of(tag, ...size), body])
 }
 
-const sequence = (...parts: Buffer[]) => der(tags.sequence, ...parts)
-const isTrue = der(tags.boolean, Buffer.of(0xff))
-const oid = (hex: string) => der(tags.oid, Buffer.from(hex, 'hex'))
+const encodeSequence = (...parts: Buffer[]) => encodeDer(tags.sequence, ...parts)
+const encodedTrue = encodeDer(tags.boolean, Buffer.of(0xff))
+const encodeOid = (hex: string) => encodeDer(tags.oid, Buffer.from(hex, 'hex'))
 
 const oids = {
-  commonName: oid('550403'),
-  subjectKeyId: oid('551d0e'),
-  subjectAltName: oid('551d11'),
-  basicConstraints: oid('551d13'),
-  authorityKeyId: oid('551d23'),
-  ecdsaWithSha256: oid('2a8648ce3d040302'),
+  commonName: encodeOid('550403'),
+  subjectKeyId: encodeOid('551d0e'),
+  subjectAltName: encodeOid('551d11'),
+  basicConstraints: encodeOid('551d13'),
+  authorityKeyId: encodeOid('551d23'),
+  ecdsaWithSha256: encodeOid('2a8648ce3d040302'),
 }
 
-const extension = (id: Buffer, value: Buffer, isCritical: Buffer = Buffer.alloc(0)) =>
-  sequence(id, isCritical, der(tags.octetString, value))
+const encodeExtension = (id: Buffer, value: Buffer, criticalFlag: Buffer = Buffer.alloc(0)) =>
+  encodeSequence(id, criticalFlag, encodeDer(tags.octetString, value))
 
-function subjectAltName(names: string): Buffer {
-  const encoded = names.split(',').map((entry) => {
+function encodeSubjectAltName(altNames: string): Buffer {
+  const encoded = altNames.split(',').map((entry) => {
     const [, host, address] = /^(?:DNS:(.+)|IP:([\d.]+))$/.exec(entry) ?? []
-    if (host) return der(tags.dnsName, Buffer.from(host))
-    if (address) return der(tags.ipAddress, Buffer.from(address.split('.').map(Number)))
+    if (host) return encodeDer(tags.dnsName, Buffer.from(host))
+    if (address) return encodeDer(tags.ipAddress, Buffer.from(address.split('.').map(Number)))
     throw new Error(`${entry} is neither a DNS name nor an IPv4 address`)
   })
-  return extension(oids.subjectAltName, sequence(...encoded))
+  return encodeExtension(oids.subjectAltName, encodeSequence(...encoded))
 }
 
 const encodeName = ({name}: Subject) =>
-  sequence(der(tags.set, sequence(oids.commonName, der(tags.utf8String, Buffer.from(name)))))
+  encodeSequence(encodeDer(tags.set, encodeSequence(oids.commonName, encodeDer(tags.utf8String, Buffer.from(name)))))
 
 const encodePublicKey = ({publicKey}: Subject) => publicKey.export({type: 'spki', format: 'der'})
 
-const keyIdOf = (subject: Subject) => createHash('sha1').update(encodePublicKey(subject)).digest()
+const computeKeyId = (subject: Subject) => createHash('sha1').update(encodePublicKey(subject)).digest()
 
 function encodeTime(date: Date): Buffer {
   const text = date.toISOString().replace(/[-:T]|\.\d+/g, '')
   return date.getUTCFullYear() < 2050
-    ? der(tags.utcTime, Buffer.from(text.slice(2)))
-    : der(tags.generalizedTime, Buffer.from(text))
+    ? encodeDer(tags.utcTime, Buffer.from(text.slice(2)))
+    : encodeDer(tags.generalizedTime, Buffer.from(text))
 }

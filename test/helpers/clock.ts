@@ -5,24 +5,24 @@ import {onTestFinished, vi} from 'vitest'
 import {clock} from '../../src/lib/clock.js'
 
 /**
- * Stops the clock until the test ends, so that no timeout depends on the load of the machine. Time passes only when the
- * program sleeps, which then takes no real time, and with `vi.advanceTimersByTime`.
+ * Freezes the clock until the test ends, so that no timeout depends on machine load. Time advances only when the
+ * program sleeps, which takes no real time, and with `vi.advanceTimersByTime`.
  *
  * The global `setTimeout` stays real, because undici and nock need it.
  *
  * @returns the durations of the program's sleeps, in milliseconds
  */
-export function fakeClock(): number[] {
-  const sleeps: number[] = []
+export function useFakeClock(): number[] {
+  const sleepsMs: number[] = []
   vi.useFakeTimers({toFake: ['Date', 'hrtime', 'setInterval', 'clearInterval']})
-  const sleep = vi.spyOn(clock, 'sleep').mockImplementation(async (ms) => {
-    sleeps.push(ms)
+  const sleepSpy = vi.spyOn(clock, 'sleep').mockImplementation(async (ms) => {
+    sleepsMs.push(ms)
     const end = Date.now() + ms
     // Sleeps that start together overlap.
     await timers.setImmediate()
     if (vi.isFakeTimers()) vi.advanceTimersByTime(Math.max(0, end - Date.now()))
   })
-  const deadline = vi.spyOn(clock, 'setTimer').mockImplementation((onEnd, ms) => {
+  const deadlineSpy = vi.spyOn(clock, 'setTimer').mockImplementation((onEnd, ms) => {
     const cancel = () => clearInterval(timer)
     const timer = setInterval(
       () => {
@@ -34,15 +34,15 @@ export function fakeClock(): number[] {
     return cancel
   })
   onTestFinished(() => {
-    deadline.mockRestore()
-    sleep.mockRestore()
+    deadlineSpy.mockRestore()
+    sleepSpy.mockRestore()
     vi.useRealTimers()
   })
-  return sleeps
+  return sleepsMs
 }
 
 /** Resolves when undici next publishes on a diagnostics channel, such as `undici:request:headers`. */
-export function nextDiagnostic(channel: string, matches = (_message: never) => true): Promise<void> {
+export function waitForDiagnostic(channel: string, matches = (_message: never) => true): Promise<void> {
   return new Promise((resolve) => {
     const listener = (message: unknown) => {
       if (matches(message as never)) resolve()

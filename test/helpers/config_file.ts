@@ -6,11 +6,11 @@ import {afterAll} from 'vitest'
 
 import {runAs} from './run.js'
 
-/** `config` prints settings from the environment, and makes no request that could be traced. */
-const quiet = {RMQCTL_TRACE_HTTP: ''}
+/** `config` prints settings from the environment, and sends no request that could be traced. */
+const withoutTrace = {RMQCTL_TRACE_HTTP: ''}
 
-/** Creates a config file in a folder of its own, and runs rmqctl with it. */
-export function configFile() {
+/** Manages a config file in a temporary directory, and runs `rmqctl config` with it. */
+export function useConfigFile() {
   const folder = mkdtempSync(join(tmpdir(), 'rmqctl-config-'))
   const file = join(folder, 'config.toml')
   afterAll(() => rmSync(folder, {recursive: true}))
@@ -25,8 +25,9 @@ export function configFile() {
     mode: () => statSync(file).mode & 0o777,
     remove: () => rmSync(file, {force: true}),
     exists: () => existsSync(file),
-    run: (...argv: string[]) => runAs('rmqctl', {...quiet, HOME: folder, RMQCTL_CONFIG: file}, 'config', ...argv),
+    run: (...argv: string[]) =>
+      runAs('rmqctl', {...withoutTrace, HOME: folder, RMQCTL_CONFIG: file}, 'config', ...argv),
     runWith: (env: NodeJS.ProcessEnv, ...argv: string[]) =>
-      runAs('rmqctl', {...quiet, HOME: folder, ...env}, 'config', ...argv),
+      runAs('rmqctl', {...withoutTrace, HOME: folder, ...env}, 'config', ...argv),
   }
 }

@@ -5,76 +5,87 @@ import type {HttpClient} from '../../src/client/http/client.js'
 import type {ConnectionLimits} from '../../src/client/http/endpoint.js'
 import {connect} from '../../src/config/connect.js'
 import {ToolError} from '../../src/lib/errors.js'
-import {testContext} from './context.js'
+import {createTestContext} from './context.js'
 import {Servers} from './servers.js'
-import {type More, settings} from './settings.js'
+import {createSettings, type SettingsOverrides} from './settings.js'
 
-export interface Reply {
+export interface StubResponse {
   status?: number
   headers?: Record<string, string>
   body?: string
 }
 
-interface Seen {
+interface RecordedRequest {
   method: string | undefined
   url: string | undefined
   authorization: string | undefined
   body: string
 }
 
-/** These headers are those of a broker. Other headers would look like a gateway. */
-export const json = {
+/** The response headers of a broker. Different headers would look like a reverse proxy. */
+export const brokerHeaders = {
   'content-type': 'application/json',
   date: 'Thu, 01 Jan 2026 00:00:00 GMT',
   server: 'Cowboy',
   vary: 'origin',
 }
 
-/** Opens servers and clients that close after each test, and records the requests to the servers of `client`. */
-export function connections() {
+/**
+ * Opens servers and clients that are closed after each test, and records the requests to the servers started by
+ * `client`.
+ */
+export function useConnections() {
   const servers = new Servers()
   const clients: HttpClient[] = []
-  const seen: Seen[] = []
+  const seen: RecordedRequest[] = []
 
   afterEach(async () => {
-    await Promise.all(clients.splice(0).map((each) => each.close()))
+    await Promise.all(clients.splice(0).map((client) => client.close()))
     await servers.close()
     seen.length = 0
   })
 
-  function open(url: string | readonly string[], more: More = {}, limits: Partial<ConnectionLimits> = {}): HttpClient {
-    const client = connect(testContext().io, settings(url, more), limits)
+  function open(
+    url: string | readonly string[],
+    overrides: SettingsOverrides = {},
+    limits: Partial<ConnectionLimits> = {},
+  ): HttpClient {
+    const client = connect(createTestContext().io, createSettings(url, overrides), limits)
     clients.push(client)
     return client
   }
 
-  /** Opens a client whose server always gives the same answer. */
-  async function client({status = 200, headers = json, body = '{}'}: Reply = {}, prefix = '', more: More = {}) {
-    const port = await servers.client(async (request, response) => {
+  /** Opens a client whose server always sends the same response. */
+  async function client(
+    {status = 200, headers = brokerHeaders, body = '{}'}: StubResponse = {},
+    prefix = '',
+    overrides: SettingsOverrides = {},
+  ) {
+    const port = await servers.http(async (request, response) => {
       let text = ''
       for await (const chunk of request) text += chunk
       const {method, url} = request
       seen.push({method, url, authorization: request.headers.authorization, body: text})
       response.writeHead(status, headers).end(body)
     })
-    return open(`http://127.0.0.1:${port}${prefix}`, more)
+    return open(`http://127.0.0.1:${port}${prefix}`, overrides)
   }
 
   return {servers, seen, open, client}
 }
 
-const secret = new RegExp(`s3cret|Basic |${Buffer.from('guest:s3cret').toString('base64')}`)
+const secretPattern = new RegExp(`s3cret|Basic |${Buffer.from('guest:s3cret').toString('base64')}`)
 
 /**
- * Returns the error of a rejected promise. It must be an error for the user in one sentence, and neither it nor its cause
- * may contain the secret of the client.
+ * Returns the error of a rejected promise. It must be a one-line `ToolError`, and neither it nor its cause may contain
+ * the client's credentials.
  */
-export async function failure(promise: Promise<unknown>): Promise<ToolError> {
+export async function expectToolError(promise: Promise<unknown>): Promise<ToolError> {
   const error = await promise.catch((thrown: unknown) => thrown)
   expect(error).toBeInstanceOf(ToolError)
   const {message} = error as ToolError
   expect(message).toMatch(/^[^\n]+[.?]$/)
   expect(message).not.toMatch(/UND_ERR/)
-  expect(inspect(error, {depth: 10, showHidden: true})).not.toMatch(secret)
+  expect(inspect(error, {depth: 10, showHidden: true})).not.toMatch(secretPattern)
   return error as ToolError
 }

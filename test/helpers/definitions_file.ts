@@ -3,11 +3,11 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {onTestFinished} from 'vitest'
 
-/** A definitions file with this text, which is there until the test ends. */
-export function definitionsFile(text: string): string {
-  const folder = mkdtempSync(join(tmpdir(), 'definitions-'))
-  onTestFinished(() => rmSync(folder, {recursive: true}))
-  const path = join(folder, 'wanted.yaml')
+/** Writes a definitions file that exists until the test ends, and returns its path. */
+export function writeDefinitionsFile(text: string): string {
+  const directory = mkdtempSync(join(tmpdir(), 'definitions-'))
+  onTestFinished(() => rmSync(directory, {recursive: true}))
+  const path = join(directory, 'wanted.yaml')
   writeFileSync(path, text)
   return path
 }

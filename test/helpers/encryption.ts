@@ -2,23 +2,25 @@ import {expect, it} from 'vitest'
 
 import {run, runAs} from './run.js'
 
-const problems = (stop: string, iterations: string) =>
+const listInvalidFlags = (cipherSuffix: string, iterationsSuffix: string) =>
   [
-    [['--cipher', 'rot13'], `The requested cipher is not supported${stop}`],
-    [['--cipher', 'constructor', '--hash', 'rot13'], `The requested cipher is not supported${stop}`],
+    [['--cipher', 'rot13'], `The requested cipher is not supported${cipherSuffix}`],
+    [['--cipher', 'constructor', '--hash', 'rot13'], `The requested cipher is not supported${cipherSuffix}`],
     [['--hash', 'rot13'], 'The requested hash is not supported'],
-    [['--iterations', '0'], `The requested number of iterations is incorrect${iterations}`],
-    [['--iterations', '-1'], `The requested number of iterations is incorrect${iterations}`],
+    [['--iterations', '0'], `The requested number of iterations is incorrect${iterationsSuffix}`],
+    [['--iterations', '-1'], `The requested number of iterations is incorrect${iterationsSuffix}`],
   ] as const
 
-/** Tests the options that all commands for encryption and decryption share. */
+/** Tests the flags shared by all encryption and decryption commands. */
 export function testEncryption(command: string, banner: string, isEncrypting: boolean) {
-  for (const [options, text] of isEncrypting ? problems('.', '') : problems('', ' (must be a positive integer)')) {
-    it(`refuses ${options.join(' ')} without printing secrets`, async () => {
-      const {exitCode, stdout, stderr} = await runAs('rabbitmqctl', {}, command, 's3cret', 'hunter2', ...options)
+  for (const [flags, message] of isEncrypting
+    ? listInvalidFlags('.', '')
+    : listInvalidFlags('', ' (must be a positive integer)')) {
+    it(`refuses ${flags.join(' ')} without printing secrets`, async () => {
+      const {exitCode, stdout, stderr} = await runAs('rabbitmqctl', {}, command, 's3cret', 'hunter2', ...flags)
       expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: ''})
       expect(stderr).toContain(
-        `Error (argument validation): Bad argument: ${text}\nArguments given:\n\t${command} **** ****`,
+        `Error (argument validation): Bad argument: ${message}\nArguments given:\n\t${command} **** ****`,
       )
       expect(stderr).not.toMatch(/s3cret|hunter2/)
     })
@@ -33,16 +35,16 @@ export function testEncryption(command: string, banner: string, isEncrypting: bo
     )
   })
 
-  for (const [options, what] of [
+  for (const [flags, algorithm] of [
     [['--cipher', 'rc4'], 'cipher rc4'],
     [['--cipher', 'blowfish_cbc', '--hash', 'md4'], 'cipher blowfish_cbc'],
     [['--hash', 'md4'], 'hash md4'],
   ] as const) {
-    it(`says that Node.js lacks the ${what}`, async () => {
-      expect(await run(command, '"s3cret"', 'hunter2', ...options)).toEqual({
+    it(`says that Node.js lacks the ${algorithm}`, async () => {
+      expect(await run(command, '"s3cret"', 'hunter2', ...flags)).toEqual({
         exitCode: 69,
         stdout: `${banner}\n`,
-        stderr: `Error: this Node.js does not support the ${what}: use another one, or set NODE_OPTIONS=--openssl-legacy-provider if it is a legacy one.\n`,
+        stderr: `Error: this Node.js does not support the ${algorithm}: use another one, or set NODE_OPTIONS=--openssl-legacy-provider if it is a legacy one.\n`,
       })
     })
   }

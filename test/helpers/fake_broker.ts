@@ -14,10 +14,10 @@ export interface FakeQueue {
   type: string
   arguments: Fields
   messages: FakeMessage[]
-  /** How many messages it has ever accepted. */
-  published: number
-  /** Fields that replace those in the API's responses, such as a `state` or a stale count. */
-  reported: Fields
+  /** The total number of messages that the queue has accepted. */
+  publishCount: number
+  /** Fields that override those in API responses, such as `state` or a stale count. */
+  overrides: Fields
 }
 
 interface Binding {
@@ -28,15 +28,16 @@ interface Binding {
   arguments: Fields
 }
 
-/** Runs before the broker handles a request. A reply replaces that of the broker. */
+/** Runs before the broker handles a request. A returned reply replaces the broker's response. */
 type Hook = ((body: Fields) => Reply | undefined) | ((body: Fields) => void)
 
-export const numbered = (count: number, headers?: Fields): FakeMessage[] =>
+/** Creates messages with the payloads `m1`, `m2` and so on. */
+export const createMessages = (count: number, headers?: Fields): FakeMessage[] =>
   Array.from({length: count}, (_, index) => ({payload: `m${index + 1}`, ...(headers && {headers})}))
 
 /**
- * Mocks a management API that keeps state, with the virtual host `/`. It is for procedures of many requests, whose tests
- * check where the messages are in the end. A shovel does all its work when it is created.
+ * A stateful mock of the management API with the virtual host `/`. It is meant for multi-request operations whose tests
+ * check where the messages end up. A shovel moves all its messages when it is created.
  */
 export class FakeBroker {
   readonly queues = new Map<string, FakeQueue>()
@@ -44,13 +45,13 @@ export class FakeBroker {
   bindings: Binding[] = []
   readonly policies = new Map<string, Fields>()
   readonly globalParameters = new Map<string, unknown>()
-  /** The shovels that have not ended. */
+  /** The shovels that are still running. */
   readonly shovels = new Map<string, Fields>()
-  /** The definitions of all shovels that were ever created. */
+  /** The definitions of all shovels ever created. */
   readonly startedShovels: Fields[] = []
-  /** The queues that have a consumer. */
-  readonly consumed = new Set<string>()
-  /** Method and path of each request, without `/api`, the virtual host and the query: `DELETE /queues/orders`. */
+  /** The names of the queues that have a consumer. */
+  readonly consumedQueues = new Set<string>()
+  /** The method and path of each request, without `/api`, the virtual host and the query: `DELETE /queues/orders`. */
   readonly requests: string[] = []
   readonly #hooks: [RegExp, Hook][] = []
 
@@ -70,20 +71,20 @@ export class FakeBroker {
     return this.requests.filter((request) => !request.startsWith('GET '))
   }
 
-  /** The names of the objects that rmqctl has created for itself and not deleted. */
+  /** The names of the temporary objects that rmqctl has created and not deleted. */
   get leftovers(): string[] {
-    const all = [this.queues, this.exchanges, this.policies, this.globalParameters, this.shovels]
-    return all.flatMap((objects) => [...objects.keys()]).filter((name) => name.startsWith('rmqctl-'))
+    const collections = [this.queues, this.exchanges, this.policies, this.globalParameters, this.shovels]
+    return collections.flatMap((objects) => [...objects.keys()]).filter((name) => name.startsWith('rmqctl-'))
   }
 
   addQueue(name: string, messages: FakeMessage[] = [], args: Fields = {}): FakeQueue {
     const type = String(args['x-queue-type'] ?? 'classic')
-    const queue = {name, type, arguments: args, messages, published: 0, reported: {}}
+    const queue = {name, type, arguments: args, messages, publishCount: 0, overrides: {}}
     this.queues.set(name, queue)
     return queue
   }
 
-  addExchange(name: string, type: string, more: Fields = {}): void {
+  addExchange(name: string, type: string, overrides: Fields = {}): void {
     this.exchanges.set(name, {
       name,
       vhost: '/',
@@ -92,18 +93,18 @@ export class FakeBroker {
       auto_delete: false,
       internal: false,
       arguments: {},
-      ...more,
+      ...overrides,
     })
   }
 
-  bind(source: string, destination: string, key = '', more: Partial<Binding> = {}): void {
-    const binding = {source, destination, destination_type: 'queue', routing_key: key, arguments: {}, ...more}
+  bind(source: string, destination: string, key = '', overrides: Partial<Binding> = {}): void {
+    const binding = {source, destination, destination_type: 'queue', routing_key: key, arguments: {}, ...overrides}
     if (!this.bindings.some((each) => JSON.stringify(each) === JSON.stringify(binding))) this.bindings.push(binding)
   }
 
-  payloadsOf = (queue: string) => this.queues.get(queue)?.messages.map(({payload}) => payload)
+  getPayloads = (queue: string) => this.queues.get(queue)?.messages.map(({payload}) => payload)
 
-  /** Adds a hook for the requests that match, in the form of `requests`. */
+  /** Adds a hook for matching requests. The pattern is tested against the format of `requests`. */
   on(request: RegExp, hook: Hook): void {
     this.#hooks.push([request, hook])
   }
@@ -117,14 +118,14 @@ export class FakeBroker {
       if (reply) return reply
     }
     const [kind = '', ...names] = path.slice(1).split('/').map(decodeURIComponent)
-    if (method !== 'GET') return this.#change(`${method} ${kind}`, names, body)
+    if (method !== 'GET') return this.#write(`${method} ${kind}`, names, body)
     if (url.pathname === '/api/vhosts/%2F') return [200, {name: '/'}]
-    const found = this.#read(kind, names)
-    if (found === undefined) return [404, notFound]
-    return [200, url.searchParams.has('page') ? {items: found} : found]
+    const result = this.#read(kind, names)
+    if (result === undefined) return [404, notFound]
+    return [200, url.searchParams.has('page') ? {items: result} : result]
   }
 
-  #read(kind: string, [name, ...rest]: string[]): object | undefined {
+  #read(kind: string, [name, ...segments]: string[]): object | undefined {
     const bindings = this.bindings.map((each) => ({...each, vhost: '/', properties_key: each.routing_key || '~'}))
     switch (kind) {
       case 'overview':
@@ -135,20 +136,21 @@ export class FakeBroker {
         return name === undefined ? [{name: '/', cluster_state: {'rabbit@one': 'running'}}] : []
       case 'queues': {
         if (name === undefined) return [...this.queues.values()].map((queue) => this.#describe(queue))
-        if (rest[0] === 'bindings') return bindings.filter(({destination}) => destination === name)
+        if (segments[0] === 'bindings') return bindings.filter(({destination}) => destination === name)
         const queue = this.queues.get(name)
         return queue && this.#describe(queue)
       }
       case 'exchanges':
         if (name === undefined) return [...this.exchanges.values()]
-        if (rest[0] === 'bindings') return bindings.filter((each) => each[rest[1] as 'source' | 'destination'] === name)
+        if (segments[0] === 'bindings')
+          return bindings.filter((each) => each[segments[1] as 'source' | 'destination'] === name)
         return this.exchanges.get(name)
       case 'bindings':
         return bindings.filter(
-          (each) => name === undefined || (each.source === rest[0] && each.destination === rest[2]),
+          (each) => name === undefined || (each.source === segments[0] && each.destination === segments[2]),
         )
       case 'consumers':
-        return [...this.consumed].map((queue) => ({
+        return [...this.consumedQueues].map((queue) => ({
           queue: {name: queue, vhost: '/'},
           channel_details: {name: 'worker (1)'},
         }))
@@ -157,25 +159,30 @@ export class FakeBroker {
       case 'global-parameters':
         return [...this.globalParameters].map(([key, value]) => ({name: key, value}))
       case 'parameters': {
-        const all = [...this.shovels].map(([key, value]) => ({vhost: '/', component: 'shovel', name: key, value}))
-        return rest[0] === undefined ? all : all.find((each) => each.name === rest[0])
+        const collections = [...this.shovels].map(([key, value]) => ({
+          vhost: '/',
+          component: 'shovel',
+          name: key,
+          value,
+        }))
+        return segments[0] === undefined ? collections : collections.find((each) => each.name === segments[0])
       }
       default:
         return []
     }
   }
 
-  #describe({name, type, arguments: args, messages, published, reported}: FakeQueue): Fields {
+  #describe({name, type, arguments: args, messages, publishCount, overrides}: FakeQueue): Fields {
     return {
       ...{name, vhost: '/', type, durable: true, auto_delete: false, exclusive: false, arguments: args},
-      ...{state: 'running', node: 'rabbit@one', consumers: this.consumed.has(name) ? 1 : 0},
+      ...{state: 'running', node: 'rabbit@one', consumers: this.consumedQueues.has(name) ? 1 : 0},
       ...{messages: messages.length, messages_ready: messages.length, messages_unacknowledged: 0},
-      ...{message_bytes: messages.map(({payload}) => payload).join('').length, message_stats: {publish: published}},
-      ...reported,
+      ...{message_bytes: messages.map(({payload}) => payload).join('').length, message_stats: {publish: publishCount}},
+      ...overrides,
     }
   }
 
-  #change(action: string, [name = '', ...rest]: string[], body: Fields): Reply {
+  #write(action: string, [name = '', ...segments]: string[], body: Fields): Reply {
     switch (action) {
       case 'PUT queues':
         if (this.queues.has(name)) return [204]
@@ -185,7 +192,7 @@ export class FakeBroker {
         this.bindings = this.bindings.filter(({destination}) => destination !== name)
         return this.queues.delete(name) ? [204] : [404, notFound]
       case 'POST queues':
-        return this.#get(name, body)
+        return this.#getMessages(name, body)
       case 'PUT exchanges':
         this.addExchange(name, String(body.type), body)
         return [201]
@@ -197,13 +204,16 @@ export class FakeBroker {
         return [200, {routed: this.#publish(name, String(body.routing_key), message) !== 'unroutable'}]
       }
       case 'POST bindings': {
-        const [source = '', type, destination = ''] = rest
+        const [source = '', type, destination = ''] = segments
         this.bind(source, destination, '', {...body, destination_type: type === 'q' ? 'queue' : 'exchange'})
         return [201]
       }
       case 'DELETE bindings':
         this.bindings = this.bindings.filter(
-          (each) => each.source !== rest[0] || each.destination !== rest[2] || (each.routing_key || '~') !== rest[3],
+          (each) =>
+            each.source !== segments[0] ||
+            each.destination !== segments[2] ||
+            (each.routing_key || '~') !== segments[3],
         )
         return [204]
       case 'PUT policies':
@@ -217,16 +227,16 @@ export class FakeBroker {
       case 'DELETE global-parameters':
         return this.globalParameters.delete(name) ? [204] : [404, notFound]
       case 'DELETE parameters':
-        return this.shovels.delete(rest[0] ?? '') ? [204] : [404, notFound]
+        return this.shovels.delete(segments[0] ?? '') ? [204] : [404, notFound]
       case 'POST definitions':
-        this.#import(body as Record<string, Fields[]>)
+        this.#importDefinitions(body as Record<string, Fields[]>)
         return [204]
       default:
         return [405, {error: `the fake broker lacks ${action}`}]
     }
   }
 
-  #import({
+  #importDefinitions({
     queues = [],
     exchanges = [],
     bindings = [],
@@ -247,54 +257,56 @@ export class FakeBroker {
     for (const {name, value} of parameters) this.#runShovel(String(name), value as Fields)
   }
 
-  #get(name: string, {count, ackmode}: Fields): Reply {
+  #getMessages(name: string, {count, ackmode}: Fields): Reply {
     const queue = this.queues.get(name)
     if (!queue) return [404, notFound]
-    const found = queue.messages.slice(0, Number(count)).map(
+    const result = queue.messages.slice(0, Number(count)).map(
       ({payload}, index): Omit<ReceivedMessage, 'queue'> => ({
         ...{exchange: '', routing_key: name, properties: [], redelivered: false},
         ...{payload, payload_encoding: 'string', payload_bytes: payload.length},
         message_count: queue.messages.length - index - 1,
       }),
     )
-    if (ackmode !== 'ack_requeue_true') queue.messages.splice(0, found.length)
-    return [200, found]
+    if (ackmode !== 'ack_requeue_true') queue.messages.splice(0, result.length)
+    return [200, result]
   }
 
-  /** A message that a queue rejects returns to the source only if the shovel waits for confirms. */
+  /** A message rejected by a queue returns to the source only if the shovel waits for publisher confirms. */
   #runShovel(name: string, definition: Fields): void {
     this.startedShovels.push(definition)
     const {messages} = this.queues.get(String(definition['src-queue'])) as FakeQueue
     const limit = definition['src-delete-after'] ?? 'never'
     const size = limit === 'queue-length' ? messages.length : Number(limit)
-    const taken = limit === 'never' ? [] : messages.splice(0, size)
-    const rejected = taken.filter(
+    const batch = limit === 'never' ? [] : messages.splice(0, size)
+    const rejected = batch.filter(
       (message) => this.#publish(String(definition['dest-exchange']), '', message) === 'rejected',
     )
     if (definition['ack-mode'] === 'on-confirm') messages.unshift(...rejected)
-    if (taken.length !== size) this.shovels.set(name, definition)
+    if (batch.length !== size) this.shovels.set(name, definition)
   }
 
   #publish(exchange: string, key: string, message: FakeMessage): 'confirmed' | 'rejected' | 'unroutable' {
     const queues = [...new Set(this.#route(exchange, key, message))].flatMap((name) => this.queues.get(name) ?? [])
     if (queues.length === 0) return 'unroutable'
-    const accepted = queues.filter((queue) => enqueue(queue, message))
-    return accepted.length === queues.length ? 'confirmed' : 'rejected'
+    const acceptingQueues = queues.filter((queue) => enqueue(queue, message))
+    return acceptingQueues.length === queues.length ? 'confirmed' : 'rejected'
   }
 
   #route(exchange: string, key: string, message: FakeMessage): string[] {
     if (exchange === 'amq.default') return [key]
     const {type, arguments: args = {}} = this.exchanges.get(exchange) ?? {}
-    const matching = this.bindings.filter((each) => each.source === exchange && matches(type, each, key, message))
+    const matchingBindings = this.bindings.filter(
+      (each) => each.source === exchange && matchesBinding(type, each, key, message),
+    )
     const alternate = (args as Fields)['alternate-exchange']
-    if (matching.length === 0 && alternate) return this.#route(String(alternate), key, message)
-    return matching.flatMap(({destination, destination_type}) =>
+    if (matchingBindings.length === 0 && alternate) return this.#route(String(alternate), key, message)
+    return matchingBindings.flatMap(({destination, destination_type}) =>
       destination_type === 'queue' ? [destination] : this.#route(destination, key, message),
     )
   }
 }
 
-function matches(type: unknown, binding: Binding, key: string, {headers = {}}: FakeMessage): boolean {
+function matchesBinding(type: unknown, binding: Binding, key: string, {headers = {}}: FakeMessage): boolean {
   if (type !== 'headers') return type === 'fanout' || binding.routing_key === key
   return Object.entries(binding.arguments).every(([name, value]) => name === 'x-match' || headers[name] === value)
 }
@@ -305,9 +317,9 @@ function enqueue(queue: FakeQueue, message: FakeMessage): boolean {
   if (isFull && queue.arguments['x-overflow'] === 'reject-publish') return false
   if (isFull) queue.messages.shift()
   queue.messages.push(message)
-  queue.published++
+  queue.publishCount++
   return true
 }
 
-/** What RabbitMQ responds to a user who lacks a permission. */
+/** RabbitMQ's response to a user who lacks a permission. */
 export const accessRefused: Reply = [401, {error: 'not_authorised', reason: 'Access refused.'}]

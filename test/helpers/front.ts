@@ -8,162 +8,165 @@ import {createGzip} from 'node:zlib'
 
 import {findUnusedPort, Servers} from './servers.js'
 
-/** The broker's answer to a request that was passed on. */
-export interface Passed {
+/** The broker's response to a forwarded request. */
+export interface UpstreamResponse {
   status: number
   headers: Record<string, string>
   body: Buffer
 }
 
-export type Behaviour = (request: IncomingMessage, response: ServerResponse, front: Front) => unknown
+export type ProxyHandler = (request: IncomingMessage, response: ServerResponse, proxy: InterceptingProxy) => unknown
 
-/** Servers on loopback that stand between rmqctl and a real broker, and behave badly. */
-export class Front {
+/** Loopback servers between rmqctl and a real broker that inject faults. */
+export class InterceptingProxy {
   readonly #servers = new Servers()
-  readonly #broker: URL
-  /** how many requests have arrived, complete or not */
-  requests = 0
+  readonly #upstreamUrl: URL
+  /** The number of requests received, complete or not. */
+  requestCount = 0
 
   /** @param url the URL of the management API */
   constructor(url: string) {
-    this.#broker = new URL(url)
+    this.#upstreamUrl = new URL(url)
   }
 
   close = () => this.#servers.close()
 
   /** The methods below start a server and resolve to its URL. */
-  async client(behave: Behaviour): Promise<string> {
-    return `http://127.0.0.1:${await this.#servers.client(this.#counted(behave))}`
+  async http(handler: ProxyHandler): Promise<string> {
+    return `http://127.0.0.1:${await this.#servers.http(this.#withCounting(handler))}`
   }
 
-  async https(options: ServerOptions, behave: Behaviour = passOn): Promise<string> {
-    return `https://127.0.0.1:${await this.#servers.https(options, this.#counted(behave))}`
+  async https(options: ServerOptions, handler: ProxyHandler = passThrough): Promise<string> {
+    return `https://127.0.0.1:${await this.#servers.https(options, this.#withCounting(handler))}`
   }
 
-  refusing = async (): Promise<string> => `http://127.0.0.1:${await findUnusedPort()}`
+  refuseConnections = async (): Promise<string> => `http://127.0.0.1:${await findUnusedPort()}`
 
-  /** Accepts connections without answering. With `bytes`, it passes on data until the broker has sent that many bytes. */
+  /**
+   * Accepts connections and never responds. With `bytes`, it forwards the request and closes the connection after that
+   * many response bytes.
+   */
   async tcp(bytes?: number): Promise<string> {
     const port = await this.#servers.tcp((socket) => {
-      this.requests++
+      this.requestCount++
       if (bytes === undefined) return
-      const broker = connect(Number(this.#broker.port), this.#broker.hostname)
-      broker.on('error', () => {})
-      socket.pipe(broker)
-      broker.once('data', (data: Buffer) => socket.end(data.subarray(0, bytes), () => socket.destroy()))
-      socket.on('close', () => broker.destroy())
+      const upstream = connect(Number(this.#upstreamUrl.port), this.#upstreamUrl.hostname)
+      upstream.on('error', () => {})
+      socket.pipe(upstream)
+      upstream.once('data', (data: Buffer) => socket.end(data.subarray(0, bytes), () => socket.destroy()))
+      socket.on('close', () => upstream.destroy())
     })
     return `http://127.0.0.1:${port}`
   }
 
-  /** Closes every connection as soon as it is open. */
-  async dropping(): Promise<string> {
+  /** Resets every connection as soon as it is accepted. */
+  async resetConnections(): Promise<string> {
     const port = await this.#servers.tcp((socket) => {
-      this.requests++
+      this.requestCount++
       socket.resetAndDestroy()
     })
     return `http://127.0.0.1:${port}`
   }
 
-  /** Sends a request to the broker and returns its answer. */
-  async pass(incoming: IncomingMessage): Promise<Passed> {
+  /** Forwards a request to the broker and returns its response. */
+  async forward(incoming: IncomingMessage): Promise<UpstreamResponse> {
     const {method, url: path, headers} = incoming
-    const {hostname, port, host} = this.#broker
+    const {hostname, port, host} = this.#upstreamUrl
     const outgoing = request({hostname, port, method, path, headers: {...headers, host}, agent: false})
     incoming.pipe(outgoing)
-    const [answer] = (await once(outgoing, 'response')) as [IncomingMessage]
+    const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
     const chunks: Buffer[] = []
-    for await (const chunk of answer) chunks.push(chunk as Buffer)
+    for await (const chunk of response) chunks.push(chunk as Buffer)
     return {
-      status: answer.statusCode ?? 0,
-      headers: answer.headers as Record<string, string>,
+      status: response.statusCode ?? 0,
+      headers: response.headers as Record<string, string>,
       body: Buffer.concat(chunks),
     }
   }
 
-  #counted =
-    (behave: Behaviour) =>
+  #withCounting =
+    (handler: ProxyHandler) =>
     async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
-      this.requests++
-      // The client may close the connection before it has the whole answer.
+      this.requestCount++
+      // The client may close the connection before it has received the whole response.
       response.on('error', () => {})
-      await behave(incoming, response, this)
+      await handler(incoming, response, this)
     }
 }
 
-/** Passes on the broker's answer. */
-export const passOn: Behaviour = async (request, response, front) => {
-  const {status, headers, body} = await front.pass(request)
+/** Forwards the request and relays the broker's response. */
+export const passThrough: ProxyHandler = async (request, response, proxy) => {
+  const {status, headers, body} = await proxy.forward(request)
   response.writeHead(status, headers).end(body)
 }
 
-/** Behaves badly once, and then passes requests on. */
-export const atFirst =
-  (behave: Behaviour): Behaviour =>
-  (request, response, front) =>
-    (front.requests === 1 ? behave : passOn)(request, response, front)
+/** Uses `handler` for the first request, and passes later ones through. */
+export const onFirstRequest =
+  (handler: ProxyHandler): ProxyHandler =>
+  (request, response, proxy) =>
+    (proxy.requestCount === 1 ? handler : passThrough)(request, response, proxy)
 
-/** Passes the request on, and closes the connection without an answer. */
-export const dropAfterwards: Behaviour = async (request, response, front) => {
-  await front.pass(request)
+/** Forwards the request, and closes the connection without a response. */
+export const dropResponse: ProxyHandler = async (request, response, proxy) => {
+  await proxy.forward(request)
   response.destroy()
 }
 
-/** Reads the request, and closes the connection without passing it on. */
-export const drop: Behaviour = async (request, response) => {
+/** Reads the request, and closes the connection without forwarding it. */
+export const dropRequest: ProxyHandler = async (request, response) => {
   request.resume()
   await once(request, 'end')
   response.destroy()
 }
 
-/** Passes the request on, and sends the answer after a delay. */
-export const delay =
-  (ms: number): Behaviour =>
-  async (request, response, front) => {
-    const {status, headers, body} = await front.pass(request)
+/** Forwards the request, and relays the response after a delay. */
+export const delayResponse =
+  (ms: number): ProxyHandler =>
+  async (request, response, proxy) => {
+    const {status, headers, body} = await proxy.forward(request)
     setTimeout(() => response.writeHead(status, headers).end(body), ms)
   }
 
-/** Passes the request on, and closes the connection within the body of the answer. */
-export const breakOff: Behaviour = async (request, response, front) => {
-  const {status, headers, body} = await front.pass(request)
+/** Forwards the request, and closes the connection in the middle of the response body. */
+export const truncateResponse: ProxyHandler = async (request, response, proxy) => {
+  const {status, headers, body} = await proxy.forward(request)
   const half = body.subarray(0, body.length / 2)
   response.writeHead(status === 204 ? 200 : status, {...headers, 'content-length': String(body.length + 10)})
   response.write(half.length > 0 ? half : ' ', () => setTimeout(() => response.destroy(), 50))
 }
 
-/** Answers without passing the request on. */
-export const answer =
-  (status: number, headers: Record<string, string> = {}, body: string | Buffer = ''): Behaviour =>
+/** Responds without forwarding the request. */
+export const respondWith =
+  (status: number, headers: Record<string, string> = {}, body: string | Buffer = ''): ProxyHandler =>
   (request, response) => {
     request.resume()
     response.writeHead(status, headers).end(body)
   }
 
-/** Passes the request on, but sends this answer instead of the broker's. */
-export const answerAfterwards =
-  (status: number, headers: Record<string, string> = {}, body = ''): Behaviour =>
-  async (request, response, front) => {
-    await front.pass(request)
+/** Forwards the request, but sends this response instead of the broker's. */
+export const replaceResponse =
+  (status: number, headers: Record<string, string> = {}, body = ''): ProxyHandler =>
+  async (request, response, proxy) => {
+    await proxy.forward(request)
     response.writeHead(status, headers).end(body)
   }
 
-const json = {'content-type': 'application/json'}
-const block = Buffer.from('{"name":"x"},'.repeat(50_000))
+const jsonHeaders = {'content-type': 'application/json'}
+const listChunk = Buffer.from('{"name":"x"},'.repeat(50_000))
 
-/** Passes the request on, and sends a list of so many bytes, or an endless one. */
-export const flood =
-  (bytes = Number.POSITIVE_INFINITY, isPacked = false): Behaviour =>
-  async (request, response, front) => {
-    await front.pass(request)
-    response.writeHead(200, {...json, ...(isPacked && {'content-encoding': 'gzip'})})
-    const list = Readable.from(blocks(bytes))
-    // The client closes the connection when the answer is too large.
-    await (isPacked ? pipeline(list, createGzip({level: 1}), response) : pipeline(list, response)).catch(() => {})
+/** Forwards the request, and responds with a JSON array of about `bytes` bytes, by default an endless one. */
+export const sendOversizedResponse =
+  (bytes = Number.POSITIVE_INFINITY, isCompressed = false): ProxyHandler =>
+  async (request, response, proxy) => {
+    await proxy.forward(request)
+    response.writeHead(200, {...jsonHeaders, ...(isCompressed && {'content-encoding': 'gzip'})})
+    const list = Readable.from(generateList(bytes))
+    // The client closes the connection when the response is too large.
+    await (isCompressed ? pipeline(list, createGzip({level: 1}), response) : pipeline(list, response)).catch(() => {})
   }
 
-function* blocks(bytes: number) {
+function* generateList(bytes: number) {
   yield '['
-  for (let sent = 0; sent < bytes; sent += block.length) yield block
+  for (let sentBytes = 0; sentBytes < bytes; sentBytes += listChunk.length) yield listChunk
   yield '{}]'
 }

@@ -2,92 +2,92 @@ import {once} from 'node:events'
 import {type AddressInfo, connect, createServer, type Socket} from 'node:net'
 
 /**
- * Called with method and path of each request that was passed on. `cut` keeps the answer from the client. If it returns a promise,
- * the answer waits for it.
+ * Called with the method and path of each forwarded request. `dropResponse` withholds the response from the client. If
+ * the listener returns a promise, the response is delayed until it resolves.
  */
-export type Watch = (request: string, cut: () => void) => unknown
+export type RequestListener = (request: string, dropResponse: () => void) => unknown
 
 /**
- * A proxy for one port of this machine that counts requests. It closes its own port when `shut` is called, or when nothing
- * listens on the other port.
+ * A TCP proxy for a local port that records HTTP requests. It stops listening when `stopListening` is called, or when
+ * the upstream port refuses a connection.
  */
-export class Gate {
-  readonly #behind: number
+export class TcpProxy {
+  readonly #upstreamPort: number
   readonly #sockets = new Set<Socket>()
   #server = createServer()
   #port = 0
-  /** method and path of all requests that were passed on */
+  /** The method and path of every forwarded request. */
   readonly requests: string[] = []
-  /** the requests whose success has reached the client */
-  readonly answered: string[] = []
-  watch: Watch = () => {}
+  /** The requests whose 2xx response reached the client. */
+  readonly succeeded: string[] = []
+  onRequest: RequestListener = () => {}
 
-  /** @param behind the port to connect to */
-  constructor(behind: number) {
-    this.#behind = behind
+  /** @param upstream the port to forward to */
+  constructor(upstream: number) {
+    this.#upstreamPort = upstream
   }
 
   get url() {
     return `http://127.0.0.1:${this.#port}`
   }
 
-  /** Accepts connections, after `shut` on the same port as before. */
+  /** Starts listening. After `stopListening`, it reuses the previous port. */
   async open() {
-    this.#server = createServer((socket) => this.#join(socket))
+    this.#server = createServer((socket) => this.#relay(socket))
     this.#server.listen(this.#port, '127.0.0.1')
     await once(this.#server, 'listening')
     this.#port = (this.#server.address() as AddressInfo).port
   }
 
-  /** Accepts no more connections. Open ones are left to the process behind. */
-  shut() {
+  /** Stops accepting connections. Open connections are left to the upstream server. */
+  stopListening() {
     this.#server.close()
   }
 
-  /** Clears the recorded requests and removes the watcher. */
+  /** Clears the recorded requests and removes the listener. */
   reset() {
     this.requests.length = 0
-    this.answered.length = 0
-    this.watch = () => {}
+    this.succeeded.length = 0
+    this.onRequest = () => {}
   }
 
   close() {
-    this.shut()
+    this.stopListening()
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  #join(client: Socket) {
-    const behind = connect(this.#behind, '127.0.0.1')
-    const end = () => [client, behind].forEach((socket) => void socket.destroy())
-    let isCut = false
-    let latest = ''
-    let held: unknown
-    behind.once('error', ({code}: NodeJS.ErrnoException) => code === 'ECONNREFUSED' && this.shut())
-    for (const socket of [client, behind]) {
+  #relay(client: Socket) {
+    const upstream = connect(this.#upstreamPort, '127.0.0.1')
+    const destroyBoth = () => [client, upstream].forEach((socket) => void socket.destroy())
+    let shouldDropResponse = false
+    let lastRequest = ''
+    let pendingListener: unknown
+    upstream.once('error', ({code}: NodeJS.ErrnoException) => code === 'ECONNREFUSED' && this.stopListening())
+    for (const socket of [client, upstream]) {
       this.#sockets.add(socket)
-      socket.on('error', end).on('close', () => {
+      socket.on('error', destroyBoth).on('close', () => {
         this.#sockets.delete(socket)
-        end()
+        destroyBoth()
       })
     }
-    const pass = (data: Buffer) => {
+    const forwardResponse = (data: Buffer) => {
       client.write(data)
-      if (data.toString('latin1', 0, 10) === 'HTTP/1.1 2') this.answered.push(latest)
+      if (data.toString('latin1', 0, 10) === 'HTTP/1.1 2') this.succeeded.push(lastRequest)
     }
-    behind.on('data', (data) => {
-      if (isCut) end()
-      else if (held instanceof Promise) void held.then(() => pass(data))
-      else pass(data)
+    upstream.on('data', (data) => {
+      if (shouldDropResponse) destroyBoth()
+      else if (pendingListener instanceof Promise) void pendingListener.then(() => forwardResponse(data))
+      else forwardResponse(data)
     })
-    behind.once('connect', () =>
+    upstream.once('connect', () =>
       client.on('data', (data) => {
-        behind.write(data)
+        upstream.write(data)
         const request = /^([A-Z]+ \S+) HTTP\/1\.1\r\n/.exec(data.toString('latin1'))?.[1]
         if (request === undefined) return
         this.requests.push(request)
-        latest = request
-        held = this.watch(request, () => {
-          isCut = true
+        lastRequest = request
+        pendingListener = this.onRequest(request, () => {
+          shouldDropResponse = true
         })
       }),
     )

@@ -5,30 +5,30 @@ import {connect} from 'node:net'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
-import {freePorts} from './broker/ports.js'
+import {findFreePorts} from './broker/ports.js'
 import {requireProgram} from './programs.js'
 
 type Software = 'nginx' | 'apache2' | 'haproxy'
 
-/** Makes a whole configuration around the lines to test. The software writes all its files to `folder`. */
-const configurations: Record<Software, (lines: string, port: number, folder: string) => string> = {
-  nginx: (lines, port, folder) => `
+/** Wraps the lines under test in a complete configuration. The server writes all its files to `directory`. */
+const configTemplates: Record<Software, (lines: string, port: number, directory: string) => string> = {
+  nginx: (lines, port, directory) => `
     daemon off;
-    pid ${folder}/pid;
-    error_log ${folder}/error.log;
+    pid ${directory}/pid;
+    error_log ${directory}/error.log;
     events {}
     http {
       access_log off;
-      ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((each) => `${each}_temp_path ${folder}/${each};`).join('\n')}
+      ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${directory}/${name};`).join('\n')}
       server { listen 127.0.0.1:${port}; ${lines} }
     }`,
-  apache2: (lines, port, folder) => `
-    ServerRoot ${folder}
+  apache2: (lines, port, directory) => `
+    ServerRoot ${directory}
     ServerName localhost
-    PidFile ${folder}/pid
-    ErrorLog ${folder}/error.log
+    PidFile ${directory}/pid
+    ErrorLog ${directory}/error.log
     Listen 127.0.0.1:${port}
-    ${['mpm_event', 'authz_core', 'proxy', 'proxy_http'].map((each) => `LoadModule ${each}_module /usr/lib/apache2/modules/mod_${each}.so`).join('\n')}
+    ${['mpm_event', 'authz_core', 'proxy', 'proxy_http'].map((name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`).join('\n')}
     ${lines}`,
   haproxy: (lines, port) => `
     defaults
@@ -41,50 +41,50 @@ const configurations: Record<Software, (lines: string, port: number, folder: str
       ${lines}`,
 }
 
-const args: Record<Software, (file: string) => string[]> = {
+const commandArgs: Record<Software, (file: string) => string[]> = {
   nginx: (file) => ['-c', file],
   apache2: (file) => ['-f', file, '-DFOREGROUND'],
   haproxy: (file) => ['-db', '-f', file],
 }
 
-/** Runs real gateways on loopback. */
-export class Gateways {
-  readonly #folder = mkdtempSync(join(tmpdir(), 'rmqctl-gateways-'))
-  readonly #running: ChildProcess[] = []
+/** Runs real reverse proxies on loopback. */
+export class ReverseProxies {
+  readonly #directory = mkdtempSync(join(tmpdir(), 'rmqctl-gateways-'))
+  readonly #processes: ChildProcess[] = []
 
   /**
-   * Starts a gateway, and resolves to its URL when it accepts connections.
+   * Starts a reverse proxy, and resolves to its URL when it accepts connections.
    *
-   * @param lines the part of its configuration that serves requests
+   * @param lines the part of its configuration that handles requests
    */
   async start(software: Software, lines: string): Promise<string> {
     const program = requireProgram(software)
-    const folder = join(this.#folder, String(this.#running.length))
-    mkdirSync(folder)
-    const [{amqp: port} = {amqp: 0}] = await freePorts(1)
-    const file = join(folder, 'gateway.conf')
-    writeFileSync(file, `${configurations[software](lines, port, folder)}\n`)
-    const output = join(folder, 'output.log')
-    const child = spawn('/bin/sh', ['-c', 'exec "$@" >"$0" 2>&1', output, program, ...args[software](file)])
-    this.#running.push(child)
-    while (!(await takesConnections(port))) {
-      if (child.exitCode !== null) throw new Error(`${software} did not start: ${readFileSync(output, 'utf8')}`)
+    const directory = join(this.#directory, String(this.#processes.length))
+    mkdirSync(directory)
+    const [{amqp: port} = {amqp: 0}] = await findFreePorts(1)
+    const file = join(directory, 'gateway.conf')
+    writeFileSync(file, `${configTemplates[software](lines, port, directory)}\n`)
+    const logFile = join(directory, 'output.log')
+    const child = spawn('/bin/sh', ['-c', 'exec "$@" >"$0" 2>&1', logFile, program, ...commandArgs[software](file)])
+    this.#processes.push(child)
+    while (!(await acceptsConnections(port))) {
+      if (child.exitCode !== null) throw new Error(`${software} did not start: ${readFileSync(logFile, 'utf8')}`)
       await sleep(20)
     }
     return `http://127.0.0.1:${port}`
   }
 
   async close(): Promise<void> {
-    for (const child of this.#running.splice(0)) {
+    for (const child of this.#processes.splice(0)) {
       if (child.exitCode !== null) continue
       child.kill('SIGTERM')
       await once(child, 'exit')
     }
-    rmSync(this.#folder, {recursive: true})
+    rmSync(this.#directory, {recursive: true})
   }
 }
 
-const takesConnections = (port: number) =>
+const acceptsConnections = (port: number) =>
   new Promise<boolean>((resolve) => {
     const socket = connect(port, '127.0.0.1')
     socket.once('connect', () => resolve(true)).once('error', () => resolve(false))

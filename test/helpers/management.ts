@@ -3,35 +3,38 @@ import nock from 'nock'
 /** The default URL of rmqctl. */
 export const origin = 'http://localhost:15672'
 
-/** Mocks the management API. Every answer of a real one has this header. */
+/** Mocks the management API. Every response of a real broker has this header. */
 export const management = () => nock(origin).defaultReplyHeaders({vary: 'origin'})
 
-/** Mocks the request for the answering node and its release. */
-export const overview = (release = '4.3.6', times = 1) =>
+/** Mocks the request for the serving node and its version. */
+export const mockOverview = (version = '4.3.6', times = 1) =>
   management()
     .get('/api/overview')
     .query({columns: 'node,rabbitmq_version', disable_stats: 'true'})
     .times(times)
-    .reply(200, {node: 'rabbit@one', rabbitmq_version: release})
+    .reply(200, {node: 'rabbit@one', rabbitmq_version: version})
 
-/** Mocks the request for the tags of the user. */
-export const whoami = (tags: readonly string[] | string) =>
+/** Mocks the request for the current user's tags. */
+export const mockWhoami = (tags: readonly string[] | string) =>
   management().get('/api/whoami').reply(200, {name: 'guest', tags})
 
-/** Mocks the requests that precede the creation of a virtual host: the caller, and a configuration without `default_users`. */
-export function vhostCreator() {
-  whoami(['administrator'])
+/**
+ * Mocks the requests that precede the creation of a virtual host: the current user, and a configuration without
+ * `default_users`.
+ */
+export function mockVhostCreationChecks() {
+  mockWhoami(['administrator'])
   management().get('/api/config/effective').reply(200, '[{rabbit,[]}]', {'content-type': 'text/plain'})
 }
 
 /** The body of RabbitMQ's 404. */
 export const notFound = {error: 'Object Not Found', reason: 'Not Found'}
 
-/** A name with characters that are special in a path, a URL and JSON, and its path segment. */
-export const awkward = {name: 'ä/b "c" #1?&%2F', segment: '%C3%A4%2Fb%20%22c%22%20%231%3F%26%252F'}
+/** A name with characters that are special in paths, URLs and JSON, and its encoded path segment. */
+export const specialChars = {name: 'ä/b "c" #1?&%2F', segment: '%C3%A4%2Fb%20%22c%22%20%231%3F%26%252F'}
 
 /** The listeners of two nodes. */
-export const listeners = [
+export const defaultListeners = [
   {node: 'rabbit@one', protocol: 'amqp', ip_address: '::', port: 5672},
   {node: 'rabbit@one', protocol: 'clustering', ip_address: '::', port: 25672},
   {node: 'rabbit@one', protocol: 'http', ip_address: '127.0.0.1', port: 15672},
@@ -39,26 +42,26 @@ export const listeners = [
   {node: 'rabbit@two', protocol: 'mqtt', ip_address: '::', port: 1883},
 ]
 
-/** @param all the listeners, or `hidden` for a user who may not see them */
-export const listening = (all: object[] | 'hidden' = listeners) =>
+/** @param listeners the listeners, or `hidden` for a user who may not see them */
+export const mockListeners = (listeners: object[] | 'hidden' = defaultListeners) =>
   management()
     .get('/api/overview')
     .query({columns: 'listeners.node,listeners.protocol,listeners.ip_address,listeners.port'})
-    .reply(200, all === 'hidden' ? {} : {listeners: all})
+    .reply(200, listeners === 'hidden' ? {} : {listeners})
 
-/** Mocks the request for the nodes of the cluster, with whether each runs. */
-export const nodes = (all: Record<string, boolean>, columns = 'name,running') =>
+/** Mocks the request for the cluster's nodes and whether each is running. */
+export const mockNodes = (runningByName: Record<string, boolean>, columns = 'name,running') =>
   management()
     .get('/api/nodes')
     .query({columns, ...(/^name(,running)?$/.test(columns) && {disable_stats: 'true'})})
     .reply(
       200,
-      Object.entries(all).map(([name, running]) => ({name, ...(columns.includes('running') && {running})})),
+      Object.entries(runningByName).map(([name, running]) => ({name, ...(columns.includes('running') && {running})})),
     )
 
-/** Mocks the request for fields of a queue, such as its type. `queue` is the end of the path. */
-export const queueFound = (queue: string, members: object) =>
+/** Mocks the request for a queue's fields, such as its type. `queue` is the end of the path: `{vhost}/{name}`. */
+export const mockQueueLookup = (queue: string, fields: object) =>
   management()
     .get(`/api/queues/${queue}`)
     .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true'})
-    .reply(200, members)
+    .reply(200, fields)

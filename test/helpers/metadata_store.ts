@@ -1,15 +1,15 @@
 import {testHealthCheck, testMissingCheck, testOtherNode} from './base_commands.js'
 import {management} from './management.js'
 
-const message = 'Metadata store on node rabbit@one reports to not yet have finished initialization'
+const failureMessage = 'Metadata store on node rabbit@one reports to not yet have finished initialization'
 
 /** Tests a health check of the metadata store. `check` is its name in the API. */
 export function testMetadataStoreCheck(name: string, check: string) {
-  const words = ['diagnostics', name]
+  const argv = ['diagnostics', name]
   const get = () => management().get(`/api/health/checks/metadata-store/${check}`)
 
   testHealthCheck({
-    words,
+    argv,
     banner: 'Checking if metadata store on node rabbit@one has finished initializing ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -17,10 +17,10 @@ export function testMetadataStoreCheck(name: string, check: string) {
     },
     fails: {
       arrange: () => get().reply(503, {status: 'failed', reason: 'Metadata store has not yet been initialized'}),
-      message: `Error:\n${message}`,
-      object: {message, result: 'error'},
+      message: `Error:\n${failureMessage}`,
+      json: {message: failureMessage, result: 'error'},
     },
   })
-  testOtherNode(words, 'the state of the metadata store')
-  testMissingCheck(words, get, 'a health check for the metadata store', '4.0.6')
+  testOtherNode(argv, 'the state of the metadata store')
+  testMissingCheck(argv, get, 'a health check for the metadata store', '4.0.6')
 }

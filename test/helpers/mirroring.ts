@@ -1,11 +1,11 @@
 import {expect, it} from 'vitest'
 
 import {testList} from './base_commands.js'
-import {management, whoami} from './management.js'
+import {management, mockWhoami} from './management.js'
 import {run} from './run.js'
 
 /** A policy that mirrors classic queues, and also has another setting. */
-export const mirroring = {
+export const mirroringPolicy = {
   vhost: 'orders',
   name: 'ha',
   pattern: '^q',
@@ -14,26 +14,26 @@ export const mirroring = {
   priority: 1,
 }
 
-/** A policy in another virtual host that only mirrors. */
-export const onlyMirroring = {...mirroring, vhost: 'a/ä', name: 'all "1"', definition: {'ha-mode': 'all'}}
+/** A policy in another virtual host that has only mirroring settings. */
+export const mirroringOnlyPolicy = {...mirroringPolicy, vhost: 'a/ä', name: 'all "1"', definition: {'ha-mode': 'all'}}
 
-export const harmless = {...mirroring, name: 'limit', definition: {'max-length': 5}}
+export const nonMirroringPolicy = {...mirroringPolicy, name: 'limit', definition: {'max-length': 5}}
 
 /** The error for a user who sees only some virtual hosts. */
-export const onlyAccessible =
+export const partialAccessError =
   "Error: user 'guest' can see only the policies of virtual hosts that it has access to: give the user the administrator tag.\n"
 
-/** Tests a list of policies that mirror classic queues. `kind` is their name in the API. */
+/** Tests a command that lists policies that mirror classic queues. `kind` is their resource name in the API. */
 export function testMirroringList(name: string, kind: 'policies' | 'operator-policies', banner: string) {
   const get = () => management().get(`/api/${kind}`)
 
   testList({
-    words: ['diagnostics', name],
+    argv: ['diagnostics', name],
     banner,
-    first: get,
+    firstRequest: get,
     arrange: () => {
-      get().reply(200, [mirroring, harmless, onlyMirroring])
-      whoami(['administrator'])
+      get().reply(200, [mirroringPolicy, nonMirroringPolicy, mirroringOnlyPolicy])
+      mockWhoami(['administrator'])
     },
     header: 'vhost\tname\tpattern\tapply-to\tdefinition\tpriority',
     rows: [
@@ -52,16 +52,16 @@ export function testMirroringList(name: string, kind: 'policies' | 'operator-pol
   })
 
   it('exits with 77 for a user who sees only some policies', async () => {
-    get().reply(200, [mirroring])
-    whoami(['monitoring', 'policymaker'])
+    get().reply(200, [mirroringPolicy])
+    mockWhoami(['monitoring', 'policymaker'])
     const {exitCode, stdout, stderr} = await run('-q', 'diagnostics', name)
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: ''})
-    expect(stderr).toBe(onlyAccessible)
+    expect(stderr).toBe(partialAccessError)
   })
 
   it('prints one empty result if no policy mirrors, also as rabbitmq-queues', async () => {
-    get().reply(200, [harmless])
-    whoami(['administrator'])
+    get().reply(200, [nonMirroringPolicy])
+    mockWhoami(['administrator'])
     expect(await run('queues', name)).toEqual({exitCode: 0, stdout: `${banner}\n\n`, stderr: ''})
   })
 }

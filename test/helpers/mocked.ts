@@ -3,50 +3,52 @@ import {syncBuiltinESMExports} from 'node:module'
 import nock from 'nock'
 import {afterAll, afterEach, beforeAll, beforeEach, expect} from 'vitest'
 
-// nock answers an unmatched request with 501, which a test might not notice. So they are collected here.
-const unmatched: string[] = []
-const note = (request: {method?: string; path?: string; url?: string}) => {
-  unmatched.push(`${request.method} ${request.path ?? request.url}`)
+// nock responds to an unmatched request with 501, which a test might not notice, so these requests are collected.
+const unmatchedRequests: string[] = []
+const recordUnmatched = (request: {method?: string; path?: string; url?: string}) => {
+  unmatchedRequests.push(`${request.method} ${request.path ?? request.url}`)
 }
 
-/** Queues that only a listing without totals has, as after a node was killed. A test may add some. */
+/** Queues that appear only in a listing without totals, as after a node was killed. Tests may add to it. */
 export const omittedQueues: object[] = []
 
-/** Whether a request is the one with which rmqctl looks for queues that are unavailable. */
-const isForUnavailable = ({columns, disable_stats, enable_queue_totals}: Record<string, unknown>) =>
+/** Whether a query is the one that rmqctl uses to find unavailable queues. */
+const isUnavailableQueuesQuery = ({columns, disable_stats, enable_queue_totals}: Record<string, unknown>) =>
   disable_stats === 'true' && enable_queue_totals === undefined && /\bonline\b/.test(String(columns))
 
 // Importing nock activates it, but the test files of a worker share the process, and some use real sockets.
 nock.restore()
 let isBlocked = false
 
-/** Lets nock intercept all connections of this test file. A request without a mock fails the test, and so does an unused mock. */
+/** Makes nock intercept all connections of this test file. An unmocked request or an unused mock fails the test. */
 export function blockNetwork(): void {
   beforeAll(() => {
     isBlocked = true
     nock.activate()
     syncBuiltinESMExports()
     nock.disableNetConnect()
-    nock.emitter.on('no match', note)
+    nock.emitter.on('no match', recordUnmatched)
   })
   afterAll(() => {
     isBlocked = false
-    nock.emitter.off('no match', note)
+    nock.emitter.off('no match', recordUnmatched)
     nock.restore()
     syncBuiltinESMExports()
   })
   afterEach(() => {
-    const pending = nock.pendingMocks()
+    const pendingMocks = nock.pendingMocks()
     nock.cleanAll()
-    expect(unmatched.splice(0), 'requests that no test told of').toEqual([])
-    expect(pending, 'requests that were never made').toEqual([])
+    expect(unmatchedRequests.splice(0), 'requests that no test told of').toEqual([])
+    expect(pendingMocks, 'requests that were never made').toEqual([])
   })
 }
 
-/** Like `blockNetwork`, with mocks for the requests that many commands send. Every file in test/commands has this. */
+/**
+ * Like `blockNetwork`, with mocks for the requests that many commands send. It applies to every file in test/commands.
+ */
 export function mockNetwork(): void {
   blockNetwork()
-  // rmqctl sends the first two before a path with an encoded slash, to find out whether a gateway decodes it.
+  // rmqctl sends the first two requests before a path with an encoded slash, to detect a reverse proxy that decodes it.
   beforeEach(() => {
     omittedQueues.length = 0
     for (const host of ['localhost', 'mq', 'two', 'blue', 'green']) {
@@ -56,7 +58,7 @@ export function mockNetwork(): void {
       for (const isPaged of [false, true])
         api
           .get(/\/queues(\/[^/]*)?$/)
-          .query((query) => isForUnavailable(query) && 'page' in query === isPaged)
+          .query((query) => isUnavailableQueuesQuery(query) && 'page' in query === isPaged)
           .optionally()
           .reply(() => [200, isPaged ? {items: omittedQueues} : omittedQueues, {vary: 'origin'}])
     }

@@ -1,15 +1,15 @@
 import {expect, it} from 'vitest'
 
-import {management, overview, whoami} from './management.js'
+import {management, mockOverview, mockWhoami} from './management.js'
 import {run} from './run.js'
 
-interface Listed {
+interface MqttListSpec {
   command: string
   banner: string
-  /** The names of the protocol in the API on 3.x, and from 4.x on. */
+  /** The protocol's name in the API on 3.x, and from 4.x on. */
   protocols: [string, string]
-  /** another protocol, whose connections must not be listed */
-  another: string
+  /** A protocol whose connections must not be listed. */
+  otherProtocol: string
 }
 
 const get = (columns?: string) =>
@@ -25,20 +25,20 @@ const client = {
   recv_oct: 38,
 }
 
-/** Tests a list of MQTT clients, over TCP or WebSockets. */
-export function testMqttList({command, banner, protocols, another}: Listed) {
+/** Tests a command that lists MQTT connections, over TCP or WebSockets. */
+export function testMqttList({command, banner, protocols, otherProtocol}: MqttListSpec) {
   const connection = {...client, protocol: protocols[0]}
-  const others = [
-    {...client, name: 'x', protocol: another},
+  const otherConnections = [
+    {...client, name: 'x', protocol: otherProtocol},
     {...client, name: 'y', protocol: 'AMQP 0-9-1'},
     {name: 'z'},
   ]
-  const words = [command, '--formatter', 'json']
+  const argv = [command, '--formatter', 'json']
 
-  for (const release of ['3.10.8', '4.3.6']) {
-    it(`lists only connections of its protocol, with their clients, on ${release}`, async () => {
-      overview(release)
-      get('name,client_properties').reply(200, [...others, {...connection, protocol: protocols[1]}])
+  for (const version of ['3.10.8', '4.3.6']) {
+    it(`lists only connections of its protocol, with their clients, on ${version}`, async () => {
+      mockOverview(version)
+      get('name,client_properties').reply(200, [...otherConnections, {...connection, protocol: protocols[1]}])
       expect(await run(command)).toEqual({
         exitCode: 0,
         stdout: `${banner}\nclient_id\tconn_name\nclient "ä"\t${connection.name}\n`,
@@ -47,7 +47,7 @@ export function testMqttList({command, banner, protocols, another}: Listed) {
     })
   }
 
-  for (const [column, member, json] of [
+  for (const [column, field, json] of [
     ['user', 'user', '"alice"'],
     ['host', 'host', '[127,0,0,1]'],
     ['connection_state', 'state', '"running"'],
@@ -60,35 +60,35 @@ export function testMqttList({command, banner, protocols, another}: Listed) {
     ['ssl_cipher', 'ssl_cipher', '""'],
   ] as const) {
     it(`prints the column ${column}`, async () => {
-      get(`name,${member}`).reply(200, [connection])
-      expect(await run(...words, column)).toEqual({exitCode: 0, stdout: `[\n{"${column}":${json}}\n]\n`, stderr: ''})
+      get(`name,${field}`).reply(200, [connection])
+      expect(await run(...argv, column)).toEqual({exitCode: 0, stdout: `[\n{"${column}":${json}}\n]\n`, stderr: ''})
     })
   }
 
   it('leaves columns empty that the API lacks, with a warning', async () => {
     get('name').reply(200, [connection])
-    expect(await run(...words, 'prefetch', 'will_msg')).toEqual({
+    expect(await run(...argv, 'prefetch', 'will_msg')).toEqual({
       exitCode: 0,
       stdout: '[\n{"prefetch":"","will_msg":""}\n]\n',
       stderr: 'Warning: the management API has no prefetch (nearest: none), will_msg (nearest: none); printed empty.\n',
     })
   })
 
-  for (const [release, count] of [
+  for (const [version, count] of [
     ['3.10.8', 30],
     ['4.3.6', 30],
   ] as const) {
-    it(`prints the columns of ${release} with -V`, async () => {
-      overview(release)
+    it(`prints the columns of ${version} with -V`, async () => {
+      mockOverview(version)
       get().reply(200, [connection])
-      const {stdout} = await run(...words, '-V')
+      const {stdout} = await run(...argv, '-V')
       expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(count)
     })
   }
 
   it('prints nothing for no rows, as the original does', async () => {
-    get('name').reply(200, others)
-    whoami(['administrator'])
+    get('name').reply(200, otherConnections)
+    mockWhoami(['administrator'])
     expect(await run('diagnostics', command, 'conn_name')).toEqual({
       exitCode: 0,
       stdout: `${banner}\n`,
@@ -98,12 +98,12 @@ export function testMqttList({command, banner, protocols, another}: Listed) {
 
   for (const column of ['nosuch', 'queue']) {
     it(`refuses the column ${column} before any request`, async () => {
-      expect(await run(...words, column)).toMatchObject({exitCode: 64, stdout: ''})
+      expect(await run(...argv, column)).toMatchObject({exitCode: 64, stdout: ''})
     })
   }
 
   it('exits with 77 if the user lacks the permission', async () => {
     get('name').reply(401, {error: 'not_authorised', reason: 'Access refused'})
-    expect(await run(...words, 'conn_name')).toMatchObject({exitCode: 77})
+    expect(await run(...argv, 'conn_name')).toMatchObject({exitCode: 77})
   })
 }

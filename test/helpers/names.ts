@@ -1,7 +1,9 @@
 import fc from 'fast-check'
 
-/** These characters are special in paths, queries, shells, patterns, tables or terminals, or look like others. */
-const nasty = [
+/**
+ * These fragments are special in paths, queries, shells, patterns, tables or terminals, or are confusable with others.
+ */
+const specialFragments = [
   ...[
     '"',
     "'",
@@ -85,20 +87,23 @@ const nasty = [
   ...['null', 'true', 'undefined', '0', '-0', '1e3', '__proto__', 'constructor', 'toString', 'amq.x', 'name'],
 ]
 
-/** The most bytes that a name may have. */
-const longest = 255
+const maxNameBytes = 255
 
-const piece = fc.oneof(
-  {weight: 5, arbitrary: fc.constantFrom(...nasty)},
+const arbitraryFragment = fc.oneof(
+  {weight: 5, arbitrary: fc.constantFrom(...specialFragments)},
   {weight: 1, arbitrary: fc.string({unit: 'grapheme', minLength: 1, maxLength: 5})},
   {weight: 2, arbitrary: fc.string({unit: 'binary', minLength: 1, maxLength: 5})},
 )
 /** A name of any length that contains special characters. */
-export const text = fc.array(piece, {minLength: 1, maxLength: 6}).map((pieces) => pieces.join(''))
-const long = fc.tuple(text, piece).map(([start, filler]) => start + filler.repeat(longest))
+export const arbitraryName = fc
+  .array(arbitraryFragment, {minLength: 1, maxLength: 6})
+  .map((fragments) => fragments.join(''))
+const arbitraryLongName = fc
+  .tuple(arbitraryName, arbitraryFragment)
+  .map(([start, filler]) => start + filler.repeat(maxNameBytes))
 
-/** Each function returns what a careless escape, or a missing one, would make of a name. */
-const likenesses: ((name: string) => string)[] = [
+/** Each function returns what incorrect or missing escaping would turn a name into. */
+const mutations: ((name: string) => string)[] = [
   (name) => encodeURIComponent(name),
   (name) => decodeURIComponent(name),
   (name) => name.normalize('NFC'),
@@ -114,34 +119,37 @@ const likenesses: ((name: string) => string)[] = [
   (name) => `${name}*`,
 ]
 
-const hostile = fc
-  .tuple(fc.oneof({weight: 9, arbitrary: text}, {weight: 1, arbitrary: long}), fc.constantFrom(...likenesses))
-  .map(([name, likeness]) => [name, alike(likeness, name)].map(cut))
+const arbitraryNamePair = fc
+  .tuple(
+    fc.oneof({weight: 9, arbitrary: arbitraryName}, {weight: 1, arbitrary: arbitraryLongName}),
+    fc.constantFrom(...mutations),
+  )
+  .map(([name, mutate]) => [name, tryMutate(mutate, name)].map(truncate))
 
-function alike(likeness: (name: string) => string, name: string): string {
+function tryMutate(mutate: (name: string) => string, name: string): string {
   try {
-    return likeness(name)
+    return mutate(name)
   } catch {
     return name
   }
 }
 
-/** Shortens a text to the longest allowed name, without splitting a character. */
-function cut(text: string): string {
+/** Truncates a name to the maximum length without splitting a character. */
+function truncate(name: string): string {
   let [bytes, end] = [0, 0]
-  for (const character of text) {
+  for (const character of name) {
     bytes += Buffer.byteLength(character)
-    if (bytes > longest) break
+    if (bytes > maxNameBytes) break
     end += character.length
   }
-  return text.slice(0, end)
+  return name.slice(0, end)
 }
 
 /**
- * Makes different names from all of Unicode. Most have special characters, and many have a neighbour that a careless program
- * would mistake for them. The same seed gives the same names.
+ * Generates distinct names from all of Unicode. Most contain special characters, and many come with a similar name that
+ * incorrect escaping would confuse them with. The same seed gives the same names.
  */
-export function hostileNames(count: number, seed: number, isAllowed: (name: string) => boolean): string[] {
-  const found = fc.sample(hostile, {seed, numRuns: 2 * count}).flat()
-  return [...new Set(found)].filter(isAllowed).slice(0, count)
+export function generateAdversarialNames(count: number, seed: number, isAllowed: (name: string) => boolean): string[] {
+  const samples = fc.sample(arbitraryNamePair, {seed, numRuns: 2 * count}).flat()
+  return [...new Set(samples)].filter(isAllowed).slice(0, count)
 }

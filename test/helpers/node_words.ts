@@ -4,210 +4,235 @@ import {parse} from 'shell-quote'
 
 import type {Manifest} from '../../src/cli/parser/manifest.js'
 
-/** A command line that is refused: its arguments, the exit code, and the error. */
-type Wrong = [words: string, exitCode: number, problem: string]
+/** A rejected command line: its arguments, the exit code, and the error message. */
+type InvalidCase = [words: string, exitCode: number, problem: string]
 
 interface NodeCommand {
-  /** arguments that are accepted (default: none) */
-  fits?: string
-  /** whether the command ignores extra arguments */
-  ignoresMore?: boolean
-  wrong?: Wrong[]
+  /** Default: none. */
+  validArgs?: string
+  ignoresExtraArgs?: boolean
+  invalidCases?: InvalidCase[]
 }
 
-const bad = (words: string, detail: string): Wrong => [words, 65, `Bad argument: ${detail}`]
-const plainBad = (words: string): Wrong => [words, 65, 'Bad argument.']
-const few = (words: string): Wrong => [words, 64, 'not enough arguments.']
-const many = (words: string): Wrong => [words, 64, 'too many arguments.']
-const info = (words: string, names: string): Wrong => [words, 64, `Info key(s) ${names} are not supported`]
-const invalid = (words: string, option: string, value: string): Wrong => [
-  words,
+const badArgument = (line: string, detail: string): InvalidCase => [line, 65, `Bad argument: ${detail}`]
+const badArgumentWithoutDetail = (line: string): InvalidCase => [line, 65, 'Bad argument.']
+const tooFewArgs = (line: string): InvalidCase => [line, 64, 'not enough arguments.']
+const tooManyArgs = (line: string): InvalidCase => [line, 64, 'too many arguments.']
+const unsupportedInfoKeys = (line: string, names: string): InvalidCase => [
+  line,
   64,
-  `unknown option or wrong value: ${[option, value].filter(Boolean).join(' ')}`,
+  `Info key(s) ${names} are not supported`,
+]
+const invalidFlag = (line: string, flag: string, value: string): InvalidCase => [
+  line,
+  64,
+  `unknown option or wrong value: ${[flag, value].filter(Boolean).join(' ')}`,
 ]
 
-const bothModes = 'Cannot set both online and offline'
-const bothPlugins = 'Cannot set both --all and a list of plugins'
-const noPosition = '"position value must be a positive integer"'
-const noFraction = 'The threshold should be a fraction between 0.0 and 1.0'
-const noPairs = 'Interceptors and priorities must be provided as <interceptor> <priority> pairs'
-const withoutBoth = [few('--stream s'), few('--reference r')]
-const strategy = (words: string): Wrong => [words, 64, `"strategy 'bogus' is not recognised."`]
-const signingKey: NodeCommand = {
-  fits: `key-1 --json '{"kty":"RSA","n":"1","e":"1"}'`,
-  wrong: [
-    bad('k', 'No key specified'),
-    bad('k --json x', 'Invalid JSON'),
-    bad("k --json '{}'", 'Json key should contain "kty" field'),
-    bad(`k --json '{"kty":"oct"}'`, 'Key fields are missing fot kty "oct"'),
-    bad("k --json '{}' --pem x", 'There can be only one key type'),
-    bad('k --pem-file y --pem x', 'There can be only one key type'),
+const bothModesError = 'Cannot set both online and offline'
+const allAndPluginsError = 'Cannot set both --all and a list of plugins'
+const positionError = '"position value must be a positive integer"'
+const fractionError = 'The threshold should be a fraction between 0.0 and 1.0'
+const pairsError = 'Interceptors and priorities must be provided as <interceptor> <priority> pairs'
+const missingStreamOrReference = [tooFewArgs('--stream s'), tooFewArgs('--reference r')]
+const unknownStrategy = (line: string): InvalidCase => [line, 64, `"strategy 'bogus' is not recognised."`]
+const signingKeyCommand: NodeCommand = {
+  validArgs: `key-1 --json '{"kty":"RSA","n":"1","e":"1"}'`,
+  invalidCases: [
+    badArgument('k', 'No key specified'),
+    badArgument('k --json x', 'Invalid JSON'),
+    badArgument("k --json '{}'", 'Json key should contain "kty" field'),
+    badArgument(`k --json '{"kty":"oct"}'`, 'Key fields are missing fot kty "oct"'),
+    badArgument("k --json '{}' --pem x", 'There can be only one key type'),
+    badArgument('k --pem-file y --pem x', 'There can be only one key type'),
     ['k --pem x', 64, '"Unable to read a key from the PEM string"'],
   ],
 }
 
-/** The commands that only a node's own tools can run, by id. */
+/** The commands that only RabbitMQ's CLI tools can run on a node, by ID. */
 export const nodeCommands: Record<string, NodeCommand> = {
   activate_free_disk_space_monitoring: {},
-  activate_stream_consumer: {fits: '--stream s --reference r x', ignoresMore: true, wrong: [few(''), ...withoutBoth]},
-  add_signing_key: signingKey,
-  add_uaa_key: signingKey,
-  change_cluster_node_type: {fits: 'disk', wrong: [bad('bogus', 'The node type must be either disc or ram.')]},
-  clear_auth_backend_cache: {fits: 'x y', ignoresMore: true},
+  activate_stream_consumer: {
+    validArgs: '--stream s --reference r x',
+    ignoresExtraArgs: true,
+    invalidCases: [tooFewArgs(''), ...missingStreamOrReference],
+  },
+  add_signing_key: signingKeyCommand,
+  add_uaa_key: signingKeyCommand,
+  change_cluster_node_type: {
+    validArgs: 'disk',
+    invalidCases: [badArgument('bogus', 'The node type must be either disc or ram.')],
+  },
+  clear_auth_backend_cache: {validArgs: 'x y', ignoresExtraArgs: true},
   deactivate_free_disk_space_monitoring: {},
-  decommission_mqtt_node: {fits: 'rabbit@x'},
-  eval: {fits: '1.'},
-  eval_file: {fits: '/tmp/x.erl'},
-  exec: {fits: '1+1'},
+  decommission_mqtt_node: {validArgs: 'rabbit@x'},
+  eval: {validArgs: '1.'},
+  eval_file: {validArgs: '/tmp/x.erl'},
+  exec: {validArgs: '1+1'},
   force_boot: {},
   force_gc: {},
   force_reset: {},
   force_standalone_khepri_boot: {},
-  forget_cluster_node: {fits: 'rabbit@x'},
-  hipe_compile: {fits: '/tmp/x', wrong: [bad("''", 'Target directory path cannot be blank')]},
+  forget_cluster_node: {validArgs: 'rabbit@x'},
+  hipe_compile: {validArgs: '/tmp/x', invalidCases: [badArgument("''", 'Target directory path cannot be blank')]},
   join_cluster: {
-    fits: 'rabbit@x',
-    wrong: [bad('--disc --ram rabbit@x', 'The node type must be either disc or ram.')],
+    validArgs: 'rabbit@x',
+    invalidCases: [badArgument('--disc --ram rabbit@x', 'The node type must be either disc or ram.')],
   },
   list_channel_interceptors: {},
-  list_stream_consumer_groups: {wrong: [info('bogus,b stream', 'b,bogus')]},
+  list_stream_consumer_groups: {invalidCases: [unsupportedInfoKeys('bogus,b stream', 'b,bogus')]},
   list_stream_group_consumers: {
-    fits: '--stream s --reference r state',
-    wrong: [few(''), few('bogus'), ...withoutBoth, info('--stream s --reference r bogus', 'bogus')],
+    validArgs: '--stream s --reference r state',
+    invalidCases: [
+      tooFewArgs(''),
+      tooFewArgs('bogus'),
+      ...missingStreamOrReference,
+      unsupportedInfoKeys('--stream s --reference r bogus', 'bogus'),
+    ],
   },
-  list_trust_store_certificates: {fits: 'x y', ignoresMore: true},
+  list_trust_store_certificates: {validArgs: 'x y', ignoresExtraArgs: true},
   list_unresponsive_queues: {
-    fits: 'name',
-    wrong: [info('bogus', 'bogus'), invalid('--queue-timeout x', '--queue-timeout', 'x')],
+    validArgs: 'name',
+    invalidCases: [unsupportedInfoKeys('bogus', 'bogus'), invalidFlag('--queue-timeout x', '--queue-timeout', 'x')],
   },
   reconcile_vhosts: {},
-  refresh_trust_store: {fits: 'x y', ignoresMore: true},
-  rename_cluster_node: {fits: 'a b', wrong: [few('a')]},
+  refresh_trust_store: {validArgs: 'x y', ignoresExtraArgs: true},
+  rename_cluster_node: {validArgs: 'a b', invalidCases: [tooFewArgs('a')]},
   reset: {},
   resume_listeners: {},
   rotate_logs: {},
-  schema_info: {fits: 'name,size', wrong: [info('bogus', 'bogus')]},
+  schema_info: {validArgs: 'name,size', invalidCases: [unsupportedInfoKeys('bogus', 'bogus')]},
   set_channel_interceptor_priorities: {
-    fits: 'a -1',
-    wrong: [
-      bad('a', noPairs),
-      bad('a 1 b', noPairs),
-      bad('a b', 'Priority "b" is not a valid integer'),
-      bad('a 1.5', 'Priority "1.5" is not a valid integer'),
+    validArgs: 'a -1',
+    invalidCases: [
+      badArgument('a', pairsError),
+      badArgument('a 1 b', pairsError),
+      badArgument('a b', 'Priority "b" is not a valid integer'),
+      badArgument('a 1.5', 'Priority "1.5" is not a valid integer'),
     ],
   },
   set_disk_free_limit: {
-    fits: 'mem_relative 0.5',
-    wrong: [
-      ...['abc', '1.5', '2gb', '2XB', '2K', '2T', '2ki', "'2 MB'", '-5GB', '1.5GB', "''"].map(plainBad),
-      ...['abc', '-1', '0.5x', "''"].map((share) => plainBad(`mem_relative ${share}`)),
-      few('mem_relative'),
-      many('5 6'),
+    validArgs: 'mem_relative 0.5',
+    invalidCases: [
+      ...['abc', '1.5', '2gb', '2XB', '2K', '2T', '2ki', "'2 MB'", '-5GB', '1.5GB', "''"].map(badArgumentWithoutDetail),
+      ...['abc', '-1', '0.5x', "''"].map((fraction) => badArgumentWithoutDetail(`mem_relative ${fraction}`)),
+      tooFewArgs('mem_relative'),
+      tooManyArgs('5 6'),
     ],
   },
-  set_log_level: {fits: 'debug'},
+  set_log_level: {validArgs: 'debug'},
   set_vm_memory_high_watermark: {
-    fits: 'absolute 2GiB',
-    wrong: [
-      ...['abc', '0.5x', '.5', "''", 'absolute abc', "absolute ''"].map(plainBad),
-      bad('7', noFraction),
-      bad('-0.1', noFraction),
-      bad('absolute 1.5', 'The threshold should be an integer.'),
-      bad('absolute 1.5GB', 'The threshold should be an integer.'),
-      bad('absolute 2XB', 'Invalid units.'),
-      bad('absolute 2K', 'Invalid units.'),
-      few('absolute'),
-      many('0.5 1'),
+    validArgs: 'absolute 2GiB',
+    invalidCases: [
+      ...['abc', '0.5x', '.5', "''", 'absolute abc', "absolute ''"].map(badArgumentWithoutDetail),
+      badArgument('7', fractionError),
+      badArgument('-0.1', fractionError),
+      badArgument('absolute 1.5', 'The threshold should be an integer.'),
+      badArgument('absolute 1.5GB', 'The threshold should be an integer.'),
+      badArgument('absolute 2XB', 'Invalid units.'),
+      badArgument('absolute 2K', 'Invalid units.'),
+      tooFewArgs('absolute'),
+      tooManyArgs('0.5 1'),
     ],
   },
-  shutdown: {fits: '--no-wait', wrong: [invalid('--bogus', '--bogus', '')]},
+  shutdown: {validArgs: '--no-wait', invalidCases: [invalidFlag('--bogus', '--bogus', '')]},
   start_app: {},
-  stop: {wrong: [invalid('--idempotent --wait', '--wait', '')]},
+  stop: {invalidCases: [invalidFlag('--idempotent --wait', '--wait', '')]},
   stop_app: {},
   suspend_listeners: {},
-  update_cluster_nodes: {fits: 'rabbit@x'},
+  update_cluster_nodes: {validArgs: 'rabbit@x'},
   wait: {
-    fits: '--pid 5',
-    wrong: [
+    validArgs: '--pid 5',
+    invalidCases: [
       ['', 64, '"No pid or pidfile specified"'],
       ['--pid 5 file', 64, '"Cannot specify both pid and pidfile"'],
-      invalid('--pid x', '--pid', 'x'),
+      invalidFlag('--pid x', '--pid', 'x'),
     ],
   },
   'diagnostics:certificates': {},
   'diagnostics:check_if_new_quorum_queue_replicas_have_finished_initial_sync': {},
   'diagnostics:cipher_suites': {
-    fits: '--format map --all',
-    wrong: [bad('--format bogus', 'Format should be either openssl, erlang or map')],
+    validArgs: '--format map --all',
+    invalidCases: [badArgument('--format bogus', 'Format should be either openssl, erlang or map')],
   },
   'diagnostics:command_line_arguments': {},
-  'diagnostics:consistent_hash_exchange_ring_state': {fits: 'x'},
-  'diagnostics:consume_event_stream': {fits: '-d 5 --pattern x', wrong: [invalid('--duration x', '--duration', 'x')]},
+  'diagnostics:consistent_hash_exchange_ring_state': {validArgs: 'x'},
+  'diagnostics:consume_event_stream': {
+    validArgs: '-d 5 --pattern x',
+    invalidCases: [invalidFlag('--duration x', '--duration', 'x')],
+  },
   'diagnostics:coordinator_status': {},
   'diagnostics:disable_auth_attempt_source_tracking': {},
   'diagnostics:discover_peers': {},
   'diagnostics:enable_auth_attempt_source_tracking': {},
   'diagnostics:erlang_cookie_hash': {},
   'diagnostics:list_network_interfaces': {},
-  'diagnostics:log_tail': {fits: '-N 5', wrong: [invalid('-N x', '-N', 'x')]},
-  'diagnostics:log_tail_stream': {fits: '-d 5', wrong: [invalid('-d x', '-d', 'x')]},
+  'diagnostics:log_tail': {validArgs: '-N 5', invalidCases: [invalidFlag('-N x', '-N', 'x')]},
+  'diagnostics:log_tail_stream': {validArgs: '-d 5', invalidCases: [invalidFlag('-d x', '-d', 'x')]},
   'diagnostics:maybe_stuck': {},
   'diagnostics:message_size_stats': {},
   'diagnostics:metadata_store_status': {},
-  'diagnostics:observer': {fits: '-i 5', wrong: [invalid('-i x', '-i', 'x')]},
+  'diagnostics:observer': {validArgs: '-i 5', invalidCases: [invalidFlag('-i x', '-i', 'x')]},
   'diagnostics:os_env': {},
-  'diagnostics:reclaim_quorum_memory': {fits: 'q'},
+  'diagnostics:reclaim_quorum_memory': {validArgs: 'q'},
   'diagnostics:remote_shell': {},
-  'diagnostics:resolver_info': {fits: '--offline', wrong: [many('--offline x')]},
-  'diagnostics:runtime_thread_stats': {fits: '-i 5', wrong: [invalid('-i x', '-i', 'x')]},
-  'diagnostics:stream_status': {fits: 's --tracking'},
+  'diagnostics:resolver_info': {validArgs: '--offline', invalidCases: [tooManyArgs('--offline x')]},
+  'diagnostics:runtime_thread_stats': {validArgs: '-i 5', invalidCases: [invalidFlag('-i x', '-i', 'x')]},
+  'diagnostics:stream_status': {validArgs: 's --tracking'},
   'diagnostics:tls_versions': {},
   'plugins:directories': {
-    fits: '--offline',
-    wrong: [
-      bad('--online --offline', bothModes),
-      ...['--no-online', '--no-online --no-offline'].map((words) =>
-        bad(words, 'Cannot set online and offline to false'),
+    validArgs: '--offline',
+    invalidCases: [
+      badArgument('--online --offline', bothModesError),
+      ...['--no-online', '--no-online --no-offline'].map((line) =>
+        badArgument(line, 'Cannot set online and offline to false'),
       ),
     ],
   },
   'plugins:disable': {
-    fits: 'rabbitmq_shovel',
-    wrong: [few(''), bad('--all x', bothPlugins), bad('--online --offline x', bothModes)],
+    validArgs: 'rabbitmq_shovel',
+    invalidCases: [
+      tooFewArgs(''),
+      badArgument('--all x', allAndPluginsError),
+      badArgument('--online --offline x', bothModesError),
+    ],
   },
   'plugins:enable': {
-    fits: 'rabbitmq_shovel rabbitmq_stream',
-    wrong: [
-      few(''),
-      few('--online --offline'),
-      bad('--all x --online --offline', bothPlugins),
-      bad('--online --offline x', bothModes),
+    validArgs: 'rabbitmq_shovel rabbitmq_stream',
+    invalidCases: [
+      tooFewArgs(''),
+      tooFewArgs('--online --offline'),
+      badArgument('--all x --online --offline', allAndPluginsError),
+      badArgument('--online --offline x', bothModesError),
     ],
   },
   'plugins:set': {
-    fits: 'rabbitmq_shovel',
-    wrong: [bad('--online --offline x', bothModes), invalid('--all x', '--all', '')],
+    validArgs: 'rabbitmq_shovel',
+    invalidCases: [badArgument('--online --offline x', bothModesError), invalidFlag('--all x', '--all', '')],
   },
-  'queues:force_checkpoint': {fits: '--queue-pattern x'},
+  'queues:force_checkpoint': {validArgs: '--queue-pattern x'},
   'queues:grow_to_count': {
-    fits: '3 even',
-    wrong: [
-      strategy('3 bogus'),
-      strategy('x bogus'),
+    validArgs: '3 even',
+    invalidCases: [
+      unknownStrategy('3 bogus'),
+      unknownStrategy('x bogus'),
       ['0 all', 64, `"node count '0' must be greater than 0."`],
       ['-1 all', 64, `"node count '-1' must be greater than 0."`],
       ['3 all --membership bogus', 64, `"voter status 'bogus' is not recognised."`],
     ],
   },
-  'queues:peek': {fits: 'q 1', wrong: ['q x', 'q 0', 'q -1'].map((words) => [words, 64, noPosition])},
-  'queues:transfer_leadership': {fits: 'q rabbit@x'},
-  'streams:add_replica': {fits: 's rabbit@x'},
-  'streams:delete_replica': {fits: 's rabbit@x'},
-  'streams:grow': {fits: 'rabbit@x all', wrong: [strategy('rabbit@x bogus')]},
-  'streams:reset_offset': {fits: '--stream s --reference r', wrong: [few(''), ...withoutBoth]},
-  'streams:restart_stream': {fits: 's --preferred-leader-node rabbit@x'},
-  'streams:shrink': {fits: 'rabbit@x'},
-  'streams:transfer_leadership': {fits: 's rabbit@x'},
+  'queues:peek': {validArgs: 'q 1', invalidCases: ['q x', 'q 0', 'q -1'].map((line) => [line, 64, positionError])},
+  'queues:transfer_leadership': {validArgs: 'q rabbit@x'},
+  'streams:add_replica': {validArgs: 's rabbit@x'},
+  'streams:delete_replica': {validArgs: 's rabbit@x'},
+  'streams:grow': {validArgs: 'rabbit@x all', invalidCases: [unknownStrategy('rabbit@x bogus')]},
+  'streams:reset_offset': {
+    validArgs: '--stream s --reference r',
+    invalidCases: [tooFewArgs(''), ...missingStreamOrReference],
+  },
+  'streams:restart_stream': {validArgs: 's --preferred-leader-node rabbit@x'},
+  'streams:shrink': {validArgs: 'rabbit@x'},
+  'streams:transfer_leadership': {validArgs: 's rabbit@x'},
   'upgrade:drain': {},
   'upgrade:revive': {},
 }
@@ -216,18 +241,20 @@ export const {commands}: Manifest = JSON.parse(
   readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'),
 )
 
-/** Splits a line into words as a shell would. */
-export const split = (line: string): string[] => parse(line).filter((word) => typeof word === 'string')
+/** Splits a line into arguments as a shell would. */
+export const splitArgs = (line: string): string[] => parse(line).filter((token) => typeof token === 'string')
 
-/** Returns the wrong lines of a command's entry, and lines with too few and too many arguments. */
-export function wrongWords(id: string): Wrong[] {
-  const {wrong = [], fits = '', ignoresMore} = nodeCommands[id] ?? {}
+/** Returns a command's `invalidCases`, plus cases with too few and too many arguments. */
+export function listInvalidCases(id: string): InvalidCase[] {
+  const {invalidCases = [], validArgs = '', ignoresExtraArgs} = nodeCommands[id] ?? {}
   const args = Object.values(commands[id]?.args ?? {})
-  const options = split(fits).filter((word) => word.startsWith('--'))
-  const surplus = [...args.map(() => 'x'), 'y'].join(' ')
+  const flags = splitArgs(validArgs).filter((token) => token.startsWith('--'))
+  const extraArgs = [...args.map(() => 'x'), 'y'].join(' ')
   return [
-    ...(args.some(({required}) => required) ? [few('')] : []),
-    ...(args.some(({multiple}) => multiple) || ignoresMore || options.includes('--stream') ? [] : [many(surplus)]),
-    ...wrong,
+    ...(args.some(({required}) => required) ? [tooFewArgs('')] : []),
+    ...(args.some(({multiple}) => multiple) || ignoresExtraArgs || flags.includes('--stream')
+      ? []
+      : [tooManyArgs(extraArgs)]),
+    ...invalidCases,
   ]
 }

@@ -1,34 +1,37 @@
 import {join} from 'node:path'
 
 import {installOnce} from './broker/cache.js'
-import {createEnvironment} from './broker/conda.js'
-import {run, thisMachine, which} from './broker/machine.js'
+import {createCondaEnvironment} from './broker/conda.js'
+import {detectMachine, runProgram, which} from './broker/machine.js'
 
-const machine = thisMachine()
-const cache = join(machine.cache, 'nodes')
+const machine = detectMachine()
+const cacheDirectory = join(machine.cacheDirectory, 'nodes')
 
-/** Finds the Node.js of a major version: the one that runs this, or conda-forge's. Without micromamba, npm's. */
-export function nodeOf(major: number): string {
+/**
+ * Returns the path of a Node.js of a major version: the running one, or else conda-forge's build, or npm's if
+ * micromamba is missing.
+ */
+export function locateNodejs(major: number): string {
   if (process.version.startsWith(`v${major}.`)) return process.execPath
   if (!which('micromamba', machine)) return portableNodeOf(major)
-  const entry = join(cache, `conda-forge-${major}`)
-  installOnce(entry, (directory) => createEnvironment(machine, directory, `nodejs=${major}`))
+  const entry = join(cacheDirectory, `conda-forge-${major}`)
+  installOnce(entry, (directory) => createCondaEnvironment(machine, directory, `nodejs=${major}`))
   return join(entry, 'env/bin/node')
 }
 
 /**
- * Finds a Node.js that is a single file, in an npm package. That of conda-forge needs the libraries beside it, and starts
- * about 100 ms later, so it serves neither for an executable nor for measuring.
+ * Returns the path of a self-contained Node.js binary from an npm package. conda-forge's build needs its shared
+ * libraries and starts about 100 ms slower, so it suits neither standalone executables nor benchmarks.
  *
- * @param arch the processor that it is for, such as `arm64`
+ * @param arch the target architecture, such as `arm64`
  */
 export function portableNodeOf(major: number, arch: string = process.arch): string {
   const name = `node-${process.platform === 'win32' ? 'win' : process.platform}-${arch}`
-  const entry = join(cache, `${name}-${major}`)
-  // npm refuses a package for another processor without --force.
-  const options = ['--no-audit', '--no-fund', '--ignore-scripts', '--force']
+  const entry = join(cacheDirectory, `${name}-${major}`)
+  // npm refuses a package for another architecture without --force.
+  const flags = ['--no-audit', '--no-fund', '--ignore-scripts', '--force']
   installOnce(entry, (directory) =>
-    run(machine, ['npm', 'install', '--prefix', directory, `${name}@${major}`, ...options]),
+    runProgram(machine, ['npm', 'install', '--prefix', directory, `${name}@${major}`, ...flags]),
   )
   return join(entry, `node_modules/${name}/bin/node`)
 }

@@ -2,39 +2,41 @@ import {readdirSync, readFileSync} from 'node:fs'
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 
-/** All pages that people read, by their path, such as `docs/messages.md`. */
+/** The Markdown documentation by path, such as `docs/messages.md`. */
 export const pages: Record<string, string> = Object.fromEntries(
-  ['', 'docs/'].flatMap((folder) =>
-    readdirSync(new URL(`../../${folder || '.'}`, import.meta.url))
+  ['', 'docs/'].flatMap((directory) =>
+    readdirSync(new URL(`../../${directory || '.'}`, import.meta.url))
       .filter((name) => name.endsWith('.md'))
-      .map((name) => [folder + name, read(folder + name)]),
+      .map((name) => [directory + name, read(directory + name)]),
   ),
 )
 
-export interface Block {
+export interface CodeBlock {
   language: string
   text: string
-  /** the block `text` that comes next, if there is nothing between them */
+  /** The contents of a `text` block that immediately follows. */
   output?: string
 }
 
-export const blocksOf = (page: string): Block[] =>
+export const parseCodeBlocks = (page: string): CodeBlock[] =>
   [...page.matchAll(/^```(\w*)\n(.*?)^```$(?:\n\n```text\n(.*?)^```$)?/gms)].map(
     ([, language = '', text = '', output]) => ({language, text, ...(output && {output})}),
   )
 
-/** Something that a page tells the reader to run. */
-export interface Step {
+/** A script that a page tells the reader to run. */
+export interface GuideStep {
   script: string
-  /** what the page shows as its output */
+  /** The output shown on the page. */
   output?: string
-  /** from a comment such as `# exits with 69` */
+  /** From a comment such as `# exits with 69`. Default: 0. */
   exitCode: number
-  /** false if the block begins with the comment `# Not tested: …`, because it needs what a test cannot have */
+  /**
+   * False if the block starts with the comment `# Not tested: …`, because it needs something that tests cannot provide.
+   */
   isTested: boolean
 }
 
-const step = (script: string, output?: string): Step => ({
+const createStep = (script: string, output?: string): GuideStep => ({
   script,
   ...(output && {output}),
   exitCode: Number(/# exits with (\d+)/.exec(script)?.[1] ?? 0),
@@ -42,13 +44,13 @@ const step = (script: string, output?: string): Step => ({
 })
 
 /**
- * Reads what a page tells the reader to run. A block `sh` is a script, and a block `text` after it shows its output. A
- * block `console` has commands after `$ `, each with its output.
+ * Extracts the scripts that a page tells the reader to run. An `sh` block is a script, and a following `text` block is
+ * its output. A `console` block has commands after `$ `, each followed by its output.
  */
-export const stepsOf = (page: string): Step[] =>
-  blocksOf(page).flatMap(({language, text, output}) => {
-    if (language === 'sh') return [step(text, output)]
+export const parseSteps = (page: string): GuideStep[] =>
+  parseCodeBlocks(page).flatMap(({language, text, output}) => {
+    if (language === 'sh') return [createStep(text, output)]
     if (language !== 'console') return []
     const commands = text.matchAll(/^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)/gm)
-    return [...commands].map(([, script = '', output]) => step(script, output))
+    return [...commands].map(([, script = '', output]) => createStep(script, output))
   })

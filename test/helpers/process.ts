@@ -5,9 +5,9 @@ import {buffer, text} from 'node:stream/consumers'
 import {afterAll} from 'vitest'
 
 import {program} from './built.js'
-import {Resident} from './resident.js'
+import {PersistentProcess} from './resident.js'
 
-const defaults = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0'}
+const defaultEnv = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0'}
 
 interface Options {
   env?: NodeJS.ProcessEnv
@@ -16,10 +16,10 @@ interface Options {
   stdout?: number
 }
 
-/** Runs rmqctl in a process of its own, for tests of what it reads and writes byte for byte. */
+/** Runs rmqctl in a child process, for tests of its exact input and output bytes. */
 export async function runProcess(args: readonly string[], {env, stdin = '', stdout}: Options = {}) {
   const child = spawn(process.execPath, [program, ...args], {
-    env: {...defaults, ...env},
+    env: {...defaultEnv, ...env},
     stdio: ['pipe', stdout ?? 'pipe', 'pipe'],
   })
   child.stdin?.on('error', () => {}).end(stdin)
@@ -32,17 +32,17 @@ export async function runProcess(args: readonly string[], {env, stdin = '', stdo
 }
 
 /**
- * Returns a function like `runProcess` that uses one process for all command lines of a test file, which saves the time to
- * start one. It runs one at a time, and does not see the output of programs that rmqctl starts.
+ * Returns a function like `runProcess` that reuses one process for a whole test file, to save startup time. It runs one
+ * command at a time, and does not capture the output of rmqctl's child processes.
  */
-export function sharedProcess() {
-  const resident = new Resident(process.execPath)
-  afterAll(() => resident.close())
+export function useSharedProcess() {
+  const persistentProcess = new PersistentProcess(process.execPath)
+  afterAll(() => persistentProcess.close())
   return (args: readonly string[], {env, stdin = ''}: Omit<Options, 'stdout'> = {}) =>
-    resident.run({
+    persistentProcess.run({
       program: 'rmqctl',
       args: [...args],
-      env: {...defaults, ...env},
+      env: {...defaultEnv, ...env},
       stdin: Buffer.from(stdin).toString('base64'),
     })
 }

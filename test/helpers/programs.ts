@@ -1,13 +1,12 @@
-import {thisMachine, which} from './broker/machine.js'
+import {detectMachine, which} from './broker/machine.js'
 
 /**
- * Finds a program that `npm run test:setup` installs.
+ * Returns the path of a program that `npm run test:setup` installs.
  *
- * @returns its path
- * @throws Error if it is missing, because a test that is skipped would look like one that has passed
+ * @throws Error if it is missing, because a skipped test would look like a passed one
  */
 export function requireProgram(name: string): string {
-  const path = which(name, thisMachine())
+  const path = which(name, detectMachine())
   if (path === undefined) throw new Error(`${name} is not installed. Install it with: npm run test:setup`)
   return path
 }

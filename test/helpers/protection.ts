@@ -1,45 +1,45 @@
 import {expect, it} from 'vitest'
 
 import {testAction} from './base_commands.js'
-import {awkward, management, notFound, overview, whoami} from './management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from './management.js'
 import {run} from './run.js'
 
 /**
  * Tests a command that changes the deletion protection of a virtual host.
  *
  * @param method the HTTP method of the request
- * @param banner the banner for the vhost `orders`, without its line feed
+ * @param banner the banner for the virtual host `orders`, without the trailing newline
  */
 export function testDeletionProtection(name: string, method: 'post' | 'delete', banner: string) {
-  const send = (vhost = 'orders') => management()[method](`/api/vhosts/${vhost}/deletion/protection`)
-  const words = [name, 'orders']
+  const intercept = (vhost = 'orders') => management()[method](`/api/vhosts/${vhost}/deletion/protection`)
+  const argv = [name, 'orders']
 
-  testAction({words, banner, first: () => send(), arrange: () => send().reply(204)})
+  testAction({argv, banner, firstRequest: () => intercept(), arrange: () => intercept().reply(204)})
 
   it('encodes special characters in the name', async () => {
-    send(awkward.segment).reply(204)
-    expect(await run(name, awkward.name)).toMatchObject({exitCode: 0, stderr: ''})
+    intercept(specialChars.segment).reply(204)
+    expect(await run(name, specialChars.name)).toMatchObject({exitCode: 0, stderr: ''})
   })
 
-  for (const release of ['3.10.8', '4.0.5']) {
-    it(`says that ${release} lacks it`, async () => {
-      send().reply(405)
-      overview(release)
-      const stderr = `Error: RabbitMQ ${release} does not have deletion protection of virtual hosts, which came with 4.0.6.\n`
-      expect(await run(...words)).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})
+  for (const version of ['3.10.8', '4.0.5']) {
+    it(`says that ${version} lacks it`, async () => {
+      intercept().reply(405)
+      mockOverview(version)
+      const stderr = `Error: RabbitMQ ${version} does not have deletion protection of virtual hosts, which came with 4.0.6.\n`
+      expect(await run(...argv)).toEqual({exitCode: 69, stdout: `${banner}\n`, stderr})
     })
   }
 
   it('fails for an unknown vhost', async () => {
-    send().reply(404, notFound)
-    whoami(['administrator'])
+    intercept().reply(404, notFound)
+    mockWhoami(['administrator'])
     const stderr = "Virtual host 'orders' does not exist\n"
-    expect(await run(...words)).toEqual({exitCode: 65, stdout: `${banner}\n`, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 65, stdout: `${banner}\n`, stderr})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
-    send().reply(404, notFound)
-    whoami(['management'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    intercept().reply(404, notFound)
+    mockWhoami(['management'])
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 }

@@ -6,7 +6,7 @@ import {root} from './built.js'
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** The manifest of the sources as JSON, which is cheaper than an object to send with every test file. */
+    /** The manifest of the sources as a JSON string, which is cheaper than an object to send to every test file. */
     manifest: string
   }
 }
@@ -15,7 +15,7 @@ const script = `
   import {createSourceManifest} from './scripts/sources.js'
   console.log(JSON.stringify(await createSourceManifest()))`
 
-/** Computes the manifest once per run. It takes a new process, because Node.js would not load a changed module again. */
+/** Computes the manifest once per run. It uses a new process, because Node.js would not reload a changed module. */
 export default function setup(project: TestProject): void {
   const args = ['--import', 'tsx/esm', '--input-type=module', '--eval', script]
   const provide = () =>
@@ -25,7 +25,7 @@ export default function setup(project: TestProject): void {
     try {
       provide()
     } catch {
-      // Watch mode must survive a syntax error. The process has printed it.
+      // Watch mode must survive a syntax error. The child process has already printed it.
     }
   })
 }

@@ -1,21 +1,22 @@
-import {management, overview, whoami} from './management.js'
+import {management, mockOverview, mockWhoami} from './management.js'
 
-export {definitionsFile} from './definitions_file.js'
-
-/** A broker with these queues, if they matter, which are asked for as often as a command compares. */
-export function brokerWith(queues: object[] | undefined, times = 1, tags = ['administrator'], vhosts?: object[]) {
+/**
+ * Mocks a broker with the given queues, or without a queue listing if `undefined`. `times` is how often the command
+ * reads the live state.
+ */
+export function mockBroker(queues: object[] | undefined, times = 1, tags = ['administrator'], vhosts?: object[]) {
   management()
     .get('/api/overview')
     .query({columns: 'cluster_name', disable_stats: 'true'})
     .reply(200, {cluster_name: 'mq'})
-  overview('4.3.6')
-  whoami(tags)
+  mockOverview('4.3.6')
+  mockWhoami(tags)
   management().get('/api/global-parameters').optionally().reply(200, [])
-  comparedWith(queues, times, vhosts)
+  mockLiveState(queues, times, vhosts)
 }
 
-/** What a command asks each time that it compares. */
-export function comparedWith(queues: object[] | undefined, times = 1, vhosts: object[] = [{name: '/'}]) {
+/** Mocks the requests that a command sends each time it reads the live state. */
+export function mockLiveState(queues: object[] | undefined, times = 1, vhosts: object[] = [{name: '/'}]) {
   management()
     .get('/api/vhosts')
     .query(({columns}) => String(columns).startsWith('name,description'))
@@ -29,8 +30,8 @@ export function comparedWith(queues: object[] | undefined, times = 1, vhosts: ob
     .reply(200, queues)
 }
 
-/** What a command asks before it replaces or deletes a queue. */
-export function usageOf(queues: object[]) {
+/** Mocks the requests that a command sends before it replaces or deletes a queue. */
+export function mockQueueUsage(queues: object[]) {
   management()
     .get('/api/queues/%2F')
     .query(({columns}) => String(columns).startsWith('name,type,messages'))
@@ -50,11 +51,11 @@ export function usageOf(queues: object[]) {
     .times(2)
     .optionally()
     .reply(200, queues)
-  const all = {vhost: '/', configure: '.*', write: '.*', read: '.*'}
-  management().get('/api/users/guest/permissions').reply(200, [all])
+  const fullPermissions = {vhost: '/', configure: '.*', write: '.*', read: '.*'}
+  management().get('/api/users/guest/permissions').reply(200, [fullPermissions])
 }
 
-export const classic = (name: string, more = {}) => ({
+export const createClassicQueue = (name: string, overrides = {}) => ({
   name,
   vhost: '/',
   type: 'classic',
@@ -62,5 +63,5 @@ export const classic = (name: string, more = {}) => ({
   auto_delete: false,
   exclusive: false,
   arguments: {},
-  ...more,
+  ...overrides,
 })

@@ -1,46 +1,53 @@
-import {createServer, type IncomingMessage, request as requestOnward} from 'node:http'
+import {createServer, type IncomingMessage, request as requestUpstream} from 'node:http'
 import {createServer as createSecureServer, type ServerOptions} from 'node:https'
 import {connect, type Socket} from 'node:net'
 
 import type {Servers} from './servers.js'
 
-interface Manner {
-  /** the status of the proxy's own answers; with it, nothing is passed on */
+interface ProxyOptions {
+  /** If set to anything but 200, the proxy responds with this status and forwards nothing. */
   status?: number
-  note?: (request: IncomingMessage) => void
-  /** the certificate and key of a proxy that speaks TLS */
+  onRequest?: (request: IncomingMessage) => void
+  /** The certificate and key of a proxy that uses TLS. */
   pair?: ServerOptions
 }
 
 /**
- * Starts a proxy that connects everything to one port of this machine, whatever host is asked for.
+ * Starts a forward proxy that sends every request to one local port, regardless of the requested host.
  *
  * @returns its URL
  */
-export async function startProxy(servers: Servers, port: number, {status = 200, note = () => {}, pair}: Manner = {}) {
+export async function startForwardProxy(
+  servers: Servers,
+  port: number,
+  {status = 200, onRequest = () => {}, pair}: ProxyOptions = {},
+) {
   const server = pair ? createSecureServer(pair) : createServer()
   server.on('request', (request, response) => {
-    note(request)
+    onRequest(request)
     if (status !== 200) return void response.writeHead(status).end()
     const {method, headers, url = ''} = request
-    const {'proxy-authorization': _, ...others} = headers
+    const {'proxy-authorization': _, ...forwardedHeaders} = headers
     const {pathname, search} = new URL(url)
     const path = pathname + search
-    const onward = requestOnward({port, host: '127.0.0.1', method, headers: others, path}, (answer) => {
-      response.writeHead(answer.statusCode ?? 500, answer.headers)
-      answer.pipe(response)
-    })
-    request.pipe(onward)
+    const upstream = requestUpstream(
+      {port, host: '127.0.0.1', method, headers: forwardedHeaders, path},
+      (upstreamResponse) => {
+        response.writeHead(upstreamResponse.statusCode ?? 500, upstreamResponse.headers)
+        upstreamResponse.pipe(response)
+      },
+    )
+    request.pipe(upstream)
   })
   server.on('connect', (request: IncomingMessage, socket: Socket) => {
-    note(request)
+    onRequest(request)
     socket.on('error', () => {})
     if (status !== 200) return void socket.end(`HTTP/1.1 ${status} No\r\ncontent-length: 0\r\n\r\n`)
-    const onward = connect(port, '127.0.0.1', () => {
+    const upstream = connect(port, '127.0.0.1', () => {
       socket.write('HTTP/1.1 200 OK\r\n\r\n')
-      socket.pipe(onward).pipe(socket)
+      socket.pipe(upstream).pipe(socket)
     })
-    onward.on('error', () => socket.destroy())
+    upstream.on('error', () => socket.destroy())
   })
   return `${pair ? 'https' : 'http'}://127.0.0.1:${await servers.listen(server)}`
 }

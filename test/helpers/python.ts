@@ -1,4 +1,4 @@
 import {spawnSync} from 'node:child_process'
 
-/** Only Python can give a program a terminal of its own. */
+/** Python is needed to run a program in a pseudo-terminal. */
 export const hasPython = spawnSync('python3', ['-c', 'import pty']).status === 0

@@ -2,46 +2,46 @@ import {type ChildProcess, spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {fileURLToPath} from 'node:url'
 
-import type {Outcome} from './broker/index.js'
-import {main} from './built.js'
+import type {CommandOutcome} from './broker/index.js'
+import {mainBundle} from './built.js'
 
 const script = fileURLToPath(new URL('resident_process.js', import.meta.url))
 
-/** A command line with its whole environment, and the name that the program is called by. */
-export interface Line {
+/** A command line with its complete environment, and the name that the program is invoked as. */
+export interface ProcessInvocation {
   program: string
   args: string[]
   env: NodeJS.ProcessEnv
-  /** In Base64; empty by default. */
+  /** Base64-encoded. Default: empty. */
   stdin?: string
 }
 
 /**
- * Runs rmqctl in a process that stays up, because starting one takes longer than most command lines. It runs one command
- * line at a time.
+ * Runs rmqctl commands in a long-lived process, one at a time, because starting a process takes longer than most
+ * commands.
  */
-export class Resident {
-  readonly #node: string
+export class PersistentProcess {
+  readonly #nodePath: string
   #child: Promise<ChildProcess> | undefined
   #isBusy = false
 
-  constructor(node: string) {
-    this.#node = node
+  constructor(nodePath: string) {
+    this.#nodePath = nodePath
   }
 
   get isBusy() {
     return this.#isBusy
   }
 
-  /** @throws Error if the process ends, as it does after an uncaught error */
-  async run(line: Line): Promise<Outcome> {
+  /** @throws Error if the process exits, as it does after an uncaught error */
+  async run(invocation: ProcessInvocation): Promise<CommandOutcome> {
     this.#isBusy = true
     try {
-      this.#child ??= start(this.#node)
+      this.#child ??= spawnChild(this.#nodePath)
       const child = await this.#child
       if (!child.connected) throw new Error('the process of our tool has ended')
-      child.send(line)
-      return await answerOf<Outcome>(child)
+      child.send(invocation)
+      return await receiveMessage<CommandOutcome>(child)
     } catch (error) {
       this.#child = undefined
       throw error
@@ -60,22 +60,22 @@ export class Resident {
   }
 }
 
-async function start(node: string) {
-  const child = spawn(node, [script, main], {env: {}, stdio: ['ignore', 'ignore', 'inherit', 'ipc']})
-  await answerOf(child)
+async function spawnChild(nodePath: string) {
+  const child = spawn(nodePath, [script, mainBundle], {env: {}, stdio: ['ignore', 'ignore', 'inherit', 'ipc']})
+  await receiveMessage(child)
   return child
 }
 
-async function answerOf<Answer>(child: ChildProcess) {
-  const over = new AbortController()
-  const {signal} = over
-  const ended = once(child, 'exit', {signal}).then(([code]) => {
+async function receiveMessage<Message>(child: ChildProcess) {
+  const controller = new AbortController()
+  const {signal} = controller
+  const exited = once(child, 'exit', {signal}).then(([code]) => {
     throw new Error(`our tool ended its process with ${code}`)
   })
   try {
-    const [answer] = await Promise.race([once(child, 'message', {signal}), ended])
-    return answer as Answer
+    const [message] = await Promise.race([once(child, 'message', {signal}), exited])
+    return message as Message
   } finally {
-    over.abort()
+    controller.abort()
   }
 }

@@ -1,4 +1,5 @@
-// Runs command lines of the built tool in one process, which resident.ts starts. Each message is one command line.
+// Runs commands of the built program in one process, which persistent_process.ts starts. Each IPC message is one
+// command line.
 import {Readable} from 'node:stream'
 import {pathToFileURL} from 'node:url'
 

@@ -1,45 +1,52 @@
 import {main} from '../../src/main.js'
 import {assertNetworkBlocked} from './mocked.js'
-import {expectQuiet, searchOutcome, withTrace} from './scan.js'
-import {sources} from './sources.js'
+import {assertQuietSuccess, scanOutcome, traceEnv} from './scan.js'
+import {sourceRegistry} from './sources.js'
 
-export interface Outcome {
+export interface RunOutcome {
   exitCode: number
   stdout: string
   stderr: string
 }
 
-/** Settings of the machine that runs the tests. They must not reach a command. */
-const foreign = /^(RMQCTL_|RABBITMQ_|XDG_CONFIG_HOME$|https?_proxy$|no_proxy$|NO_COLOR$|FORCE_COLOR$)/i
+/** Environment variables of the test machine that must not reach a command. */
+const hostVariablePattern = /^(RMQCTL_|RABBITMQ_|XDG_CONFIG_HOME$|https?_proxy$|no_proxy$|NO_COLOR$|FORCE_COLOR$)/i
 
 /**
- * Runs the sources in this process, under the given name and with the given environment. It does not retry. It throws an
- * error if the output, or a trace of the requests, contains a secret of the tests.
+ * Runs the sources in this process, under the given program name and environment, with retries disabled.
+ *
+ * @throws Error if the output or the HTTP trace contains a test secret
  */
-export async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: string[]): Promise<Outcome> {
+export async function runAs(program: string, env: NodeJS.ProcessEnv, ...argv: string[]): Promise<RunOutcome> {
   assertNetworkBlocked()
   const outcome = {exitCode: 0, stdout: '', stderr: ''}
-  const saved = {env: process.env, title: process.title, out: process.stdout.write, err: process.stderr.write}
-  const own = Object.entries(saved.env).filter(([name]) => !foreign.test(name))
-  process.env = {...Object.fromEntries(own), XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...withTrace, ...env}
-  process.stdout.write = capture((text) => (outcome.stdout += text))
-  process.stderr.write = capture((text) => (outcome.stderr += text))
-  try {
-    outcome.exitCode = await main(argv, program, sources)
-  } finally {
-    process.env = saved.env
-    process.title = saved.title
-    process.stdout.write = saved.out
-    process.stderr.write = saved.err
+  const previous = {env: process.env, title: process.title, out: process.stdout.write, err: process.stderr.write}
+  const inheritedEnv = Object.entries(previous.env).filter(([name]) => !hostVariablePattern.test(name))
+  process.env = {
+    ...Object.fromEntries(inheritedEnv),
+    XDG_CONFIG_HOME: '/nonexistent',
+    RMQCTL_RETRIES: '0',
+    ...traceEnv,
+    ...env,
   }
-  return expectQuiet(program, searchOutcome(outcome, argv, env))
+  process.stdout.write = createCapturingWrite((text) => (outcome.stdout += text))
+  process.stderr.write = createCapturingWrite((text) => (outcome.stderr += text))
+  try {
+    outcome.exitCode = await main(argv, program, sourceRegistry)
+  } finally {
+    process.env = previous.env
+    process.title = previous.title
+    process.stdout.write = previous.out
+    process.stderr.write = previous.err
+  }
+  return assertQuietSuccess(program, scanOutcome(outcome, argv, env))
 }
 
 export const run = (...argv: string[]) => runAs('rmqctl', {}, ...argv)
 
-const capture = (keep: (text: string) => void) =>
+const createCapturingWrite = (onText: (text: string) => void) =>
   ((chunk: string | Uint8Array, onWritten?: unknown) => {
-    keep(Buffer.from(chunk as Uint8Array).toString())
+    onText(Buffer.from(chunk as Uint8Array).toString())
     if (typeof onWritten === 'function') onWritten()
     return true
   }) as typeof process.stdout.write

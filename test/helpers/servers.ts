@@ -3,21 +3,22 @@ import {createServer as createHttp, type RequestListener} from 'node:http'
 import {createServer as createHttps, type ServerOptions} from 'node:https'
 import {type AddressInfo, createServer as createTcp, type Server, type Socket} from 'node:net'
 
-/** Starts real servers on loopback, for tests that nock cannot do. */
+/** Starts real servers on loopback, for tests that nock cannot support. */
 export class Servers {
   readonly #running: Array<{server: Server; sockets: Set<Socket>}> = []
 
-  /** The methods below resolve to the port, which is a free one by default. */
-  client = (listener: RequestListener, port = 0): Promise<number> => this.listen(createHttp(keepsPaths(listener)), port)
+  /** The methods below resolve to the port, which is an ephemeral one by default. */
+  http = (listener: RequestListener, port = 0): Promise<number> =>
+    this.listen(createHttp(withPathProbeResponses(listener)), port)
 
   https = (options: ServerOptions, listener: RequestListener): Promise<number> =>
-    this.listen(createHttps(options, keepsPaths(listener)))
+    this.listen(createHttps(options, withPathProbeResponses(listener)))
 
-  /** Starts a gateway that decodes paths. */
-  decoding = (listener: RequestListener): Promise<number> => this.listen(createHttp(listener))
+  /** Starts a server that stands in for a reverse proxy that decodes paths. */
+  decodingProxy = (listener: RequestListener): Promise<number> => this.listen(createHttp(listener))
 
-  tcp = (connected: (socket: Socket) => void): Promise<number> =>
-    this.listen(createTcp((socket) => connected(socket.on('error', () => {}))))
+  tcp = (onConnection: (socket: Socket) => void): Promise<number> =>
+    this.listen(createTcp((socket) => onConnection(socket.on('error', () => {}))))
 
   async close(): Promise<void> {
     for (const {server, sockets} of this.#running.splice(0)) {
@@ -38,8 +39,11 @@ export class Servers {
   }
 }
 
-/** Answers the requests by which rmqctl checks whether a gateway decodes paths. The listener gets all others. */
-const keepsPaths =
+/**
+ * Responds to the requests with which rmqctl detects a reverse proxy that decodes paths. The listener gets all other
+ * requests.
+ */
+const withPathProbeResponses =
   (listener: RequestListener): RequestListener =>
   (request, response) => {
     if (request.url?.endsWith('/whoami%2F')) response.writeHead(400).end()
@@ -47,7 +51,7 @@ const keepsPaths =
     else listener(request, response)
   }
 
-/** Returns a port of this machine on which nothing listens. */
+/** Returns a local port on which nothing is listening. */
 export async function findUnusedPort(): Promise<number> {
   const servers = new Servers()
   const port = await servers.tcp(() => {})

@@ -2,7 +2,7 @@ import {inject} from 'vitest'
 
 import {createSourceRegistry} from '../../scripts/sources.js'
 
-/** The commands in `src`, for `main`. */
-export const sources = createSourceRegistry(JSON.parse(inject('manifest')))
+/** The registry of the commands in `src`, for `main`. */
+export const sourceRegistry = createSourceRegistry(JSON.parse(inject('manifest')))
 
-export const manifest = sources.readManifest()
+export const manifest = sourceRegistry.readManifest()

@@ -7,15 +7,15 @@ import {onTestFinished} from 'vitest'
 
 import {Servers} from './servers.js'
 
-/** Writes a file that exists until the test ends. @returns its path */
-export function temporaryFile(name: string, content: string | Buffer): string {
-  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-test-'))
-  onTestFinished(() => rmSync(folder, {recursive: true}))
-  writeFileSync(join(folder, name), content, {mode: 0o600})
-  return join(folder, name)
+/** Writes a file that exists until the test ends, and returns its path. */
+export function writeTemporaryFile(name: string, content: string | Buffer): string {
+  const directory = mkdtempSync(join(tmpdir(), 'rmqctl-test-'))
+  onTestFinished(() => rmSync(directory, {recursive: true}))
+  writeFileSync(join(directory, name), content, {mode: 0o600})
+  return join(directory, name)
 }
 
-const defaults = {
+const defaultResponses = {
   'GET /overview': {node: 'rabbit@one', rabbitmq_version: '4.2.5', cluster_name: 'mq'},
   'GET /whoami': {name: 'guest', tags: ['administrator']},
   'GET /global-parameters': [],
@@ -23,17 +23,18 @@ const defaults = {
 }
 
 /**
- * Starts an HTTP server that records requests until the test ends. Its `env` has a config file in which the profiles
- * `default`, `eu` and `us` all name it.
+ * Starts an HTTP server that records requests until the test ends. Its `env` selects a config file whose profiles
+ * `default`, `eu` and `us` all point to it.
  *
- * @param responses bodies by method and path, such as `GET /users`; a string is sent as it is. Other GETs get 404, other methods 204.
+ * @param responses response bodies by method and path, such as `GET /users`; a string is sent verbatim. Other GET
+ *   requests get 404, and other methods get 204.
  */
-export async function stubBroker(responses: Record<string, unknown> = {}) {
-  const bodies: Record<string, unknown> = {...defaults, ...responses}
+export async function startStubBroker(responses: Record<string, unknown> = {}) {
+  const bodies: Record<string, unknown> = {...defaultResponses, ...responses}
   const requests: {route: string; body: string; authorization: string | undefined}[] = []
   const servers = new Servers()
   onTestFinished(() => servers.close())
-  const port = await servers.client(async (request, response) => {
+  const port = await servers.http(async (request, response) => {
     const route = `${request.method} ${request.url?.replace(/^\/api|\?.*/g, '')}`
     requests.push({route, body: await text(request), authorization: request.headers.authorization})
     const body = bodies[route]
@@ -47,7 +48,7 @@ export async function stubBroker(responses: Record<string, unknown> = {}) {
   return {
     url,
     requests,
-    env: {RMQCTL_CONFIG: temporaryFile('config.toml', profiles.join(''))},
+    env: {RMQCTL_CONFIG: writeTemporaryFile('config.toml', profiles.join(''))},
     writes: () => requests.filter(({route}) => !route.startsWith('GET ')),
   }
 }

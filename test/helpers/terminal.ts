@@ -4,11 +4,11 @@ import {setTimeout} from 'node:timers/promises'
 import {promisify} from 'node:util'
 
 import {requireProgram} from './programs.js'
-import {search} from './scan.js'
+import {assertNoSecrets} from './scan.js'
 
-const run = promisify(execFile)
+const execFileAsync = promisify(execFile)
 
-/** A terminal, by tmux, that runs one program. */
+/** A tmux terminal that runs one program. */
 export class Terminal {
   readonly #server = `rmqctl-${randomUUID()}`
 
@@ -18,33 +18,33 @@ export class Terminal {
   ): Promise<Terminal> {
     const terminal = new Terminal()
     const variables = Object.entries({PATH: process.env.PATH ?? '', LANG: 'C.UTF-8', ...env})
-    const words = ['env', '-i', 'TERM=screen-256color', ...variables.map((pair) => pair.join('=')), ...command]
-    await terminal.#tmux('new-session', '-d', '-x', `${columns}`, '-y', `${rows}`, '--', ...words)
+    const argv = ['env', '-i', 'TERM=screen-256color', ...variables.map((pair) => pair.join('=')), ...command]
+    await terminal.#tmux('new-session', '-d', '-x', `${columns}`, '-y', `${rows}`, '--', ...argv)
     return terminal
   }
 
-  /** Types text as it is. */
+  /** Types text literally. */
   type = (text: string) => this.#tmux('send-keys', '-l', '--', text)
 
-  /** Presses keys by tmux's names, such as `Tab` and `C-c`. */
+  /** Presses keys by their tmux names, such as `Tab` and `C-c`. */
   press = (...keys: string[]) => this.#tmux('send-keys', ...keys)
 
   resize = (columns: number, rows: number) => this.#tmux('resize-window', '-x', `${columns}`, '-y', `${rows}`)
 
-  /** The text on the screen. Lines that were wrapped are joined. */
-  async screen(...options: string[]): Promise<string> {
-    const {stdout} = await this.#tmux('capture-pane', '-p', '-J', ...options)
-    search({stdout})
+  /** Returns the text on the screen, with wrapped lines joined. */
+  async screen(...flags: string[]): Promise<string> {
+    const {stdout} = await this.#tmux('capture-pane', '-p', '-J', ...flags)
+    assertNoSecrets({stdout})
     return stdout.trimEnd()
   }
 
   /** Waits until the screen matches, and returns it. */
-  async waitFor(pattern: RegExp, ms = 60_000): Promise<string> {
-    const end = Date.now() + ms
+  async waitFor(pattern: RegExp, timeoutMs = 60_000): Promise<string> {
+    const deadline = Date.now() + timeoutMs
     for (;;) {
       const screen = await this.screen()
       if (pattern.test(screen)) return screen
-      if (Date.now() > end) throw new Error(`${pattern} does not appear on the screen:\n${screen}`)
+      if (Date.now() > deadline) throw new Error(`${pattern} does not appear on the screen:\n${screen}`)
       await setTimeout(100)
     }
   }
@@ -53,6 +53,6 @@ export class Terminal {
 
   #tmux(...args: string[]) {
     const env = {...process.env, LC_ALL: 'C.UTF-8'}
-    return run(requireProgram('tmux'), ['-u', '-L', this.#server, '-f', '/dev/null', ...args], {env})
+    return execFileAsync(requireProgram('tmux'), ['-u', '-L', this.#server, '-f', '/dev/null', ...args], {env})
   }
 }

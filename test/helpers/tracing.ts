@@ -1,24 +1,24 @@
 import {expect, it} from 'vitest'
 
-import {awkward, management, notFound, origin, overview, whoami} from './management.js'
+import {management, mockOverview, mockWhoami, notFound, origin, specialChars} from './management.js'
 import {run} from './run.js'
 
 const getVhost = (vhost = 'orders') =>
   management().get(`/api/vhosts/${vhost}`).query({columns: 'metadata,description,tags', disable_stats: 'true'})
 const put = (body: object, vhost = 'orders') => management().put(`/api/vhosts/${vhost}`, body as never)
-const kept = {description: 'kept', tags: ['old'], default_queue_type: 'quorum'}
+const existingMetadata = {description: 'kept', tags: ['old'], default_queue_type: 'quorum'}
 
 /**
- * Tests trace_on or trace_off.
+ * Tests `trace_on` or `trace_off`.
  *
- * @param banner the banner for the vhost `orders`, without its line feed
- * @param said the result that the command prints, without the name of the vhost
+ * @param banner the banner for the virtual host `orders`, without the trailing newline
+ * @param resultPrefix the result that the command prints, without the name of the virtual host
  */
-export function testTracing(name: string, tracing: boolean, banner: string, said: string) {
-  const words = [name, '-p', 'orders']
-  const line = `${said} orders`
+export function testTracing(name: string, tracing: boolean, banner: string, resultPrefix: string) {
+  const argv = [name, '-p', 'orders']
+  const line = `${resultPrefix} orders`
 
-  for (const [options, stdout] of Object.entries({
+  for (const [flags, stdout] of Object.entries({
     '': `${banner}\n${line}\n`,
     '-q': `${line}\n`,
     '-s': `${line}\n`,
@@ -27,52 +27,52 @@ export function testTracing(name: string, tracing: boolean, banner: string, said
     '--formatter erlang': `${banner}\n<<"${line}">>\n`,
     '--formatter json': `${JSON.stringify({node: 'rabbit@one', result: 'ok', value: line})}\n`,
   })) {
-    it(`sends back all old settings, and prints the result with ${options || 'no option'}`, async () => {
-      overview()
-      getVhost().reply(200, {metadata: kept})
-      put({...kept, tracing}).reply(204)
-      const outcome = await run(...words, ...options.split(' ').filter(Boolean))
+    it(`sends back all old settings, and prints the result with ${flags || 'no option'}`, async () => {
+      mockOverview()
+      getVhost().reply(200, {metadata: existingMetadata})
+      put({...existingMetadata, tracing}).reply(204)
+      const outcome = await run(...argv, ...flags.split(' ').filter(Boolean))
       expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('encodes special characters in the vhost', async () => {
-    overview()
-    getVhost(awkward.segment).reply(200, {metadata: kept})
-    put({...kept, tracing}, awkward.segment).reply(204)
-    const stdout = `${said} ${awkward.name}\n`
-    expect(await run('-q', name, '-p', awkward.name)).toEqual({exitCode: 0, stdout, stderr: ''})
+    mockOverview()
+    getVhost(specialChars.segment).reply(200, {metadata: existingMetadata})
+    put({...existingMetadata, tracing}, specialChars.segment).reply(204)
+    const stdout = `${resultPrefix} ${specialChars.name}\n`
+    expect(await run('-q', name, '-p', specialChars.name)).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   it('does not create an unknown vhost', async () => {
-    overview()
+    mockOverview()
     getVhost().reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     const stderr = "Virtual host 'orders' does not exist\n"
-    expect(await run(...words)).toEqual({exitCode: 65, stdout: `${banner}\n`, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 65, stdout: `${banner}\n`, stderr})
   })
 
   it('exits with 77 when the user cannot see the vhost', async () => {
-    overview()
+    mockOverview()
     getVhost().reply(404, notFound)
-    whoami(['management'])
-    expect(await run(...words)).toMatchObject({exitCode: 77})
+    mockWhoami(['management'])
+    expect(await run(...argv)).toMatchObject({exitCode: 77})
   })
 
   it('refuses a vhost with a tag that the API would change', async () => {
-    overview()
-    getVhost().reply(200, {metadata: {...kept, tags: ['a', ' b']}})
+    mockOverview()
+    getVhost().reply(200, {metadata: {...existingMetadata, tags: ['a', ' b']}})
     const stderr = "Error: the management API would trim the tag ' b', so nothing was changed: use another tag.\n"
-    expect(await run(...words)).toEqual({exitCode: 65, stdout: `${banner}\n`, stderr})
+    expect(await run(...argv)).toEqual({exitCode: 65, stdout: `${banner}\n`, stderr})
   })
 
   it('refuses -n with another node than the one that answers', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})
       .reply(200, [{name: 'rabbit@two', running: true}])
-    expect(await run(...words, '--url', origin, '-n', 'rabbit@two')).toEqual({
+    expect(await run(...argv, '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 69,
       stdout: `${banner}\n`,
       stderr:
@@ -81,15 +81,15 @@ export function testTracing(name: string, tracing: boolean, banner: string, said
   })
 
   it('prints its banner and does not check the node in a dry run', async () => {
-    const outcome = await run(...words, '--url', origin, '-n', 'rabbit@two', '--dry-run')
+    const outcome = await run(...argv, '--url', origin, '-n', 'rabbit@two', '--dry-run')
     expect(outcome).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
   })
 
   for (const status of [401, 403]) {
     it(`exits with 77 when the broker answers ${status}`, async () => {
-      overview()
+      mockOverview()
       getVhost().reply(status, {error: 'not_authorised', reason: 'Access refused'})
-      expect(await run(...words)).toMatchObject({exitCode: 77})
+      expect(await run(...argv)).toMatchObject({exitCode: 77})
     })
   }
 }

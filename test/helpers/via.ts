@@ -4,16 +4,16 @@ import {chmodSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {program} from './built.js'
 
-/** The arguments, stdin and environment that a program of --via got. */
-export interface Given {
+/** The arguments, stdin and environment that the program of `--via` received. */
+export interface RecordedInvocation {
   words: string[]
   stdin: string
   env: string[]
 }
 
 /** Writes a program that prints its arguments, stdin and environment as JSON. */
-export function writeRecorder(folder: string): string {
-  const path = join(folder, 'tell')
+export function writeRecorder(directory: string): string {
+  const path = join(directory, 'tell')
   writeFileSync(
     path,
     `#!${process.execPath}
@@ -26,15 +26,15 @@ process.stdout.write(JSON.stringify({words: process.argv.slice(2), stdin: readFi
   return path
 }
 
-/** Starts rmqctl in a process of its own, because --via passes on the streams of the process. */
-export const start = (words: string[], env: NodeJS.ProcessEnv = {}) =>
-  spawn(process.execPath, [program, ...words], {
+/** Spawns rmqctl as a child process, because `--via` passes on the process's standard streams. */
+export const spawnVia = (args: string[], env: NodeJS.ProcessEnv = {}) =>
+  spawn(process.execPath, [program, ...args], {
     env: {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', ...env},
     stdio: 'pipe',
   })
 
-export async function runVia(words: string[], env: NodeJS.ProcessEnv = {}, stdin = '') {
-  const child = start(words, env)
+export async function runVia(args: string[], env: NodeJS.ProcessEnv = {}, stdin = '') {
+  const child = spawnVia(args, env)
   const outcome = {stdout: '', stderr: ''}
   child.stdout.setEncoding('utf8').on('data', (text) => (outcome.stdout += text))
   child.stderr.setEncoding('utf8').on('data', (text) => (outcome.stderr += text))

@@ -1,12 +1,12 @@
 type Executor = ConstructorParameters<typeof Promise<unknown>>[0]
 
 function withResolvers() {
-  let settle: {resolve: Parameters<Executor>[0]; reject: Parameters<Executor>[1]} | undefined
+  let resolvers: {resolve: Parameters<Executor>[0]; reject: Parameters<Executor>[1]} | undefined
   const promise = new Promise((resolve, reject) => {
-    settle = {resolve, reject}
+    resolvers = {resolve, reject}
   })
-  return {promise, ...settle}
+  return {promise, ...resolvers}
 }
 
-// nock 15 calls this function, which Node.js has since 22 only.
+// nock 15 calls `Promise.withResolvers`, which Node.js has only from version 22 on.
 if (!('withResolvers' in Promise)) Object.assign(Promise, {withResolvers})

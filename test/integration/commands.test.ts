@@ -8,15 +8,15 @@ import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import type {Manifest} from '../../src/cli/parser/manifest.js'
-import {api} from '../helpers/broker/api.js'
-import {definitionsFile} from '../helpers/definitions_file.js'
+import {callApi} from '../helpers/broker/api.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
 import {openAmqp10} from '../helpers/live/amqp10_client.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {StreamClient} from '../helpers/live/stream_client.js'
-import {ours, ownName} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const readJson = (path: string) => JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'))
 const {commands}: Manifest = readJson('oclif.manifest.json')
@@ -29,11 +29,11 @@ const inVhost = ['-p', vhost]
 const {node} = broker
 const folder = mkdtempSync(join(tmpdir(), 'commands-'))
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const get = (path: string) => send('GET', path)
-const exists = async (path: string) => (await api(broker, 'GET', path)).status !== 404
+const exists = async (path: string) => (await callApi(broker, 'GET', path)).status !== 404
 const logsIn = async (username: string, password: string) =>
-  (await api({url: broker.url, username, password}, 'GET', '/whoami')).status === 200
+  (await callApi({url: broker.url, username, password}, 'GET', '/whoami')).status === 200
 
 /** Creates an object, and deletes it after the test. */
 async function create(path: string, body: object = {}) {
@@ -43,7 +43,7 @@ async function create(path: string, body: object = {}) {
 }
 
 function deleteAfterTest(path: string) {
-  onTestFinished(async () => void (await api(broker, 'DELETE', path)))
+  onTestFinished(async () => void (await callApi(broker, 'DELETE', path)))
   return path
 }
 
@@ -62,13 +62,13 @@ async function grant(kind: 'permissions' | 'topic-permissions') {
 }
 
 beforeAll(async () => {
-  await makeVhost(broker, vhost)
+  await createVhost(broker, vhost)
   for (const type of ['classic', 'quorum', 'stream'])
     await send('PUT', `/queues/${v}/${type}`, {durable: true, arguments: {'x-queue-type': type}})
-  await fill(broker, vhost, 'classic', 3)
+  await fillQueue(broker, vhost, 'classic', 3)
 })
 afterAll(async () => {
-  await api(broker, 'DELETE', `/vhosts/${v}`)
+  await callApi(broker, 'DELETE', `/vhosts/${v}`)
   rmSync(folder, {recursive: true})
 })
 
@@ -77,7 +77,7 @@ type Run = (...args: string[]) => Promise<string>
 type Test = (run: Run) => Promise<unknown>
 
 async function succeed(...args: string[]) {
-  const {exitCode, stdout, stderr} = await ours(broker, ['-q', ...args], ownName)
+  const {exitCode, stdout, stderr} = await runRmqctl(broker, ['-q', ...args], asRmqctl)
   expect(exitCode, stdout + stderr).toBe(0)
   return stdout
 }
@@ -301,7 +301,7 @@ const parameters: Record<string, Test> = {
   clear_global_parameter: deletes(() => create(globalParameter, {value: {a: 1}}), prefix),
 }
 
-const hasMirroring = !since('4.0')
+const hasMirroring = !isVersionAtLeast('4.0')
 
 /** Creates a policy that mirrors the queue `classic`, in versions that accept one. */
 async function mirror() {
@@ -356,9 +356,9 @@ const topology: Record<string, Test> = {
   delete_queue: deletes(() => createQueue('new'), ...inVhost, 'new'),
   async purge_queue(run) {
     await createQueue('new')
-    await fill(broker, vhost, 'new', 3)
+    await fillQueue(broker, vhost, 'new', 3)
     await run(...inVhost, 'new')
-    expect(await drain(broker, vhost, 'new')).toEqual([])
+    expect(await drainQueue(broker, vhost, 'new')).toEqual([])
   },
   declare_exchange: creates(`/exchanges/${v}/new`, {type: 'topic'}, ...inVhost, 'new', '--type', 'topic'),
   list_exchanges: (run) => expectRow(run, inVhost, {name: 'amq.topic', type: 'topic'}),
@@ -376,7 +376,7 @@ const topology: Record<string, Test> = {
   async publish_message(run) {
     await createQueue('new')
     await run(...inVhost, '--routing-key', 'new', 'hello')
-    expect(await drain(broker, vhost, 'new')).toEqual(['hello'])
+    expect(await drainQueue(broker, vhost, 'new')).toEqual(['hello'])
   },
   get_messages: prints(/^0\n1\n2$/, ...inVhost, 'classic', '--raw', '--count', '9'),
 }
@@ -497,7 +497,7 @@ const clients: Record<string, Test> = {
   list_stomp_connections: omitsAmqpClient,
   list_web_mqtt_connections: omitsAmqpClient,
   async list_amqp10_connections(run) {
-    if (!since('4.0')) return omitsAmqpClient(run)
+    if (!isVersionAtLeast('4.0')) return omitsAmqpClient(run)
     const socket = await openAmqp10(broker.amqpPort, prefix)
     onTestFinished(async () => void (await once(socket.destroy(), 'close')))
     await expectRow(run, ['port'], {port: broker.amqpPort})
@@ -560,7 +560,7 @@ const links: Record<string, Test> = {
   },
 }
 
-const queueFile = () => definitionsFile(`rmqctl: {vhost: ${vhost}}\nqueues: [{name: new, type: classic}]`)
+const queueFile = () => writeDefinitionsFile(`rmqctl: {vhost: ${vhost}}\nqueues: [{name: new, type: classic}]`)
 const newQueue = `/queues/${v}/new`
 
 const definitions: Record<string, Test> = {
@@ -577,9 +577,9 @@ const definitions: Record<string, Test> = {
   },
   import_definitions(run) {
     const queues = [{vhost, name: 'new', durable: true, auto_delete: false, arguments: {}}]
-    return creates(newQueue, {durable: true}, definitionsFile(JSON.stringify({queues})))(run)
+    return creates(newQueue, {durable: true}, writeDefinitionsFile(JSON.stringify({queues})))(run)
   },
-  batch: (run) => creates(newQueue, {durable: true}, definitionsFile(`declare_queue -p ${vhost} new\n`))(run),
+  batch: (run) => creates(newQueue, {durable: true}, writeDefinitionsFile(`declare_queue -p ${vhost} new\n`))(run),
   async explain(run) {
     expect(await run('declare_queue', ...inVhost, 'new')).toMatch(new RegExp(`PUT .*${newQueue}`))
     expect(await exists(newQueue)).toBe(false)
@@ -599,7 +599,7 @@ const cluster: Record<string, Test> = {
   await_startup: prints(/^$/),
   await_online_nodes: prints(/^$/, '1'),
   has_reached_target_cluster_size: prints(/true|reached/),
-  node_health_check: eventuallyPrints(since('3.13') ? 'is a no-op' : 'Health check passed', '--no-quiet'),
+  node_health_check: eventuallyPrints(isVersionAtLeast('3.13') ? 'is a no-op' : 'Health check passed', '--no-quiet'),
   async set_cluster_name(run) {
     const {name} = await get('/cluster-name')
     onTestFinished(() => send('PUT', '/cluster-name', {name}))
@@ -742,21 +742,21 @@ const impossible = {
 
 /** The commands that this version of RabbitMQ cannot serve, with arguments. They must say so. */
 const unsupported: Record<string, string[]> = {
-  ...(!since('3.10.8') && {close_all_user_connections: [user, 'maintenance']}),
-  ...(!since(since('3.11') ? '3.11.5' : '3.10.13') && {environment: []}),
-  ...(!since('3.13') && {
+  ...(!isVersionAtLeast('3.10.8') && {close_all_user_connections: [user, 'maintenance']}),
+  ...(!isVersionAtLeast(isVersionAtLeast('3.11') ? '3.11.5' : '3.10.13') && {environment: []}),
+  ...(!isVersionAtLeast('3.13') && {
     list_deprecated_features: [],
     check_if_any_deprecated_features_are_used: [],
     'streams:list_stream_tracking': [...inVhost, 'stream'],
   }),
-  ...(!since('4.0.6') && {
+  ...(!isVersionAtLeast('4.0.6') && {
     enable_vhost_deletion_protection: [vhost],
     disable_vhost_deletion_protection: [vhost],
     'diagnostics:check_if_metadata_store_is_initialized': [],
     'diagnostics:check_if_metadata_store_is_initialized_with_data': [],
   }),
-  ...(!since('4.1') && {'diagnostics:check_for_quorum_queues_without_an_elected_leader': ['.*']}),
-  ...(!since('4.2.4') && {has_reached_target_cluster_size: []}),
+  ...(!isVersionAtLeast('4.1') && {'diagnostics:check_for_quorum_queues_without_an_elected_leader': ['.*']}),
+  ...(!isVersionAtLeast('4.2.4') && {has_reached_target_cluster_size: []}),
   ...(!hasMirroring && {
     sync_queue: [...inVhost, 'classic'],
     cancel_sync_queue: [...inVhost, 'classic'],
@@ -777,7 +777,7 @@ describe.each(Object.entries(groups))('%s', (_, tests) => {
     if (args === undefined) it(id, () => test((...more) => succeed(...command, ...more)))
     else
       it(`${id} says that this version lacks it`, async () => {
-        expect(await ours(broker, [...command, ...args], ownName)).toMatchObject({
+        expect(await runRmqctl(broker, [...command, ...args], asRmqctl)).toMatchObject({
           exitCode: 69,
           stderr: expect.stringContaining(`RabbitMQ ${broker.release} `),
         })

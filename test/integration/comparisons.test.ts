@@ -1,16 +1,16 @@
 import amqp, {type ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {
-  aboveUsage,
-  type Case,
   compareChanges,
   compareOutcomes,
   compareRows,
-  sortedJson,
+  type ParityCase,
+  sortJsonKeys,
+  stripUsage,
 } from '../helpers/live/compare.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
 // A sample of test/parity/, limited to output that is the same in all supported versions.
@@ -22,7 +22,7 @@ const inVhost = ['-p', vhost]
 const json = ['--formatter', 'json']
 const [nobody, nowhere] = ['compared-nobody', 'compared-nowhere']
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 
 let connection: ChannelModel
 
@@ -52,12 +52,12 @@ async function state() {
     `/operator-policies/${v}`,
     `/queues/${v}?columns=name&disable_stats=true`,
   ]
-  const login = await api({url: broker.url, username: user, password: 's3cret'}, 'GET', '/whoami')
-  return [login.status, ...(await Promise.all(paths.map(async (path) => (await api(broker, 'GET', path)).body)))]
+  const login = await callApi({url: broker.url, username: user, password: 's3cret'}, 'GET', '/whoami')
+  return [login.status, ...(await Promise.all(paths.map(async (path) => (await callApi(broker, 'GET', path)).body)))]
 }
 
 beforeAll(async () => {
-  await makeVhost(broker, vhost)
+  await createVhost(broker, vhost)
   await prepare()
   connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
   const channel = await connection.createConfirmChannel()
@@ -72,8 +72,8 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await connection?.close()
-  await api(broker, 'DELETE', `/vhosts/${v}`)
-  await api(broker, 'DELETE', `/users/${u}`)
+  await callApi(broker, 'DELETE', `/vhosts/${v}`)
+  await callApi(broker, 'DELETE', `/users/${u}`)
 })
 
 describe('lists of one virtual host or user', () => {
@@ -114,10 +114,14 @@ describe('lists of the whole broker', () => {
       .filter((line, index) => index < 2 || line.includes('compared'))
       .join('\n')
   compareRows(broker, [
-    {args: ['list_users'], contains: user, steady},
-    {args: ['list_vhosts', 'name', 'tracing'], contains: vhost, steady},
-    {args: ['list_connections', 'vhost', 'user', 'peer_port', 'channels'], contains: vhost, steady},
-    {args: ['list_channels', 'vhost', 'number', 'confirm', 'messages_unacknowledged'], contains: vhost, steady},
+    {args: ['list_users'], contains: user, normalize: steady},
+    {args: ['list_vhosts', 'name', 'tracing'], contains: vhost, normalize: steady},
+    {args: ['list_connections', 'vhost', 'user', 'peer_port', 'channels'], contains: vhost, normalize: steady},
+    {
+      args: ['list_channels', 'vhost', 'number', 'confirm', 'messages_unacknowledged'],
+      contains: vhost,
+      normalize: steady,
+    },
     {args: ['list_feature_flags'], contains: 'quorum_queue'},
   ])
 })
@@ -134,7 +138,7 @@ describe('diagnostics', () => {
     ['check_protocol_listener', 'amqp'],
     ['check_protocol_listener', 'mqtt'],
   ]
-  const cases = lines.map((args): Case => ({tool: 'rabbitmq-diagnostics', args, steady: sortedJson}))
+  const cases = lines.map((args): ParityCase => ({tool: 'rabbitmq-diagnostics', args, normalize: sortJsonKeys}))
   compareOutcomes(broker, [...cases, ...cases.slice(0, 5).map((each) => ({...each, args: [...each.args, ...json]}))])
 })
 
@@ -161,7 +165,7 @@ describe('errors', () => {
   ]
   compareOutcomes(
     broker,
-    lines.map((args) => ({args, steady: aboveUsage})),
+    lines.map((args) => ({args, normalize: stripUsage})),
   )
 })
 

@@ -3,26 +3,26 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const vhost = 'messages/1'
 const v = encodeURIComponent(vhost)
 const folder = mkdtempSync(join(tmpdir(), 'messages-'))
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${v}`, {})
-  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', `/vhosts/${v}`, {})
+  await callApi(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
 })
 afterAll(async () => {
-  await api(broker, 'DELETE', `/vhosts/${v}`)
+  await callApi(broker, 'DELETE', `/vhosts/${v}`)
   rmSync(folder, {recursive: true})
 })
 
 const rmqctl = (args: string[], stdin?: string) =>
-  ours(broker, ['-q', '-p', vhost, ...args], {...ownName, ...(stdin !== undefined && {stdin})})
+  runRmqctl(broker, ['-q', '-p', vhost, ...args], {...asRmqctl, ...(stdin !== undefined && {stdin})})
 const declare = (name: string, type = 'classic') => rmqctl(['declare_queue', '--type', type, name])
 const linesOf = (text: string) =>
   text
@@ -99,13 +99,17 @@ describe('publish_message and get_messages', () => {
   })
 
   it('say that the virtual host does not exist, or that the user has no permission', async () => {
-    const outcome = await ours(broker, ['publish_message', '-q', '-p', 'nosuch', '--routing-key', 'q', 'x'], ownName)
+    const outcome = await runRmqctl(
+      broker,
+      ['publish_message', '-q', '-p', 'nosuch', '--routing-key', 'q', 'x'],
+      asRmqctl,
+    )
     expect(outcome).toEqual({exitCode: 65, stdout: '', stderr: "Virtual host 'nosuch' does not exist\n"})
-    await api(broker, 'PUT', '/users/messages-reader', {password: 's3cret', tags: 'management'})
-    await api(broker, 'PUT', `/permissions/${v}/messages-reader`, {configure: '', write: '', read: '.*'})
+    await callApi(broker, 'PUT', '/users/messages-reader', {password: 's3cret', tags: 'management'})
+    await callApi(broker, 'PUT', `/permissions/${v}/messages-reader`, {configure: '', write: '', read: '.*'})
     const login = ['--username', 'messages-reader', '--password', 's3cret']
     const refused = await rmqctl(['publish_message', ...login, '--routing-key', 'q', 'x'])
-    await api(broker, 'DELETE', '/users/messages-reader')
+    await callApi(broker, 'DELETE', '/users/messages-reader')
     expect(refused).toMatchObject({exitCode: 77, stderr: expect.stringMatching(/access to exchange/)})
   })
 
@@ -137,7 +141,7 @@ describe('publish_message and get_messages', () => {
       warnings.push(stderr)
     }
     expect((await rmqctl(['get_messages', '--raw', '--remove', 'looked at'])).stdout).toBe('precious')
-    const isCounting = since('4.0') && !since('4.3')
+    const isCounting = isVersionAtLeast('4.0') && !isVersionAtLeast('4.3')
     expect(warnings[0]).toBe('')
     expect(warnings.at(-1)).toEqual(isCounting ? expect.stringContaining('After 0 more') : '')
   })

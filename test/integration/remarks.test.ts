@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest'
 
 import type {Manifest} from '../../src/cli/parser/manifest.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours, ownName, startedOurs} from '../helpers/live/tools.js'
+import {asRmqctl, createToolLink, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
 
 const {commands}: Manifest = JSON.parse(readFileSync(new URL('../../oclif.manifest.json', import.meta.url), 'utf8'))
 
@@ -23,9 +23,9 @@ describe('called by the name of an original', () => {
     let succeeded = 0
     for (const {id, columns} of callable) {
       const [name = '', topic] = id.split(':').reverse()
-      const link = linkTo(topic ? `rabbitmq-${topic}` : 'rabbitmqctl')
+      const link = createToolLink(topic ? `rabbitmq-${topic}` : 'rabbitmqctl')
       for (const args of [[name], ...(columns ? [[name, ...columns]] : [])]) {
-        const {exitCode, stderr} = await ours(broker, args, {link})
+        const {exitCode, stderr} = await runRmqctl(broker, args, {link})
         if (exitCode !== 0) continue
         expect({args, stderr}).toEqual({args, stderr: ''})
         succeeded++
@@ -35,14 +35,14 @@ describe('called by the name of an original', () => {
   })
 
   it('a command that fails prints the reason', async () => {
-    const {exitCode, stderr} = await ours(broker, ['delete_vhost', 'remarks nosuch'])
+    const {exitCode, stderr} = await runRmqctl(broker, ['delete_vhost', 'remarks nosuch'])
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('does not exist')})
   })
 
   it('status prints its warnings only if called as rmqctl', async () => {
     const env = {RMQCTL_TRACE_HTTP: ''}
-    expect((await startedOurs(broker, ['status'], {env})).stderr).toBe('')
-    expect((await ours(broker, ['status'], {env, ...ownName})).stderr).toMatch(/^Warning: /)
-    expect((await ours(broker, ['status'], {env})).stderr).toBe('')
+    expect((await runRmqctlInNewProcess(broker, ['status'], {env})).stderr).toBe('')
+    expect((await runRmqctl(broker, ['status'], {env, ...asRmqctl})).stderr).toMatch(/^Warning: /)
+    expect((await runRmqctl(broker, ['status'], {env})).stderr).toBe('')
   })
 })

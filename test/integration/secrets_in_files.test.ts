@@ -4,23 +4,23 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'secrets-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 
 beforeEach(async () => {
   await send('PUT', '/vhosts/secrets')
   await send('PUT', '/permissions/secrets/guest', {configure: '.*', write: '.*', read: '.*'})
 })
 afterEach(async () => {
-  await api(broker, 'DELETE', '/vhosts/secrets')
-  await api(broker, 'DELETE', '/users/secret-user')
+  await callApi(broker, 'DELETE', '/vhosts/secrets')
+  await callApi(broker, 'DELETE', '/users/secret-user')
 })
 
 const env = {
@@ -33,7 +33,7 @@ const env = {
 function run(text: string, ...words: string[]) {
   const file = join(folder, 'wanted.yaml')
   writeFileSync(file, text)
-  return ours(broker, [...words, file], {...ownName, env})
+  return runRmqctl(broker, [...words, file], {...asRmqctl, env})
 }
 
 const upstream = (value: string) =>
@@ -77,11 +77,11 @@ describe('dump', () => {
     const uri = 'amqps://u:private-1@mq.example?keyfile=/k.pem&password=private-2'
     await send('PUT', '/parameters/federation-upstream/secrets/up', {value: {uri}})
     const file = join(folder, 'dump.yaml')
-    const dumped = await ours(broker, ['dump', '-p', 'secrets', '--force', file, '--trace-http'], ownName)
+    const dumped = await runRmqctl(broker, ['dump', '-p', 'secrets', '--force', file, '--trace-http'], asRmqctl)
     expect(dumped.exitCode).toBe(0)
     const text = readFileSync(file, 'utf8')
     const more = {UP_URI_PASSWORD: 'private-1', UP_URI_PASSWORD_2: 'private-2'}
-    const {stdout, stderr} = await ours(broker, ['diff', file, '--trace-http'], {...ownName, env: more})
+    const {stdout, stderr} = await runRmqctl(broker, ['diff', file, '--trace-http'], {...asRmqctl, env: more})
     expect(stdout).toMatch(/^There is nothing to change/)
     expect([text, dumped.stdout, dumped.stderr, stdout, stderr].join()).not.toContain('private-')
   })
@@ -107,7 +107,7 @@ describe('a user in an export', () => {
     const user = `users: [{name: secret-user, password_hash: '${hash}', tags: management}]`
     expect(await run(`rabbit_version: 3.5.7\n${user}`, 'apply')).toMatchObject({exitCode: 0})
     const login = {url: broker.url, username: 'secret-user', password: 's3cret'}
-    expect((await api(login, 'GET', '/whoami')).status).toBe(200)
+    expect((await callApi(login, 'GET', '/whoami')).status).toBe(200)
     expect((await run(`rabbit_version: 3.5.7\n${user}`, 'diff')).stdout).toMatch(/^There is nothing to change/)
   })
 })

@@ -1,8 +1,8 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const vhost = 'topology/ä "1"'
 const v = encodeURIComponent(vhost)
@@ -10,13 +10,13 @@ const name = 'a/b %2f'
 const n = encodeURIComponent(name)
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${v}`, {})
-  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', `/vhosts/${v}`, {})
+  await callApi(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
-const rmqctl = (...args: string[]) => ours(broker, ['-q', '-p', vhost, ...args], ownName)
-const get = async (path: string) => (await api(broker, 'GET', path)).body
+const rmqctl = (...args: string[]) => runRmqctl(broker, ['-q', '-p', vhost, ...args], asRmqctl)
+const get = async (path: string) => (await callApi(broker, 'GET', path)).body
 
 describe('declare_queue', () => {
   it('creates a queue, and says the second time that it is there', async () => {
@@ -40,7 +40,7 @@ describe('declare_queue', () => {
   })
 
   it('exits with 65 for a virtual host that does not exist', async () => {
-    const {exitCode, stderr} = await ours(broker, ['declare_queue', '-p', 'nowhere', 'q'], ownName)
+    const {exitCode, stderr} = await runRmqctl(broker, ['declare_queue', '-p', 'nowhere', 'q'], asRmqctl)
     expect({exitCode, stderr}).toEqual({
       exitCode: 65,
       stderr: expect.stringContaining("Virtual host 'nowhere' does not exist"),
@@ -56,7 +56,7 @@ describe('declare_exchange and delete_exchange', () => {
     expect(await get(`/exchanges/${v}/${n}`)).toMatchObject({type: 'topic', durable: false})
     expect((await rmqctl('declare_exchange', name)).exitCode).toBe(65)
     expect((await rmqctl('delete_exchange', name)).exitCode).toBe(0)
-    expect((await api(broker, 'GET', `/exchanges/${v}/${n}`)).status).toBe(404)
+    expect((await callApi(broker, 'GET', `/exchanges/${v}/${n}`)).status).toBe(404)
     expect((await rmqctl('delete_exchange', name)).exitCode).toBe(65)
     expect((await rmqctl('delete_exchange', '--if-exists', name)).exitCode).toBe(0)
   })
@@ -66,7 +66,7 @@ describe('declare_exchange and delete_exchange', () => {
     await rmqctl('declare_queue', 'user')
     await rmqctl('declare_binding', 'used', 'user')
     expect((await rmqctl('delete_exchange', '--if-unused', 'used')).exitCode).toBe(65)
-    expect((await api(broker, 'GET', `/exchanges/${v}/used`)).status).toBe(200)
+    expect((await callApi(broker, 'GET', `/exchanges/${v}/used`)).status).toBe(200)
   })
 })
 
@@ -105,11 +105,11 @@ describe('declare_binding and delete_binding', () => {
   it('say that the broker kept a binding, although it answered that it is gone', async () => {
     // Only 3.10 imports an exchange without `auto_delete` as it is.
     const exchange = {name: 'odd', type: 'fanout', durable: true, internal: false, arguments: {}}
-    await api(broker, 'POST', `/definitions/${v}`, {exchanges: [exchange]})
+    await callApi(broker, 'POST', `/definitions/${v}`, {exchanges: [exchange]})
     await rmqctl('declare_queue', 'odd')
     await rmqctl('declare_binding', 'odd', 'odd')
     const {exitCode} = await rmqctl('delete_binding', 'odd', 'odd')
-    const {body} = await api(broker, 'GET', `/bindings/${v}/e/odd/q/odd`)
+    const {body} = await callApi(broker, 'GET', `/bindings/${v}/e/odd/q/odd`)
     expect(exitCode).toBe(body.length === 0 ? 0 : 69)
   })
 })

@@ -1,38 +1,40 @@
 import {once} from 'node:events'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {drain} from '../helpers/live/filled_queue.js'
+import {callApi} from '../helpers/broker/api.js'
+import {drainQueue} from '../helpers/live/filled_queue.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 
 const vhost = 'tail/ä "1"'
 const v = encodeURIComponent(vhost)
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${v}`, {})
-  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', `/vhosts/${v}`, {})
+  await callApi(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
   await rmqctl('declare_queue', 'invoices')
   await rmqctl('declare_binding', '--routing-key', 'invoice.#', 'amq.topic', 'invoices')
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
-const rmqctl = (...args: string[]) => ours(broker, ['-q', '-p', vhost, ...args], ownName)
+const rmqctl = (...args: string[]) => runRmqctl(broker, ['-q', '-p', vhost, ...args], asRmqctl)
 const queueNames = async () =>
-  (await api(broker, 'GET', `/queues/${v}?columns=name&disable_stats=true`)).body.map(({name}: {name: string}) => name)
-const isTracing = async () => (await api(broker, 'GET', `/vhosts/${v}`)).body.tracing
+  (await callApi(broker, 'GET', `/queues/${v}?columns=name&disable_stats=true`)).body.map(
+    ({name}: {name: string}) => name,
+  )
+const isTracing = async () => (await callApi(broker, 'GET', `/vhosts/${v}`)).body.tracing
 
 /** Starts trace_tail, waits until it follows, lets something happen, and waits until it ends. */
 async function tail(args: string[], act: () => Promise<unknown>, signal?: NodeJS.Signals) {
   const before = (await queueNames()).length
-  const child = spawnOurs(broker, ['trace_tail', '-q', '-p', vhost, ...args], ownName)
+  const child = spawnRmqctl(broker, ['trace_tail', '-q', '-p', vhost, ...args], asRmqctl)
   let stdout = ''
   child.stdout.setEncoding('utf8').on('data', (text) => {
     stdout += text
   })
   const closed = once(child, 'close')
   onTestFinished(() => void child.kill())
-  const bindings = async () => (await api(broker, 'GET', `/bindings/${v}`)).body
+  const bindings = async () => (await callApi(broker, 'GET', `/bindings/${v}`)).body
   await expect.poll(queueNames).toHaveLength(before + 1)
   const isOurs = ({source, destination}: Record<string, string>) => source !== '' && destination?.startsWith('rmqctl-')
   await expect.poll(async () => (await bindings()).some(isOurs)).toBe(true)
@@ -58,7 +60,7 @@ describe('trace_tail', {timeout: 120_000}, () => {
     const outcome = await tail(['--enable', '--count', '2'], async () => {
       expect(await isTracing()).toBe(true)
       await publish('one\ntwo')
-      await drain(broker, vhost, 'invoices')
+      await drainQueue(broker, vhost, 'invoices')
     })
     expect(outcome).toEqual({
       exitCode: 0,
@@ -77,7 +79,7 @@ describe('trace_tail', {timeout: 120_000}, () => {
     const act = async () => {
       await rmqctl('publish_message', '--routing-key', 'invoices', 'direct')
       await publish('topic')
-      await drain(broker, vhost, 'invoices')
+      await drainQueue(broker, vhost, 'invoices')
     }
     const linesOf = async (...args: string[]) => (await tail(args, act)).stdout.trimEnd().split('\n')
     expect(await linesOf('--published', 'amq.topic', '--count', '1')).toEqual([
@@ -108,7 +110,7 @@ describe('trace_tail', {timeout: 120_000}, () => {
   })
 
   it('turns tracing off when the reader of a pipe ends', async () => {
-    const child = spawnOurs(broker, ['trace_tail', '-p', vhost, '--enable'], ownName)
+    const child = spawnRmqctl(broker, ['trace_tail', '-p', vhost, '--enable'], asRmqctl)
     child.stdout.destroy()
     const [exitCode] = await once(child, 'close')
     expect(exitCode).toBe(141)

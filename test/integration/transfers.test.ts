@@ -1,26 +1,29 @@
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {definitionsFile} from '../helpers/definitions_file.js'
-import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/filled_queue.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const vhost = 'transfers/1'
 const v = encodeURIComponent(vhost)
 const count = 200
 const ids = Array.from({length: count}, (_, index) => `${index}`)
 
-beforeEach(() => makeVhost(broker, vhost))
-afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
+beforeEach(() => createVhost(broker, vhost))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const declare = (name: string, args = {}) => send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: args})
 const listQueues = () => send('GET', `/queues/${v}?columns=name,type,arguments&disable_stats=true`)
 
 async function succeed(args: string[], stdin?: string) {
-  const outcome = await ours(broker, ['-q', '-p', vhost, ...args], {...ownName, ...(stdin !== undefined && {stdin})})
+  const outcome = await runRmqctl(broker, ['-q', '-p', vhost, ...args], {
+    ...asRmqctl,
+    ...(stdin !== undefined && {stdin}),
+  })
   expect(outcome.exitCode, outcome.stdout + outcome.stderr).toBe(0)
   return outcome.stdout
 }
@@ -28,7 +31,7 @@ async function succeed(args: string[], stdin?: string) {
 /** Expects that these queues, and no others, exist and hold these messages in this order, and that no shovel is left. */
 async function expectMessages(expected: Record<string, string[]>) {
   const found: Record<string, string[]> = {}
-  for (const {name} of await listQueues()) found[name] = await drain(broker, vhost, name)
+  for (const {name} of await listQueues()) found[name] = await drainQueue(broker, vhost, name)
   expect(found).toEqual(expected)
   expect(await send('GET', `/parameters/shovel/${v}`)).toEqual([])
 }
@@ -37,7 +40,7 @@ async function expectMessages(expected: Record<string, string[]>) {
 async function declareOrders() {
   await declare('orders', {'x-queue-type': 'classic'})
   await send('POST', `/bindings/${v}/e/amq.topic/q/orders`, {routing_key: 'order.#'})
-  await fill(broker, vhost, 'orders', count)
+  await fillQueue(broker, vhost, 'orders', count)
 }
 
 const expectBinding = async () =>
@@ -54,7 +57,7 @@ describe(`${count} numbered messages arrive once and in order`, () => {
   it('after requeue_messages', async () => {
     await declare('dead')
     await declare('orders', {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'dead'})
-    await fill(broker, vhost, 'orders', count)
+    await fillQueue(broker, vhost, 'orders', count)
     await rejectAll(broker, vhost, 'orders', count)
     await expect.poll(() => send('GET', `/queues/${v}/dead`)).toMatchObject({messages: count})
     expect(await succeed(['requeue_messages', 'dead'])).toContain(`${count} messages went back to 'orders'`)
@@ -71,7 +74,7 @@ describe(`${count} numbered messages arrive once and in order`, () => {
 
   it('after apply --replace', async () => {
     await declareOrders()
-    const file = definitionsFile('queues: [{name: orders, type: classic, arguments: {x-max-length: 5000}}]')
+    const file = writeDefinitionsFile('queues: [{name: orders, type: classic, arguments: {x-max-length: 5000}}]')
     await succeed(['apply', '--replace', file])
     expect(await listQueues()).toMatchObject([{name: 'orders', arguments: {'x-max-length': 5000}}])
     await expectBinding()

@@ -1,27 +1,27 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {inVhost, nobody, nowhere, stage, user, vhost} from '../helpers/live/access_stage.js'
-import {type Case, compareOutcomes, compareRows, printsListsAsCsv} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import {createAccessFixture, unknownUser, unknownVhost, user, vhost, vhostArgs} from '../helpers/live/access_stage.js'
+import {canPrintListsAsCsv, compareOutcomes, compareRows, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours} from '../helpers/live/tools.js'
+import {runRmqctl} from '../helpers/live/tools.js'
 
-const {create, clear} = stage(broker)
+const {create, clear} = createAccessFixture(broker)
 const bare = 'acc_bare'
 
 beforeAll(async () => {
   await create()
-  await api(broker, 'PUT', `/vhosts/${bare}`, {})
-  await api(broker, 'PUT', `/users/${bare}`, {password: 's3cret', tags: ''})
+  await callApi(broker, 'PUT', `/vhosts/${bare}`, {})
+  await callApi(broker, 'PUT', `/users/${bare}`, {password: 's3cret', tags: ''})
   // This is what `set_user_tags acc_two ""` leaves.
-  await api(broker, 'PUT', '/users/acc_two', {password: 's3cret', tags: ['']})
-  await api(broker, 'PUT', '/user-limits/acc_two/max-channels', {value: -1})
-  await api(broker, 'PUT', '/user-limits/acc_two/max-connections', {value: 0})
+  await callApi(broker, 'PUT', '/users/acc_two', {password: 's3cret', tags: ['']})
+  await callApi(broker, 'PUT', '/user-limits/acc_two/max-channels', {value: -1})
+  await callApi(broker, 'PUT', '/user-limits/acc_two/max-connections', {value: 0})
 })
 afterAll(async () => {
   await clear()
-  await api(broker, 'DELETE', `/vhosts/${bare}`)
-  for (const name of [bare, 'acc_two']) await api(broker, 'DELETE', `/users/${name}`)
+  await callApi(broker, 'DELETE', `/vhosts/${bare}`)
+  for (const name of [bare, 'acc_two']) await callApi(broker, 'DELETE', `/users/${name}`)
 })
 
 const formats = ['json', 'csv', 'erlang'].map((name) => ['--formatter', name])
@@ -29,19 +29,19 @@ const variations = [[], ['-q'], ['-s'], ['--table-headers'], ...formats]
 
 describe('lists of permissions and limits', () => {
   const lists = [
-    ['list_topic_permissions', ...inVhost],
+    ['list_topic_permissions', ...vhostArgs],
     ['list_user_topic_permissions', user],
     ['list_vhost_limits', '--global'],
     ['list_user_limits', '--global'],
   ]
   compareRows(
     broker,
-    lists.flatMap((words) => variations.map((options): Case => ({args: [...words, ...options]}))),
+    lists.flatMap((words) => variations.map((options): ParityCase => ({args: [...words, ...options]}))),
   )
-  const ofUsers = variations.filter((options) => !options.includes('csv') || printsListsAsCsv)
+  const ofUsers = variations.filter((options) => !options.includes('csv') || canPrintListsAsCsv)
   compareRows(
     broker,
-    ofUsers.map((options): Case => ({args: ['list_users', ...options]})),
+    ofUsers.map((options): ParityCase => ({args: ['list_users', ...options]})),
   )
 
   const empty = [
@@ -51,20 +51,20 @@ describe('lists of permissions and limits', () => {
   ]
   compareOutcomes(
     broker,
-    empty.flatMap((words) => [[], ...formats].map((options): Case => ({args: [...words, ...options]}))),
+    empty.flatMap((words) => [[], ...formats].map((options): ParityCase => ({args: [...words, ...options]}))),
   )
 })
 
 describe('limits of one user or virtual host', () => {
   const ones = [
-    ['list_vhost_limits', ...inVhost],
+    ['list_vhost_limits', ...vhostArgs],
     ['list_user_limits', '--user', user],
   ]
   compareOutcomes(
     broker,
     ones.flatMap((words) =>
       [[], ['-s'], ['--formatter', 'json'], ['--formatter', 'erlang']].map(
-        (options): Case => ({args: [...words, ...options]}),
+        (options): ParityCase => ({args: [...words, ...options]}),
       ),
     ),
   )
@@ -74,22 +74,22 @@ describe('limits of one user or virtual host', () => {
     {args: ['list_user_limits', '--user', 'acc_two']},
     {args: ['list_user_limits', '--user', user, '--global=false']},
     {args: ['list_vhost_limits', `--vhost=${vhost}`, '--no-global']},
-    {args: ['list_vhost_limits', ...inVhost], tool: 'rabbitmq-diagnostics'},
+    {args: ['list_vhost_limits', ...vhostArgs], tool: 'rabbitmq-diagnostics'},
     {args: ['list_user_limits', '--user', user], tool: 'rabbitmq-diagnostics'},
-    {args: ['list_topic_permissions', ...inVhost, '-q', '--dry-run']},
-    {args: ['list_vhost_limits', ...inVhost, '--global', '--dry-run']},
+    {args: ['list_topic_permissions', ...vhostArgs, '-q', '--dry-run']},
+    {args: ['list_vhost_limits', ...vhostArgs, '--global', '--dry-run']},
   ])
 })
 
 describe('lists for unknown users and virtual hosts', () => {
   const missing = [
-    ['list_topic_permissions', '-p', nowhere],
-    ['list_user_topic_permissions', nobody],
-    ['list_vhost_limits', '-p', nowhere],
-    ['list_user_limits', '--user', nobody],
+    ['list_topic_permissions', '-p', unknownVhost],
+    ['list_user_topic_permissions', unknownUser],
+    ['list_vhost_limits', '-p', unknownVhost],
+    ['list_user_limits', '--user', unknownUser],
   ]
   compareOutcomes(broker, [
-    ...missing.flatMap((args): Case[] => [{args}, {args: [...args, '--formatter', 'json']}]),
+    ...missing.flatMap((args): ParityCase[] => [{args}, {args: [...args, '--formatter', 'json']}]),
     {args: ['list_user_topic_permissions', '']},
     {args: ['list_user_limits', '--user', '']},
     {args: ['list_vhost_limits', '-p', '']},
@@ -100,10 +100,10 @@ describe('lists for unknown users and virtual hosts', () => {
 describe('user tags', () => {
   const as = async (tag: string, ...args: string[]) => {
     const name = `acc_${tag}`
-    await api(broker, 'PUT', `/users/${name}`, {password: 's3cret', tags: tag})
-    await api(broker, 'PUT', `/permissions/${bare}/${name}`, {configure: '', write: '', read: ''})
-    const outcome = await ours(broker, ['--username', name, '--password', 's3cret', '-q', ...args])
-    await api(broker, 'DELETE', `/users/${name}`)
+    await callApi(broker, 'PUT', `/users/${name}`, {password: 's3cret', tags: tag})
+    await callApi(broker, 'PUT', `/permissions/${bare}/${name}`, {configure: '', write: '', read: ''})
+    const outcome = await runRmqctl(broker, ['--username', name, '--password', 's3cret', '-q', ...args])
+    await callApi(broker, 'DELETE', `/users/${name}`)
     return outcome
   }
 

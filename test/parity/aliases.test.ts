@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe} from 'vitest'
-import {compareOutcomes, type Difference} from '../helpers/live/compare.js'
+import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
 // The tools of the original may run in a chroot, which has this folder too.
@@ -39,7 +39,7 @@ equals = list_queues -p a=b name
 )
 afterAll(() => rmSync(folder, {recursive: true}))
 
-const theirOptions: Difference = {
+const theirOptions: KnownDifference = {
   reason: 'rmqctl has options of its own, and the commands of its own release',
   stdout: /^--aliases-file\n[\s\S]*--url\n/,
 }
@@ -57,14 +57,14 @@ describe('aliases', () => {
     broker,
     [...lines.map((line) => line.split(' ')), ['# comment']].map((words) => ({
       args: ['--aliases-file', file, ...words],
-      steady: sorted,
+      normalize: sorted,
     })),
   )
   compareOutcomes(
     broker,
     ['nested', 'tabs', 'option', 'unknown_one'].map((name) => ({
       args: ['--aliases-file', file, name],
-      steady: (text: string) => text.split('\n').slice(0, 2).join('\n'),
+      normalize: (text: string) => text.split('\n').slice(0, 2).join('\n'),
     })),
   )
 })

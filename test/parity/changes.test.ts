@@ -2,49 +2,49 @@ import {createHash} from 'node:crypto'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {type Case, compareChanges, compareOutcomes} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {clear, own, snapshot} from '../helpers/live/state.js'
-import {ours, theirs} from '../helpers/live/tools.js'
+import {clearState, namePrefix, snapshotState} from '../helpers/live/state.js'
+import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('release').startsWith('3.')
 
-const user = `${own} ä/b "c"`
-const vhost = `${own} v/ä "1"`
-const [nobody, nowhere] = [`${own}_nobody`, `${own}_nowhere`]
+const user = `${namePrefix} ä/b "c"`
+const vhost = `${namePrefix} v/ä "1"`
+const [nobody, nowhere] = [`${namePrefix}_nobody`, `${namePrefix}_nowhere`]
 
 /** Creates the state that each command line starts from: a user with password and tags, a virtual host, and permissions. */
 async function prepare() {
   // Creating a virtual host is slow, and the requests below restore this one.
-  await clear(broker, [vhost])
+  await clearState(broker, [vhost])
   const [u, v] = [user, vhost].map(encodeURIComponent)
-  await api(broker, 'PUT', `/users/${u}`, {password: 's3cret', tags: 'monitoring,custom tag'})
-  await api(broker, 'PUT', `/users/${own}_nopassword`, {password_hash: '', tags: ''})
-  await api(broker, 'PUT', `/vhosts/${v}`, {description: 'kept', tags: 'one,two'})
-  await api(broker, 'DELETE', `/permissions/${v}/guest`)
-  await api(broker, 'PUT', `/permissions/${v}/${u}`, {configure: '^c', write: '^w', read: '^r'})
+  await callApi(broker, 'PUT', `/users/${u}`, {password: 's3cret', tags: 'monitoring,custom tag'})
+  await callApi(broker, 'PUT', `/users/${namePrefix}_nopassword`, {password_hash: '', tags: ''})
+  await callApi(broker, 'PUT', `/vhosts/${v}`, {description: 'kept', tags: 'one,two'})
+  await callApi(broker, 'DELETE', `/permissions/${v}/guest`)
+  await callApi(broker, 'PUT', `/permissions/${v}/${u}`, {configure: '^c', write: '^w', read: '^r'})
 }
 
-afterAll(() => clear(broker))
+afterAll(() => clearState(broker))
 
 const salt = Buffer.from('salt')
 const hash = Buffer.concat([salt, createHash('sha256').update(salt).update('s3cret').digest()]).toString('base64')
 
 const json = ['--formatter', 'json']
 
-const cases: Case[] = [
-  {args: ['add_vhost', `${own}_v`]},
-  {args: ['add_vhost', `${own}_v`, '-q']},
-  {args: ['add_vhost', `${own}_v`, ...json]},
-  {args: ['add_vhost', `${own}_v`, '--dry-run']},
-  {args: ['add_vhost', `${own}_v`, '--description', 'ä "b"', '--tags', 'a,b c']},
-  {args: ['-d', 'short', 'add_vhost', `${own}_v`]},
-  {args: ['add_vhost', `${own}_v`, '--default-queue-type', 'quorum', '--tags', ' x , y ']},
-  {args: ['add_vhost', `${own} ä/b "c"\t%2F`]},
+const cases: ParityCase[] = [
+  {args: ['add_vhost', `${namePrefix}_v`]},
+  {args: ['add_vhost', `${namePrefix}_v`, '-q']},
+  {args: ['add_vhost', `${namePrefix}_v`, ...json]},
+  {args: ['add_vhost', `${namePrefix}_v`, '--dry-run']},
+  {args: ['add_vhost', `${namePrefix}_v`, '--description', 'ä "b"', '--tags', 'a,b c']},
+  {args: ['-d', 'short', 'add_vhost', `${namePrefix}_v`]},
+  {args: ['add_vhost', `${namePrefix}_v`, '--default-queue-type', 'quorum', '--tags', ' x , y ']},
+  {args: ['add_vhost', `${namePrefix} ä/b "c"\t%2F`]},
   {args: ['add_vhost', vhost, '--description', 'not taken']},
   {
-    args: ['add_vhost', `${own}_v`, '--default-queue-type', 'bogus'],
+    args: ['add_vhost', `${namePrefix}_v`, '--default-queue-type', 'bogus'],
     differs: {
       reason: 'rmqctl checks it before the banner, as 4.3 does',
       on: ['3.10.8', '4.0.5', '4.2.5'],
@@ -59,22 +59,22 @@ const cases: Case[] = [
   {args: ['delete_vhost', nowhere]},
   {args: ['delete_vhost', nowhere, ...json]},
 
-  {args: ['add_user', `${own}_u`, 's3cret']},
-  {args: ['add_user', `${own}_u`, 's3cret ä "b"', '-q']},
-  {args: ['add_user', `${own}_u`, 's3cret', '-s']},
-  {args: ['add_user', `${own}_u`, 's3cret', ...json]},
-  {args: ['add_user', `${own}_u`, 's3cret', '--formatter', 'table']},
-  {args: ['add_user', `${own}_u`, 's3cret', '--dry-run']},
-  {args: ['add_user', `${own}_u`, '']},
-  {args: ['add_user', '--', `${own}_u`, '-s3cret']},
-  {args: ['add_user', `${own} tab\t"ä"`, 's3cret']},
-  {args: ['add_user', `${own}_u`], stdin: 's3cret\nmore\n'},
-  {args: ['add_user', `${own}_u`], stdin: '  hunter2 \t\r\n'},
-  {args: ['add_user', `${own}_u`], stdin: '\n'},
-  {args: ['add_user', `${own}_u`], stdin: ''},
+  {args: ['add_user', `${namePrefix}_u`, 's3cret']},
+  {args: ['add_user', `${namePrefix}_u`, 's3cret ä "b"', '-q']},
+  {args: ['add_user', `${namePrefix}_u`, 's3cret', '-s']},
+  {args: ['add_user', `${namePrefix}_u`, 's3cret', ...json]},
+  {args: ['add_user', `${namePrefix}_u`, 's3cret', '--formatter', 'table']},
+  {args: ['add_user', `${namePrefix}_u`, 's3cret', '--dry-run']},
+  {args: ['add_user', `${namePrefix}_u`, '']},
+  {args: ['add_user', '--', `${namePrefix}_u`, '-s3cret']},
+  {args: ['add_user', `${namePrefix} tab\t"ä"`, 's3cret']},
+  {args: ['add_user', `${namePrefix}_u`], stdin: 's3cret\nmore\n'},
+  {args: ['add_user', `${namePrefix}_u`], stdin: '  hunter2 \t\r\n'},
+  {args: ['add_user', `${namePrefix}_u`], stdin: '\n'},
+  {args: ['add_user', `${namePrefix}_u`], stdin: ''},
   {args: ['add_user', user, 'new s3cret']},
   {args: ['add_user', '']},
-  ...(isOld ? [] : [{args: ['add_user', `${own}_u`, hash, '--pre-hashed-password']}]),
+  ...(isOld ? [] : [{args: ['add_user', `${namePrefix}_u`, hash, '--pre-hashed-password']}]),
   {args: ['delete_user', user]},
   {args: ['delete_user', user, '-q']},
   {args: ['delete_user', user, ...json]},
@@ -84,7 +84,7 @@ const cases: Case[] = [
   {args: ['change_password', user, '']},
   {args: ['change_password', user], stdin: 'new s3cret\n'},
   {args: ['change_password', user], stdin: ''},
-  {args: ['change_password', `${own}_nopassword`, 's3cret']},
+  {args: ['change_password', `${namePrefix}_nopassword`, 's3cret']},
   {args: ['change_password', nobody, 's3cret']},
   {args: ['clear_password', user]},
   {args: ['clear_password', user, ...json]},
@@ -92,15 +92,15 @@ const cases: Case[] = [
   {args: ['set_user_tags', user, 'administrator', 'x']},
   {args: ['set_user_tags', user]},
   {args: ['set_user_tags', user, 'a,b', 'c d', '"']},
-  {args: ['set_user_tags', `${own}_nopassword`, 'management', ...json]},
+  {args: ['set_user_tags', `${namePrefix}_nopassword`, 'management', ...json]},
   {args: ['set_user_tags', nobody, 'x']},
   {args: ['authenticate_user', user, 's3cret']},
   {args: ['authenticate_user', user, 's3cret', ...json]},
   {args: ['authenticate_user', user], stdin: 's3cret\n'},
   {args: ['authenticate_user', user], stdin: ''},
-  {args: ['authenticate_user', `${own}_nopassword`, 'wrong hunter2']},
+  {args: ['authenticate_user', `${namePrefix}_nopassword`, 'wrong hunter2']},
   ...(isOld ? [] : [{args: ['authenticate_user', user, 'wrong hunter2']}]),
-  {args: ['authenticate_user', `${own}_nopassword`, '']},
+  {args: ['authenticate_user', `${namePrefix}_nopassword`, '']},
   {args: ['authenticate_user', 'guest', '', ...json]},
   ...(isOld ? [] : [{args: ['authenticate_user', user, '']}]),
   {args: ['authenticate_user', nobody, '', '-q']},
@@ -129,13 +129,13 @@ const cases: Case[] = [
 ]
 
 /** The script of 4.x decides by the number of words, including options, whether the tool needs stdin. */
-const quietWithInput: Case[] = [
-  {args: ['add_user', `${own}_u`, '-q'], stdin: 's3cret'},
+const quietWithInput: ParityCase[] = [
+  {args: ['add_user', `${namePrefix}_u`, '-q'], stdin: 's3cret'},
   {args: ['authenticate_user', user, '-q'], stdin: 's3cret\n'},
 ]
 
 describe('side by side: changes', () => {
-  const state = () => snapshot(broker)
+  const state = () => snapshotState(broker)
   compareChanges(broker, {prepare, state}, isOld ? [...cases, ...quietWithInput] : cases)
 })
 
@@ -147,23 +147,23 @@ describe('tags that the API would change', () => {
     "Error: the management API of this release would garble the tag 'ä', so nothing was changed: use another tag.\n"
   for (const [args, stderr] of [
     [['set_user_tags', user, 'a', ' x'], trimmed],
-    ...(isOld ? [[['add_vhost', `${own}_v`, '--tags', 'a, ä'], garbled] as const] : []),
+    ...(isOld ? [[['add_vhost', `${namePrefix}_v`, '--tags', 'a, ä'], garbled] as const] : []),
   ] as const) {
     it(`refuses ${args.join(' ')}`, async () => {
-      const before = await snapshot(broker)
-      expect(await ours(broker, ['-q', ...args])).toEqual({exitCode: 65, stdout: '', stderr})
-      expect(await snapshot(broker)).toEqual(before)
+      const before = await snapshotState(broker)
+      expect(await runRmqctl(broker, ['-q', ...args])).toEqual({exitCode: 65, stdout: '', stderr})
+      expect(await snapshotState(broker)).toEqual(before)
     })
   }
 
   it('refuses to change the password of a user who has such a tag', async () => {
-    await theirs(broker, ['set_user_tags', user, ' x'])
-    const before = await snapshot(broker)
-    expect(await ours(broker, ['-q', 'change_password', user, 'new s3cret'])).toMatchObject({
+    await runRabbitmqctl(broker, ['set_user_tags', user, ' x'])
+    const before = await snapshotState(broker)
+    expect(await runRmqctl(broker, ['-q', 'change_password', user, 'new s3cret'])).toMatchObject({
       exitCode: 65,
       stderr: trimmed,
     })
-    expect(await snapshot(broker)).toEqual(before)
+    expect(await snapshotState(broker)).toEqual(before)
   })
 })
 
@@ -172,7 +172,7 @@ describe.runIf(!isOld)('commands that wait forever or crash in the original', ()
 
   for (const {args, stdin = ''} of quietWithInput) {
     it(`reads stdin: ${args.join(' ')}`, async () => {
-      expect(await ours(broker, args, {stdin})).toMatchObject({exitCode: 0, stderr: ''})
+      expect(await runRmqctl(broker, args, {stdin})).toMatchObject({exitCode: 0, stderr: ''})
     })
   }
 })
@@ -210,7 +210,7 @@ const wrong = [
   ...['', 'a b@localhost', 'a@b c', 'ä@localhost', 'a.b', 'rabbit@localhost ', "a'b@localhost", '@a b'].flatMap(
     (node) => [
       ['list_users', '-n', node],
-      [`--node=${node}`, 'add_vhost', `${own}_v`, '--formatter', 'json'],
+      [`--node=${node}`, 'add_vhost', `${namePrefix}_v`, '--formatter', 'json'],
     ],
   ),
   ['list_users', '-n', '-x'],
@@ -237,5 +237,5 @@ describe('side by side: usage errors', () =>
 describe('side by side: the same stream and exit code', () =>
   compareOutcomes(
     broker,
-    loose.map((args) => ({args, steady: (text) => text && 'something'})),
+    loose.map((args) => ({args, normalize: (text) => text && 'something'})),
   ))

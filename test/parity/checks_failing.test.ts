@@ -2,13 +2,13 @@ import {copyFileSync, rmSync, writeFileSync} from 'node:fs'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {freePorts} from '../helpers/broker/ports.js'
-import {Authority} from '../helpers/certificates.js'
-import {until} from '../helpers/live/clients.js'
-import {type Case, compareOn, compareOnce, sortedJson} from '../helpers/live/compare.js'
-import {linkTo, ours} from '../helpers/live/tools.js'
+import {findFreePorts} from '../helpers/broker/ports.js'
+import {CertificateAuthority} from '../helpers/certificates.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {compareOn, compareOnce, type ParityCase, sortJsonKeys} from '../helpers/live/compare.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -16,21 +16,22 @@ const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json']]
 
 describe('a node in trouble', () => {
-  const ca = new Authority(2)
+  const ca = new CertificateAuthority(2)
   let broker: StartedBroker
-  const compare = (each: Case) => compareOn(broker, each)
+  const compare = (each: ParityCase) => compareOn(broker, each)
 
-  const inAll = async (words: string[], more: Partial<Case> = {}) => {
-    for (const options of variations) await compare({tool, args: [...words, ...options], steady: sortedJson, ...more})
+  const inAll = async (words: string[], more: Partial<ParityCase> = {}) => {
+    for (const options of variations)
+      await compare({tool, args: [...words, ...options], normalize: sortJsonKeys, ...more})
   }
 
-  const check = (path: string) => api(broker, 'GET', `/health/checks/${path}`)
+  const check = (path: string) => callApi(broker, 'GET', `/health/checks/${path}`)
 
   beforeAll(async () => {
-    const [ports] = await freePorts(1)
+    const [ports] = await findFreePorts(1)
     const {cert, key} = ca.sign('server', 'DNS:localhost', 20)
     broker = await startBroker({
-      release,
+      version: release,
       config: [
         `listeners.ssl.default = 127.0.0.1:${ports?.amqp}`,
         `ssl_options.cacertfile = ${ca.cert}`,
@@ -44,7 +45,7 @@ describe('a node in trouble', () => {
   describe('whose certificates expire', () => {
     /** Sorts the members of Elixir maps, for releases whose maps have no order. */
     const steady = (text: string) =>
-      isOld || !text.startsWith('%{') ? sortedJson(text) : text.split('\n').map(sortedMap).join('\n')
+      isOld || !text.startsWith('%{') ? sortJsonKeys(text) : text.split('\n').map(sortedMap).join('\n')
     const sortedMap = (line: string) =>
       line.replace(/^%\{(.*)\}$/, (_, members: string) =>
         members
@@ -64,21 +65,22 @@ describe('a node in trouble', () => {
     it('fails if the CA certificate expires, or both', async () => {
       for (const period of periods)
         for (const options of [[], ['-s'], json])
-          await compare({tool, args: [...expire, ...period, ...options], steady})
+          await compare({tool, args: [...expire, ...period, ...options], normalize: steady})
     })
 
     it('fails if one has expired', async () => {
-      copyFileSync(ca.sign('expired', 'DNS:localhost', -1).cert, `${ca.folder}/server.pem`)
-      for (const options of [[], json]) await compare({tool, args: [...expire, '--within', '0', ...options], steady})
+      copyFileSync(ca.sign('expired', 'DNS:localhost', -1).cert, `${ca.directory}/server.pem`)
+      for (const options of [[], json])
+        await compare({tool, args: [...expire, '--within', '0', ...options], normalize: steady})
     })
 
     // The API of 3.10.8 and 4.0.5 crashes at such a file.
     it.runIf(release === '4.3')('fails if a file is missing or not a certificate', async () => {
-      const file = `${ca.folder}/server.pem`
+      const file = `${ca.directory}/server.pem`
       writeFileSync(file, 'nothing')
-      for (const options of [[], json]) await compare({tool, args: [...expire, ...options], steady})
+      for (const options of [[], json]) await compare({tool, args: [...expire, ...options], normalize: steady})
       rmSync(file)
-      for (const options of [[], json]) await compare({tool, args: [...expire, ...options], steady})
+      for (const options of [[], json]) await compare({tool, args: [...expire, ...options], normalize: steady})
     })
   })
 
@@ -89,7 +91,7 @@ describe('a node in trouble', () => {
 
   it('reports a virtual host that is down', async () => {
     const vhost = 'down "b" ä'
-    await api(broker, 'PUT', `/vhosts/${encodeURIComponent(vhost)}`, {})
+    await callApi(broker, 'PUT', `/vhosts/${encodeURIComponent(vhost)}`, {})
     await inAll(['check_virtual_hosts'])
     // The reconciliation of 4.x would start it again.
     const {stderr} = await broker.rabbitmqctl(
@@ -97,49 +99,49 @@ describe('a node in trouble', () => {
       `catch rabbit_vhosts:disable_reconciliation(), [Record] = ets:lookup(rabbit_vhost_sup_sup, <<"down \\"b\\" ä"/utf8>>), ${isOld ? 'supervisor2' : 'supervisor'}:terminate_child(rabbit_vhost_sup_sup, element(4, Record)).`,
     )
     expect(stderr).toBe('')
-    await until('lose the virtual host', async () => (await check('virtual-hosts')).status === 503)
+    await waitForBroker('lose the virtual host', async () => (await check('virtual-hosts')).status === 503)
     await inAll(['check_virtual_hosts'])
-    await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(vhost)}`)
+    await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(vhost)}`)
   })
 
   it('reports alarms', async () => {
     await broker.rabbitmqctl('set_vm_memory_high_watermark', '0.00000001')
-    await until('run out of memory', async () => (await check('alarms')).body.alarms?.length === 1)
+    await waitForBroker('run out of memory', async () => (await check('alarms')).body.alarms?.length === 1)
     for (const words of [['check_alarms'], ['check_local_alarms']]) await inAll(words)
     await broker.rabbitmqctl('set_disk_free_limit', '100000GB')
-    await until('run out of disk', async () => (await check('alarms')).body.alarms?.length === 2)
+    await waitForBroker('run out of disk', async () => (await check('alarms')).body.alarms?.length === 2)
     for (const words of [['alarms'], ['check_alarms'], ['check_local_alarms'], ['node_health_check']])
       for (const options of [[], ['--formatter', 'json']])
-        await compare({tool, args: [...words, ...options], steady: sortedJson})
+        await compare({tool, args: [...words, ...options], normalize: sortJsonKeys})
     await broker.rabbitmqctl('set_vm_memory_high_watermark', '0.5')
     await broker.rabbitmqctl('set_disk_free_limit', '1MB')
-    await until('recover', async () => (await check('alarms')).status === 200)
+    await waitForBroker('recover', async () => (await check('alarms')).status === 200)
     await compare({tool, args: ['check_alarms']})
   })
 
   it('lists login attempts by source, and resets them', async () => {
-    const withoutNumbers = (text: string) => sortedJson(text).replace(/\d+/g, 'N')
+    const withoutNumbers = (text: string) => sortJsonKeys(text).replace(/\d+/g, 'N')
     const set =
       'application:set_env(rabbit, return_per_user_metrics, true), application:set_env(rabbit, track_auth_attempt_source, true).'
     await broker.rabbitmqctl('eval', set)
-    await api({...broker, password: 'wrong'}, 'GET', '/whoami')
-    await api({...broker, username: 'stranger ä/b "c"'}, 'GET', '/whoami')
+    await callApi({...broker, password: 'wrong'}, 'GET', '/whoami')
+    await callApi({...broker, username: 'stranger ä/b "c"'}, 'GET', '/whoami')
     const list = ['list_node_auth_attempt_stats', '--by-source']
     for (const options of [[], ['-s'], ['--formatter', 'json'], ['--formatter', 'csv'], ['--formatter', 'erlang']])
-      await compare({args: [...list, ...options], steady: withoutNumbers})
+      await compare({args: [...list, ...options], normalize: withoutNumbers})
     await compareOnce(broker, {
       tool,
       args: ['reset_node_auth_attempt_metrics', ...['--formatter', 'json']],
-      steady: sortedJson,
+      normalize: sortJsonKeys,
     })
-    await api({...broker, username: 'stranger'}, 'GET', '/whoami')
+    await callApi({...broker, username: 'stranger'}, 'GET', '/whoami')
     const strangers = async () => {
-      const {body} = await api(broker, 'GET', `/auth/attempts/${broker.node}/source`)
+      const {body} = await callApi(broker, 'GET', `/auth/attempts/${broker.node}/source`)
       return (body as {username: string}[]).filter(({username}) => username.startsWith('stranger'))
     }
     expect(await strangers()).toHaveLength(1)
     const reset = ['reset_node_auth_attempt_metrics']
-    expect(await ours(broker, reset, {link: linkTo(tool)})).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await runRmqctl(broker, reset, {link: createToolLink(tool)})).toMatchObject({exitCode: 0, stderr: ''})
     expect(await strangers()).toEqual([])
   })
 
@@ -150,7 +152,7 @@ describe('a node in trouble', () => {
       stdout: /^(.+\n)?(Will connect to 127\.0\.0\.9:\d+\n(Error connecting to 127\.0\.0\.9:\d+: econnrefused\n)?)+$/,
     }
     await compare({tool, args, differs})
-    const {exitCode, stdout} = await ours(broker, [...args, '-s'], {link: linkTo(tool)})
+    const {exitCode, stdout} = await runRmqctl(broker, [...args, '-s'], {link: createToolLink(tool)})
     expect(exitCode).toBe(69)
     expect(stdout).toMatch(/^Will connect to 127\.0\.0\.9:/)
   })

@@ -4,15 +4,15 @@ import type {Socket} from 'node:net'
 import amqp, {type ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
-import {noneOpen, openStream, until} from '../helpers/live/clients.js'
-import {type Case, compareChanges, compareOutcomes} from '../helpers/live/compare.js'
-import {ours, ownName, spawnOurs, theirs, words} from '../helpers/live/tools.js'
+import {openStreamConnection, waitForBroker, waitForNoConnections} from '../helpers/live/clients.js'
+import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
+import {asRmqctl, normalizeStderr, runRabbitmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 
 // These tests count all connections of a node. On the shared broker, 3.10.8 sometimes goes on listing an internal connection of an
 // earlier test, even after its virtual host was deleted.
-const broker = await startBroker({release: inject('release')})
+const broker = await startBroker({version: inject('release')})
 const isOld = inject('release') === '3.10.8'
 
 const vhost = 'clo ä/b "c"'
@@ -21,10 +21,11 @@ const [v, u] = [vhost, user].map(encodeURIComponent) as [string, string]
 const node = broker.node
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${v}`, {})
-  await api(broker, 'PUT', `/users/${u}`, {password: 's3cret', tags: 'management'})
+  await callApi(broker, 'PUT', `/vhosts/${v}`, {})
+  await callApi(broker, 'PUT', `/users/${u}`, {password: 's3cret', tags: 'management'})
   const grant = {configure: '.*', write: '.*', read: '.*'}
-  for (const name of ['guest', user]) await api(broker, 'PUT', `/permissions/${v}/${encodeURIComponent(name)}`, grant)
+  for (const name of ['guest', user])
+    await callApi(broker, 'PUT', `/permissions/${v}/${encodeURIComponent(name)}`, grant)
 })
 afterAll(() => broker.stop())
 
@@ -71,7 +72,7 @@ class Client {
 
 /** Only the original knows the pid of a connection. */
 async function pidOf(name: string): Promise<string> {
-  const {stdout} = await theirs(broker, ['-s', 'list_connections', 'name', 'pid'])
+  const {stdout} = await runRabbitmqctl(broker, ['-s', 'list_connections', 'name', 'pid'])
   return (
     stdout
       .split('\n')
@@ -86,8 +87,8 @@ describe('side by side: close_connection', () => {
   async function closed(explanation: string, ...options: string[]) {
     const [one, other] = [await Client.open(), await Client.open()]
     const pid = await pidOf(other.name)
-    const original = await theirs(broker, ['close_connection', pid, explanation, ...options])
-    const own = await ours(broker, ['close_connection', one.name, explanation, ...options], ownName)
+    const original = await runRabbitmqctl(broker, ['close_connection', pid, explanation, ...options])
+    const own = await runRmqctl(broker, ['close_connection', one.name, explanation, ...options], asRmqctl)
     expect(own.exitCode).toBe(original.exitCode)
     expect(own.stdout.replaceAll(one.name, pid)).toBe(original.stdout)
     return {own: await one.state(), original: await other.state(), stderr: own.stderr}
@@ -129,32 +130,36 @@ describe('side by side: close_connection', () => {
 
   it('closes a connection that is too new for the statistics', async () => {
     const client = await Client.open(`/${v}`, user, 's3cret')
-    expect(await ours(broker, ['-q', 'close_connection', client.name, 'at once'])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['-q', 'close_connection', client.name, 'at once'])).toMatchObject({exitCode: 0})
     expect(await client.state()).toContain('at once')
   })
 
   it('closes only own connections of a user without the administrator tag', async () => {
     const [mine, other] = [await Client.open(`/${v}`, user, 's3cret'), await Client.open()]
     const env = {RMQCTL_USERNAME: user, RMQCTL_PASSWORD: 's3cret'}
-    const known = async () => (await api(broker, 'GET', `/connections/${encodeURIComponent(other.name)}`)).status
+    const known = async () => (await callApi(broker, 'GET', `/connections/${encodeURIComponent(other.name)}`)).status
     await expect.poll(known, {timeout: 30_000}).toBe(200)
-    const refused = await ours(broker, ['close_connection', other.name, 'why'], {env})
+    const refused = await runRmqctl(broker, ['close_connection', other.name, 'why'], {env})
     expect(refused, refused.stderr).toMatchObject({exitCode: 77})
-    expect(await ours(broker, ['close_connection', mine.name, 'why'], {env})).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await runRmqctl(broker, ['close_connection', mine.name, 'why'], {env})).toMatchObject({
+      exitCode: 0,
+      stderr: '',
+    })
     expect([await mine.state(), await other.state()]).toEqual([expect.stringContaining('why'), 'open'])
   })
 
   it('closes a connection by the pid that list_connections prints', async () => {
     const clients = [await Client.open(`/${v}`), await Client.open(`/${v}`), await Client.open()]
     const wordOf = ({name}: Client) => name.replaceAll(' ', '')
-    const list = async (...columns: string[]) => (await ours(broker, ['-s', ...columns])).stdout.split('\n')
+    const list = async (...columns: string[]) => (await runRmqctl(broker, ['-s', ...columns])).stdout.split('\n')
     const isListed = async () =>
       (await list('list_connections', 'pid', 'vhost')).filter((row) => row.endsWith(vhost)).length
     await expect.poll(isListed, {timeout: 30_000}).toBe(2)
     const rows = (await list('list_connections', 'pid', 'vhost')).filter((row) => row.endsWith(vhost))
     const pids = rows.map((row) => row.split(/\s/, 1)[0] ?? '')
     expect(pids.sort()).toEqual(clients.slice(0, 2).map(wordOf).sort())
-    for (const pid of pids) expect(await ours(broker, ['close_connection', pid, 'bye'])).toMatchObject({exitCode: 0})
+    for (const pid of pids)
+      expect(await runRmqctl(broker, ['close_connection', pid, 'bye'])).toMatchObject({exitCode: 0})
     const states = await Promise.all(clients.map((client) => client.state()))
     expect(states).toEqual([expect.stringContaining('bye'), expect.stringContaining('bye'), 'open'])
   })
@@ -164,25 +169,29 @@ describe('side by side: close_connection', () => {
     await client.openChannel()
     const own = client.name.replaceAll(' ', '')
     const listed = async () => {
-      const {stdout} = await ours(broker, ['list_channels', 'connection', 'number', '--formatter', 'json'])
+      const {stdout} = await runRmqctl(broker, ['list_channels', 'connection', 'number', '--formatter', 'json'])
       return JSON.parse(stdout).map(({connection}: {connection: string}) => connection)
     }
     await expect.poll(listed, {timeout: 30_000}).toContain(own)
-    expect(await ours(broker, ['-q', 'close_connection', own, 'bye'])).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await runRmqctl(broker, ['-q', 'close_connection', own, 'bye'])).toEqual({
+      exitCode: 0,
+      stdout: '',
+      stderr: '',
+    })
     expect(await client.state()).toContain('bye')
   })
 
   it('refuses a pid of the broker, which is all that the original accepts', async () => {
     const client = await Client.open()
-    const {exitCode, stderr} = await ours(broker, ['close_connection', await pidOf(client.name), 'why'])
+    const {exitCode, stderr} = await runRmqctl(broker, ['close_connection', await pidOf(client.name), 'why'])
     expect(exitCode).toBe(65)
     expect(stderr).toContain('the management API does not accept process ids')
     expect(await client.state()).toBe('open')
-    expect(await theirs(broker, ['close_connection', client.name, 'why'])).toMatchObject({exitCode: 69})
+    expect(await runRabbitmqctl(broker, ['close_connection', client.name, 'why'])).toMatchObject({exitCode: 69})
   })
 
   it('refuses an unknown name', async () => {
-    const {exitCode, stderr} = await ours(broker, ['close_connection', 'no/such "ä"', 'why'])
+    const {exitCode, stderr} = await runRmqctl(broker, ['close_connection', 'no/such "ä"', 'why'])
     expect({exitCode, stderr}).toEqual({
       exitCode: 65,
       stderr: `Error:\nthere is no connection 'no/such "ä"': run list_connections name to see all connections.\n`,
@@ -194,10 +203,10 @@ describe('side by side: close_connection', () => {
     ['close_connection', 'x', 'y', 'z'],
   ]) {
     it(args.join(' '), async () => {
-      const [own, original] = await Promise.all([ours(broker, args), theirs(broker, args)])
-      expect({...own, stderr: words(own.stderr).replace('<connection name>', '<connection pid>')}).toEqual({
+      const [own, original] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
+      expect({...own, stderr: normalizeStderr(own.stderr).replace('<connection name>', '<connection pid>')}).toEqual({
         ...original,
-        stderr: words(original.stderr),
+        stderr: normalizeStderr(original.stderr),
       })
     })
   }
@@ -208,7 +217,7 @@ describe('side by side: many connections', () => {
   const prepare = async () => {
     clients.length = 0
     await Client.closeAll()
-    await noneOpen(broker)
+    await waitForNoConnections(broker)
     for (let i = 0; i < 2; i++) clients.push(await Client.open(`/${v}`, user, 's3cret'))
     clients.push(await Client.open(`/${v}`), await Client.open())
     await tracked(clients)
@@ -258,10 +267,17 @@ describe('side by side: many connections', () => {
     {args: ['close_all_user_connections', 'guest', 'why', '--formatter', 'json']},
     {args: ['close_all_user_connections', 'nosuch', 'why']},
     {args: ['close_all_user_connections', user]},
-  ] satisfies Case[])
+  ] satisfies ParityCase[])
 
   it('waits between two connections', async () => {
-    const child = spawnOurs(broker, ['close_all_connections', '-p', vhost, '--per-connection-delay', '3600000', 'why'])
+    const child = spawnRmqctl(broker, [
+      'close_all_connections',
+      '-p',
+      vhost,
+      '--per-connection-delay',
+      '3600000',
+      'why',
+    ])
     onTestFinished(() => void child.kill())
     await expect.poll(() => clients.some(({reason}) => reason !== undefined)).toBe(true)
     expect((await state()).inVhost.filter((each) => each === 'open')).toHaveLength(2)
@@ -270,7 +286,7 @@ describe('side by side: many connections', () => {
 
   it('closes only own connections of a user with few permissions, and says that there may be others', async () => {
     const env = {RMQCTL_USERNAME: user, RMQCTL_PASSWORD: 's3cret'}
-    expect(await ours(broker, ['-q', 'close_all_connections', '-p', vhost, 'why'], {env, ...ownName})).toEqual({
+    expect(await runRmqctl(broker, ['-q', 'close_all_connections', '-p', vhost, 'why'], {env, ...asRmqctl})).toEqual({
       exitCode: 0,
       stdout: 'Closed 2 connections\n',
       stderr: `Note: user '${user}' can close only its own connections; all others stay open.\n`,
@@ -286,9 +302,9 @@ describe('side by side: a stream among the connections', () => {
   ]) {
     it(args.join(' '), async () => {
       const outcomes = []
-      for (const tool of [theirs, ours]) {
-        await noneOpen(broker)
-        const stream = await openStream(broker)
+      for (const tool of [runRabbitmqctl, runRmqctl]) {
+        await waitForNoConnections(broker)
+        const stream = await openStreamConnection(broker)
         const ended = once(stream.on('error', () => {}).resume(), 'close')
         outcomes.push(await tool(broker, args))
         await ended
@@ -300,7 +316,7 @@ describe('side by side: a stream among the connections', () => {
 })
 
 describe('side by side: nothing to close', () => {
-  beforeAll(() => noneOpen(broker))
+  beforeAll(() => waitForNoConnections(broker))
   compareOutcomes(broker, [
     {args: ['close_all_connections', 'why']},
     {args: ['close_all_connections', '--global', 'why', '--formatter', 'json']},
@@ -309,7 +325,7 @@ describe('side by side: nothing to close', () => {
 
 /** Waits until the API lists these connections. From 4.3 on it does so with its next statistics. */
 const tracked = (clients: Client[]) =>
-  until('list the clients', async () => {
-    const {body} = await api(broker, 'GET', '/connections?disable_stats=true')
+  waitForBroker('list the clients', async () => {
+    const {body} = await callApi(broker, 'GET', '/connections?disable_stats=true')
     return clients.every(({name}) => body.some((each: {name: string}) => each.name === name))
   })

@@ -4,11 +4,11 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {compareOutcomes} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, noteDifference, ours, theirs, words} from '../helpers/live/tools.js'
+import {createToolLink, normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -21,7 +21,7 @@ const file = join(folder, 'defs ä.json')
 
 let own: StartedBroker
 beforeAll(async () => {
-  own = await startBroker({release})
+  own = await startBroker({version: release})
 })
 afterAll(() => own?.stop())
 
@@ -32,7 +32,7 @@ const user = 'def ü'
 /** Creates one object of every kind. */
 async function populate() {
   const put = async (path: string, body: unknown) => {
-    const {status} = await api(own, path.startsWith('/bindings') ? 'POST' : 'PUT', path, body)
+    const {status} = await callApi(own, path.startsWith('/bindings') ? 'POST' : 'PUT', path, body)
     expect(`${path} ${status}`).toMatch(/ 20[14]$/)
   }
   const type = {default_queue_type: 'quorum', defaultqueuetype: 'quorum'}
@@ -59,16 +59,17 @@ async function populate() {
 
 /** Creates what the original loses up to 4.0. Later the API does not export internal exchanges either. */
 async function populateMore() {
-  await api(own, 'PUT', '/global-parameters/def_map', {value: {b: {c: [1, 'ä']}, a: {}}})
+  await callApi(own, 'PUT', '/global-parameters/def_map', {value: {b: {c: [1, 'ä']}, a: {}}})
   if (!isLossy) return
-  await api(own, 'PUT', `/exchanges/${segment}/inner`, {type: 'fanout', internal: true})
-  await api(own, 'POST', `/bindings/${segment}/e/e1/e/inner`, {routing_key: 'z'})
+  await callApi(own, 'PUT', `/exchanges/${segment}/inner`, {type: 'fanout', internal: true})
+  await callApi(own, 'POST', `/bindings/${segment}/e/e1/e/inner`, {routing_key: 'z'})
 }
 
 async function wipe() {
-  for (const name of [vhost, 'def-plain', 'def-new']) await api(own, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
-  for (const name of [user, 'def-none']) await api(own, 'DELETE', `/users/${encodeURIComponent(name)}`)
-  for (const name of ['def_list', 'def_map', 'def_null']) await api(own, 'DELETE', `/global-parameters/${name}`)
+  for (const name of [vhost, 'def-plain', 'def-new'])
+    await callApi(own, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  for (const name of [user, 'def-none']) await callApi(own, 'DELETE', `/users/${encodeURIComponent(name)}`)
+  for (const name of ['def_list', 'def_map', 'def_null']) await callApi(own, 'DELETE', `/global-parameters/${name}`)
 }
 
 const byText = (a: unknown, b: unknown) => (textOf(a) < textOf(b) ? -1 : 1)
@@ -80,8 +81,8 @@ const textOf = (value: unknown) =>
   )
 
 async function state() {
-  const {body: definitions} = await api(own, 'GET', '/definitions')
-  const {body: vhosts} = await api(own, 'GET', '/vhosts')
+  const {body: definitions} = await callApi(own, 'GET', '/definitions')
+  const {body: vhosts} = await callApi(own, 'GET', '/vhosts')
   const categories = Object.entries(definitions).filter(([name, items]) => name !== 'vhosts' && Array.isArray(items))
   return {
     ...Object.fromEntries(categories.map(([name, items]) => [name, (items as unknown[]).sort(byText)])),
@@ -90,12 +91,12 @@ async function state() {
 }
 
 /** Both tools import the same file. From a pipe, the original of 4.0.5 would read forever. */
-function imported(tool: typeof ours, definitions: object, ...more: string[]) {
+function imported(tool: typeof runRmqctl, definitions: object, ...more: string[]) {
   writeFileSync(file, JSON.stringify(definitions))
   return tool(own, ['import_definitions', file, ...more])
 }
 
-const tools = {ours, theirs}
+const tools = {ours: runRmqctl, theirs: runRabbitmqctl}
 type Tool = keyof typeof tools
 
 async function moveDefinitions(exporter: Tool, importer: Tool) {
@@ -132,7 +133,7 @@ describe('definitions', () => {
     it(`keep what the original loses, exported by rmqctl and imported by ${importer}`, async () => {
       await populateMore()
       // rabbitmqctl reads null as the word "null".
-      if (importer === 'ours') await api(own, 'PUT', '/global-parameters/def_null', {value: [null]})
+      if (importer === 'ours') await callApi(own, 'PUT', '/global-parameters/def_null', {value: [null]})
       const before = await state()
       await moveDefinitions('ours', importer)
       expect(await state()).toEqual(before)
@@ -141,13 +142,13 @@ describe('definitions', () => {
 
   it('are exported in the form of the original', async () => {
     const [one, other] = [
-      await ours(own, ['export_definitions', '-']),
-      await theirs(own, ['export_definitions', '-']),
+      await runRmqctl(own, ['export_definitions', '-']),
+      await runRabbitmqctl(own, ['export_definitions', '-']),
     ].map(({stdout}) => JSON.parse(stdout) as Record<string, Record<string, unknown>[]>) as [Defs, Defs]
     expect(Object.keys(one).sort()).toEqual(Object.keys(other).sort())
-    if (isLossy) noteDifference('the original writes limits and operator policies as lists of pairs')
+    if (isLossy) recordDifference('the original writes limits and operator policies as lists of pairs')
     if (release === '4.2.5') {
-      noteDifference('the original of 4.2 exports the built-in exchange amq.rabbitmq.log')
+      recordDifference('the original of 4.2 exports the built-in exchange amq.rabbitmq.log')
       const exchanges = other.exchanges as {name: string}[]
       other.exchanges = exchanges.filter(({name}) => name !== 'amq.rabbitmq.log')
       expect(other.exchanges).toHaveLength(exchanges.length - 1)
@@ -180,20 +181,22 @@ describe('definitions', () => {
   for (const importer of ['ours', 'theirs'] as const) {
     it(`of one virtual host, exported with -p, can be imported by ${importer}`, async () => {
       const before: Record<string, unknown> = await state()
-      const everything = await ours(own, ['export_definitions', '-'])
-      await ours(own, ['export_definitions', '-q', '-p', vhost, file])
-      noteDifference('the original exports everything, including hashes of passwords')
-      expect(JSON.parse((await theirs(own, ['export_definitions', '-p', vhost, '-'])).stdout).users).not.toEqual([])
+      const everything = await runRmqctl(own, ['export_definitions', '-'])
+      await runRmqctl(own, ['export_definitions', '-q', '-p', vhost, file])
+      recordDifference('the original exports everything, including hashes of passwords')
+      expect(
+        JSON.parse((await runRabbitmqctl(own, ['export_definitions', '-p', vhost, '-'])).stdout).users,
+      ).not.toEqual([])
       expect(readFileSync(file, 'utf8')).not.toContain('password_hash')
-      await api(own, 'DELETE', `/vhosts/${segment}`)
+      await callApi(own, 'DELETE', `/vhosts/${segment}`)
       await tools[importer](own, ['import_definitions', file])
       const after: Record<string, unknown> = await state()
       for (const category of ['queues', 'exchanges', 'bindings', 'policies', 'parameters', 'vhosts', 'users'] as const)
         expect(after[category]).toEqual(before[category])
       // Import the same virtual host from a file with all of them.
-      await api(own, 'DELETE', `/vhosts/${segment}`)
+      await callApi(own, 'DELETE', `/vhosts/${segment}`)
       writeFileSync(file, everything.stdout)
-      expect(await ours(own, ['import_definitions', '-q', '-p', vhost, file])).toMatchObject({exitCode: 0})
+      expect(await runRmqctl(own, ['import_definitions', '-q', '-p', vhost, file])).toMatchObject({exitCode: 0})
       expect(await state()).toEqual(after)
     })
   }
@@ -201,7 +204,7 @@ describe('definitions', () => {
   it('leave the old file unchanged if the new one cannot be written', async () => {
     writeFileSync(file, 'old')
     chmodSync(file, 0o640)
-    const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, linkTo('rabbitmqctl')]
+    const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, createToolLink('rabbitmqctl')]
     const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: own.url}
     const {status, stderr} = spawnSync('sh', [...limited, 'export_definitions', '-q', file], {env, encoding: 'utf8'})
     expect({status, stderr}).toEqual({status: 65, stderr: `Error:\nCould not write to file ${file}: efbig\n`})
@@ -210,10 +213,10 @@ describe('definitions', () => {
   })
 
   it('give the same bytes if nothing has changed, in a file that keeps its mode', async () => {
-    const {stdout} = await ours(own, ['export_definitions', '-'])
+    const {stdout} = await runRmqctl(own, ['export_definitions', '-'])
     writeFileSync(file, 'old')
     chmodSync(file, 0o640)
-    expect(await ours(own, ['export_definitions', file])).toEqual({
+    expect(await runRmqctl(own, ['export_definitions', file])).toEqual({
       exitCode: 0,
       stdout: `Exporting definitions in JSON to a file at "${file}" ...\n`,
       stderr: '',
@@ -221,42 +224,42 @@ describe('definitions', () => {
     expect(readFileSync(file, 'utf8')).toBe(stdout)
     expect(statSync(file).mode & 0o777).toBe(0o640)
     rmSync(file)
-    await ours(own, ['export_definitions', file])
+    await runRmqctl(own, ['export_definitions', file])
     expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
   it('are read from standard input', async () => {
-    const {stdout: stdin} = await ours(own, ['export_definitions', '-'])
+    const {stdout: stdin} = await runRmqctl(own, ['export_definitions', '-'])
     const before = await state()
     await wipe()
-    const one = await ours(own, ['import_definitions'], {stdin})
+    const one = await runRmqctl(own, ['import_definitions'], {stdin})
     expect(await state()).toEqual(before)
     expect(one).toMatchObject({exitCode: 0, stderr: ''})
     expect(one.stdout).toMatch(/^Importing definitions in JSON from standard input \.\.\.\nSuccessfully started/)
-    if (isOld) expect(one).toEqual(await theirs(own, ['import_definitions'], {stdin}))
+    if (isOld) expect(one).toEqual(await runRabbitmqctl(own, ['import_definitions'], {stdin}))
   })
 
   it('are skipped if the broker has them, which the original never does', async () => {
-    await ours(own, ['export_definitions', file])
+    await runRmqctl(own, ['export_definitions', file])
     const skip = ['import_definitions', '--skip-if-unchanged', file]
     const banner = `Importing definitions in JSON from a file at "${file}" ...\n`
-    expect(await ours(own, skip)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
-    const unchanged = await ours(own, skip, {link: linkTo('rmqctl')})
+    expect(await runRmqctl(own, skip)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+    const unchanged = await runRmqctl(own, skip, {link: createToolLink('rmqctl')})
     expect(unchanged).toMatchObject({exitCode: 0, stdout: banner})
     expect(unchanged.stderr).toContain('nothing was imported')
-    await api(own, 'DELETE', `/queues/${segment}/q1`)
-    const changed = await ours(own, skip)
+    await callApi(own, 'DELETE', `/queues/${segment}/q1`)
+    const changed = await runRmqctl(own, skip)
     expect(changed).toMatchObject({exitCode: 0, stderr: '', stdout: expect.stringContaining('Successfully')})
-    expect((await api(own, 'GET', `/queues/${segment}/q1`)).status).toBe(200)
-    noteDifference('the original ignores the option and always imports')
-    expect((await theirs(own, skip)).stdout).toContain('Successfully')
+    expect((await callApi(own, 'GET', `/queues/${segment}/q1`)).status).toBe(200)
+    recordDifference('the original ignores the option and always imports')
+    expect((await runRabbitmqctl(own, skip)).stdout).toContain('Successfully')
   })
 
   it('give the importer no permissions on new virtual hosts', async () => {
-    for (const tool of [theirs, ours]) {
+    for (const tool of [runRabbitmqctl, runRmqctl]) {
       expect(await imported(tool, {vhosts: [{name: 'def-new'}]}, '-q')).toMatchObject({exitCode: 0, stdout: ''})
-      expect((await api(own, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
-      await api(own, 'DELETE', '/vhosts/def-new')
+      expect((await callApi(own, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
+      await callApi(own, 'DELETE', '/vhosts/def-new')
     }
   })
 
@@ -265,22 +268,22 @@ describe('definitions', () => {
   it('are partly imported if one fails, and the error says so', async () => {
     const bad = {name: 'x', vhost: '/', pattern: '(', definition: {'max-length': 1}}
     const partly = 'Some of the definitions may have been imported.\n'
-    noteDifference('rmqctl adds that a part may have been imported')
+    recordDifference('rmqctl adds that a part may have been imported')
     for (const definitions of [{vhosts: [{name: 'def-new'}], policies: [bad]}, ...(isOld ? [] : [ofNoVhost])]) {
-      const one = await imported(ours, definitions)
-      if ('vhosts' in definitions) expect((await api(own, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
-      const other = await imported(theirs, definitions)
+      const one = await imported(runRmqctl, definitions)
+      if ('vhosts' in definitions) expect((await callApi(own, 'GET', '/vhosts/def-new/permissions')).body).toEqual([])
+      const other = await imported(runRabbitmqctl, definitions)
       expect(one.stderr.endsWith(`\n${partly}`)).toBe(true)
       // 4.0.5 prints the reason as an Erlang term.
-      const stderr = words(other.stderr).replace(/<<(".*")>>/, (_, text) => JSON.parse(text))
+      const stderr = normalizeStderr(other.stderr).replace(/<<(".*")>>/, (_, text) => JSON.parse(text))
       expect({...one, stderr: one.stderr.replace(partly, '')}).toEqual({...other, stderr})
     }
   })
 
   it.runIf(isOld)('cause an error that names a missing virtual host', async () => {
-    const one = await imported(ours, ofNoVhost)
-    const other = await imported(theirs, ofNoVhost)
-    expect(one).toEqual({...other, stderr: words(other.stderr)})
+    const one = await imported(runRmqctl, ofNoVhost)
+    const other = await imported(runRabbitmqctl, ofNoVhost)
+    expect(one).toEqual({...other, stderr: normalizeStderr(other.stderr)})
   })
 
   it('print the result of an import and of an export as JSON', async () => {
@@ -290,10 +293,10 @@ describe('definitions', () => {
       ['import_definitions', file, '-s'],
       ['import_definitions', file, '--format', 'JSON'],
     ]) {
-      expect(await ours(own, args)).toEqual(await theirs(own, args))
+      expect(await runRmqctl(own, args)).toEqual(await runRabbitmqctl(own, args))
     }
-    const {stdout} = await ours(own, ['export_definitions', '-', '--formatter', 'json'])
-    const other = await theirs(own, ['export_definitions', '-', '--formatter', 'json'])
+    const {stdout} = await runRmqctl(own, ['export_definitions', '-', '--formatter', 'json'])
+    const other = await runRabbitmqctl(own, ['export_definitions', '-', '--formatter', 'json'])
     const users = (text: string) => JSON.parse(JSON.parse(text).message).users.sort(byText)
     expect(users(stdout)).toEqual(users(other.stdout))
     expect(stdout.endsWith('}')).toBe(other.stdout.endsWith('}'))
@@ -345,7 +348,7 @@ describe('files that cannot be used', () => {
 
   it('are named in the error of the import', async () => {
     for (const args of [...unread, ['import_definitions', list]]) {
-      const {exitCode, stderr} = await ours(broker, args)
+      const {exitCode, stderr} = await runRmqctl(broker, args)
       expect(exitCode).toBeGreaterThan(0)
       expect(stderr).toMatch(/^Error.*/)
     }
@@ -357,7 +360,7 @@ describe('files that cannot be used', () => {
       ['export_definitions', target],
       ['import_definitions', list],
     ]) {
-      const {exitCode, stderr} = await ours(broker, [...args, '--format', 'erlang'])
+      const {exitCode, stderr} = await runRmqctl(broker, [...args, '--format', 'erlang'])
       expect(exitCode).toBe(69)
       expect(stderr).toContain('the management API supports definitions only as JSON')
     }

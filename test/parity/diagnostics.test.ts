@@ -1,8 +1,14 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {type Case, compareOutcomes, compareRows, type Difference, sortedJson} from '../helpers/live/compare.js'
+import {
+  compareOutcomes,
+  compareRows,
+  type KnownDifference,
+  type ParityCase,
+  sortJsonKeys,
+} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours} from '../helpers/live/tools.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 
 const release = inject('release')
 const tool = 'rabbitmq-diagnostics'
@@ -12,12 +18,12 @@ const isOld = release === '3.10.8'
 const lacksChecks = isOld || release === '4.0.5'
 
 /** On 4.x the tools print extra text between the results. */
-const unlessOld = (differs: Difference) => (isOld ? {} : {differs})
+const unlessOld = (differs: KnownDifference) => (isOld ? {} : {differs})
 
 /** From 4.3 on the original prints a list of ports as characters. */
-const withoutPorts = (text: string) => sortedJson(text).replace(/"ports":[^\]]*[\]"],/, '')
+const withoutPorts = (text: string) => sortJsonKeys(text).replace(/"ports":[^\]]*[\]"],/, '')
 
-const withoutNumbers = (text: string) => sortedJson(text).replace(/\d+(\.\d+)?(e-\d+)?/g, 'N')
+const withoutNumbers = (text: string) => sortJsonKeys(text).replace(/\d+(\.\d+)?(e-\d+)?/g, 'N')
 
 /** Removes the order, which depends on numbers that change. */
 const categories = (text: string) => {
@@ -52,7 +58,7 @@ const commands = [
 
 describe('diagnostics of a healthy node', () => {
   const cases = commands.flatMap((words) =>
-    variations.map((options): Case => ({tool, args: [...words, ...options], steady: sortedJson})),
+    variations.map((options): ParityCase => ({tool, args: [...words, ...options], normalize: sortJsonKeys})),
   )
   compareOutcomes(broker, cases)
 
@@ -79,7 +85,7 @@ describe('diagnostics of a healthy node', () => {
     {tool, args: ['check_certificate_expiration', '--within', 'x']},
     {tool, args: ['check_certificate_expiration', '--within', '-3', '--unit', 'days']},
     {tool, args: ['check_port_listener', '1']},
-    {tool, args: ['check_port_listener', '1', '--formatter', 'json'], steady: withoutPorts},
+    {tool, args: ['check_port_listener', '1', '--formatter', 'json'], normalize: withoutPorts},
     {tool, args: ['check_port_listener', '1', '-s']},
     {tool, args: ['check_port_listener', `${broker.amqpPort}x`]},
     {tool, args: ['check_port_listener', 'abc']},
@@ -87,7 +93,7 @@ describe('diagnostics of a healthy node', () => {
     {tool, args: ['check_port_listener', '1', '2']},
     {tool, args: ['check_protocol_listener', 'mqtt']},
     {tool, args: ['check_protocol_listener', 'mqtt', '-s']},
-    {tool, args: ['check_protocol_listener', 'Bogus', '--formatter', 'json'], steady: sortedJson},
+    {tool, args: ['check_protocol_listener', 'Bogus', '--formatter', 'json'], normalize: sortJsonKeys},
     {tool, args: ['check_protocol_listener', 'ui']},
     {tool, args: ['check_protocol_listener', 'cli', '--formatter', 'json']},
     {tool: 'rabbitmq-queues', args: ['check_if_node_is_quorum_critical']},
@@ -111,7 +117,7 @@ describe('diagnostics of a healthy node', () => {
   if (lacksChecks) {
     for (const words of recent) {
       it(`says that ${release} lacks ${words[0]}`, async () => {
-        expect(await ours(broker, [...words, '-q'], {link: linkTo(tool)})).toEqual({
+        expect(await runRmqctl(broker, [...words, '-q'], {link: createToolLink(tool)})).toEqual({
           exitCode: 69,
           stdout: '',
           stderr: expect.stringMatching(
@@ -122,11 +128,11 @@ describe('diagnostics of a healthy node', () => {
     }
   } else {
     const each = (words: string[]) =>
-      variations.map((options) => ({tool, args: [...words, ...options], steady: sortedJson}))
+      variations.map((options) => ({tool, args: [...words, ...options], normalize: sortJsonKeys}))
     compareOutcomes(broker, recent.flatMap(each))
   }
 
-  const isLocal: Difference = {
+  const isLocal: KnownDifference = {
     reason: 'the API cannot resolve names on the node, so rmqctl does it on this machine',
     stdout: 'Resolving hostname localhost to IPv4 addresses...\n127.0.0.1\n',
   }
@@ -136,12 +142,12 @@ describe('diagnostics of a healthy node', () => {
   compareOutcomes(
     broker,
     [[], ['--unit', 'MB'], ['--unit', 'bytes'], ...(isOld ? [] : [['--unit', 'MiB']])].flatMap((unit) =>
-      formats.map((options) => ({tool, args: ['memory_breakdown', ...unit, ...options], steady: categories})),
+      formats.map((options) => ({tool, args: ['memory_breakdown', ...unit, ...options], normalize: categories})),
     ),
   )
   compareRows(
     broker,
-    formats.map((options) => ({tool, args: ['list_node_auth_attempt_stats', ...options], steady: withoutNumbers})),
+    formats.map((options) => ({tool, args: ['list_node_auth_attempt_stats', ...options], normalize: withoutNumbers})),
   )
   compareOutcomes(
     broker,

@@ -2,8 +2,8 @@
 
 import {afterAll, beforeAll, describe, inject} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {compareOutcomes, compareRows, csvOfLists} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import {compareOutcomes, compareRows, csvListDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
 const isOld = inject('release') === '3.10.8'
@@ -14,13 +14,13 @@ const segment = encodeURIComponent(vhost)
 const inVhost = ['-p', vhost]
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${segment}`, {tags: 'one,two'})
-  await api(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: 'monitoring'})
-  await api(broker, 'PUT', `/vhost-limits/${segment}/max-queues`, {value: 100})
+  await callApi(broker, 'PUT', `/vhosts/${segment}`, {tags: 'one,two'})
+  await callApi(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: 'monitoring'})
+  await callApi(broker, 'PUT', `/vhost-limits/${segment}/max-queues`, {value: 100})
 })
 afterAll(async () => {
-  await api(broker, 'DELETE', `/vhosts/${segment}`)
-  await api(broker, 'DELETE', `/users/${user}`)
+  await callApi(broker, 'DELETE', `/vhosts/${segment}`)
+  await callApi(broker, 'DELETE', `/users/${user}`)
 })
 
 describe('side by side: known differences of every formatter', () => {
@@ -42,7 +42,7 @@ describe('side by side: known differences of every formatter', () => {
   compareRows(broker, [
     {
       args: ['list_vhosts', 'name', 'tags', '--formatter', 'csv'],
-      differs: csvOfLists,
+      differs: csvListDifference,
     },
   ])
 })

@@ -5,10 +5,10 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {resolveEffectivePolicy} from '../../src/client/api/effective_policy.js'
 import type {NamedPolicy} from '../../src/client/api/policies.js'
 import {compilePcre} from '../../src/lib/erlang/pcre.js'
-import {api} from '../helpers/broker/api.js'
-import {until} from '../helpers/live/clients.js'
+import {callApi} from '../helpers/broker/api.js'
+import {waitForBroker} from '../helpers/live/clients.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {theirs} from '../helpers/live/tools.js'
+import {runRabbitmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -71,7 +71,7 @@ const types = ['classic', 'quorum', 'stream']
 const nameOf = (type: string) => `${type}ä`
 
 const put = async (path: string, body: object) => {
-  const {status, body: answer} = await api(broker, 'PUT', path, body)
+  const {status, body: answer} = await callApi(broker, 'PUT', path, body)
   expect(`${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
 }
 
@@ -93,16 +93,16 @@ beforeAll(async () => {
   }
 })
 afterAll(async () => {
-  for (const table of Object.keys(tables)) await api(broker, 'DELETE', `/vhosts/${vhostOf(table)}`)
+  for (const table of Object.keys(tables)) await callApi(broker, 'DELETE', `/vhosts/${vhostOf(table)}`)
 })
 
 describe('the effective policy is that of the broker', () => {
   for (const table of Object.keys(tables)) {
     it(`with ${table}`, async () => {
       const v = vhostOf(table)
-      const {body: policies} = await api(broker, 'GET', `/policies/${v}`)
-      const {body: operatorPolicies} = await api(broker, 'GET', `/operator-policies/${v}`)
-      const {rabbitmq_version: release} = (await api(broker, 'GET', '/overview')).body
+      const {body: policies} = await callApi(broker, 'GET', `/policies/${v}`)
+      const {body: operatorPolicies} = await callApi(broker, 'GET', `/operator-policies/${v}`)
+      const {rabbitmq_version: release} = (await callApi(broker, 'GET', '/overview')).body
       const computed = types.map((type) => {
         const target = {queue: nameOf(type), type}
         const {policy, operatorPolicy, definition} = resolveEffectivePolicy(target, {
@@ -114,8 +114,8 @@ describe('the effective policy is that of the broker', () => {
       })
       // The API gets to know the policies of quorum queues and streams after some seconds.
       let actual: unknown
-      await until('agree with the broker', async () => {
-        const {body: queues} = await api(broker, 'GET', `/queues/${v}`)
+      await waitForBroker('agree with the broker', async () => {
+        const {body: queues} = await callApi(broker, 'GET', `/queues/${v}`)
         actual = types.map((type) => {
           const queue = queues.find(({name}: {name: string}) => name === nameOf(type))
           const {policy = null, operator_policy: operator = null, effective_policy_definition: definition} = queue
@@ -152,7 +152,7 @@ const names = [
 it('patterns match what they match in the Erlang of the broker', async () => {
   const binary = (text: string) => `<<${[...Buffer.from(text)].join()}>>`
   const lists = [patterns, names].map((texts) => `[${texts.map(binary).join()}]`)
-  const {stdout} = await theirs(broker, [
+  const {stdout} = await runRabbitmqctl(broker, [
     'eval',
     `[[case re:run(N, P, [{capture, none}]) of match -> 1; _ -> 0 end || N <- ${lists[1]}] || P <- ${lists[0]}].`,
   ])

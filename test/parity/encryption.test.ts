@@ -8,11 +8,18 @@ import {afterAll, describe, expect, inject, it} from 'vitest'
 
 import {parseTerm} from '../../src/lib/erlang/parse.js'
 import type {Atom} from '../../src/lib/erlang/term.js'
-import type {Outcome} from '../helpers/broker/index.js'
-import {main} from '../helpers/built.js'
-import {type Case, compareOutcomes} from '../helpers/live/compare.js'
+import type {CommandOutcome} from '../helpers/broker/index.js'
+import {mainBundle} from '../helpers/built.js'
+import {compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {inKeyOrder, linkTo, noteDifference, ours, theirs, words} from '../helpers/live/tools.js'
+import {
+  createToolLink,
+  normalizeKeyOrder,
+  normalizeStderr,
+  recordDifference,
+  runRabbitmqctl,
+  runRmqctl,
+} from '../helpers/live/tools.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -20,7 +27,7 @@ const hasConfValues = !isOld
 
 /** Runs many command lines in one process of rmqctl, with all algorithms that OpenSSL calls legacy. */
 async function oursLegacy(lines: string[][]): Promise<string[]> {
-  const script = `const {main} = await import(${JSON.stringify(main)})
+  const script = `const {main} = await import(${JSON.stringify(mainBundle)})
     for (const line of JSON.parse(process.argv[1])) process.stdout.write('\\0' + (await main(line, 'rabbitmqctl')) + '\\0')`
   const args = ['--openssl-legacy-provider', '--input-type=module', '-e', script, JSON.stringify(lines)]
   const {stdout} = await promisify(execFile)(process.execPath, args)
@@ -32,7 +39,7 @@ const namesIn = (list: string) => (parseTerm(list) as Atom[]).map(({name}) => na
 
 async function listedByBoth(command: string) {
   const [mine] = (await oursLegacy([['-q', command]])) as [string]
-  const all = namesIn((await theirs(broker, ['-q', command])).stdout)
+  const all = namesIn((await runRabbitmqctl(broker, ['-q', command])).stdout)
   const own = namesIn(mine.replace(/0$/, ''))
   return {all, own}
 }
@@ -41,7 +48,7 @@ async function listedByBoth(command: string) {
 async function expectExchange(cases: ReadonlyArray<readonly [value: string, options: string[]]>) {
   const theirValues: string[] = []
   for (const [value, options] of cases) {
-    const {stdout} = await theirs(broker, ['-q', 'encode', value, 'pä hunter2', ...options])
+    const {stdout} = await runRabbitmqctl(broker, ['-q', 'encode', value, 'pä hunter2', ...options])
     theirValues.push(stdout.trim())
   }
   const wanted = cases.map(([value, options]) => `${[value, ...options].join(' ')}`)
@@ -59,7 +66,7 @@ async function expectExchange(cases: ReadonlyArray<readonly [value: string, opti
   const back: string[] = []
   for (const [index, [, options]] of cases.entries()) {
     const encrypted = outcomes[cases.length + index]?.replace(/\n0$/, '') ?? ''
-    const {stdout} = await theirs(broker, ['-q', 'decode', encrypted, 'pä hunter2', ...options])
+    const {stdout} = await runRabbitmqctl(broker, ['-q', 'decode', encrypted, 'pä hunter2', ...options])
     back.push([stdout.trim(), ...options].join(' '))
   }
   expect(back).toEqual(wanted)
@@ -92,12 +99,12 @@ describe('each tool decrypts what the other has encrypted', {timeout: 300_000}, 
   })
 
   it.runIf(hasConfValues)('for values of rabbitmq.conf', async () => {
-    const {stdout: other} = await theirs(broker, ['-q', 'encrypt_conf_value', '"bunny"', 'pw'])
+    const {stdout: other} = await runRabbitmqctl(broker, ['-q', 'encrypt_conf_value', '"bunny"', 'pw'])
     expect(other).toMatch(/^encrypted:[\w+/=]+\n$/)
     for (const value of [other.trim(), JSON.stringify(other.trim())])
-      expect(await ours(broker, ['-q', 'decrypt_conf_value', value, 'pw'])).toMatchObject({stdout: '"bunny"\n'})
-    const {stdout: own} = await ours(broker, ['-q', 'encrypt_conf_value', '"bunny"', 'pw'])
-    const back = await theirs(broker, ['-q', 'decrypt_conf_value', JSON.stringify(own.trim()), 'pw'])
+      expect(await runRmqctl(broker, ['-q', 'decrypt_conf_value', value, 'pw'])).toMatchObject({stdout: '"bunny"\n'})
+    const {stdout: own} = await runRmqctl(broker, ['-q', 'encrypt_conf_value', '"bunny"', 'pw'])
+    const back = await runRabbitmqctl(broker, ['-q', 'decrypt_conf_value', JSON.stringify(own.trim()), 'pw'])
     expect(back).toMatchObject({stdout: '"bunny"\n', exitCode: 0})
   })
 })
@@ -109,9 +116,9 @@ describe('lists', () => {
     it(`${command} prints the names of the newest release`, async () => {
       const [mine] = (await oursLegacy([[command]])) as [string]
       // The order is different in an Erlang runtime that has run other commands.
-      const other = await theirs(broker, [command], {stdin: ''})
+      const other = await runRabbitmqctl(broker, [command], {stdin: ''})
       if (isSame) return expect(mine).toBe(`${other.stdout}0`)
-      noteDifference('the ciphers and hashes are those of the newest release')
+      recordDifference('the ciphers and hashes are those of the newest release')
       const [banner, ...list] = other.stdout.split('\n')
       expect(mine.startsWith(`${banner}\n`)).toBe(true)
       const all = namesIn(list.join('\n'))
@@ -124,7 +131,7 @@ describe('lists', () => {
 
 const base64 = 'w6MeeAv4Iyv8L0bNL6Vr2JmJQB6Bk4ngxMIZS+6rOODgWGebM93OBNjB80/DHw+1'
 const withoutNode = (text: string) => text.replace(/"node":"[^"]*"/, '"node":""')
-const quiet = (args: string[]): Case => ({args: ['-q', ...args]})
+const quiet = (args: string[]): ParityCase => ({args: ['-q', ...args]})
 
 /** Values that cannot be processed. The releases from 4.x on also print a stack trace. */
 const failing = {
@@ -154,11 +161,11 @@ const named = Object.entries(failing).map(
 function describeTraces() {
   for (const [command, each] of named) {
     it(`${command} prints no stack trace for a value that it cannot process`, async () => {
-      noteDifference('the original prints a stack trace on stdout')
+      recordDifference('the original prints a stack trace on stdout')
       for (const args of each) {
-        const [one, other] = [await ours(broker, args), await theirs(broker, args)]
+        const [one, other] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
         expect(other.stdout, args.join(' ')).toMatch(/\{RabbitMQCtl, :maybe_run_command, 3,/)
-        expect(one, args.join(' ')).toEqual({...other, stdout: '', stderr: words(other.stderr)})
+        expect(one, args.join(' ')).toEqual({...other, stdout: '', stderr: normalizeStderr(other.stderr)})
       }
     })
   }
@@ -178,13 +185,13 @@ const badOptions = [
 function describeMasks() {
   for (const command of ['encode', 'decode']) {
     it(`${command} prints neither value nor passphrase in errors`, async () => {
-      noteDifference('rmqctl does not print secrets in errors')
+      recordDifference('rmqctl does not print secrets in errors')
       for (const args of [[command, 'foo', 'pw', 'c'], ...badOptions.map((more) => [command, 'foo', 'pw', ...more])]) {
-        const [one, other] = [await ours(broker, args), await theirs(broker, args)]
+        const [one, other] = [await runRmqctl(broker, args), await runRabbitmqctl(broker, args)]
         const given = `Arguments given:\n\t${args.join(' ')}\n`
-        expect(words(other.stderr)).toContain(given)
+        expect(normalizeStderr(other.stderr)).toContain(given)
         const shown = given.replace(/(?<=\s)(foo|pw|c)(?=\s)/g, '****')
-        expect(one, args.join(' ')).toEqual({...other, stderr: words(other.stderr).replace(given, shown)})
+        expect(one, args.join(' ')).toEqual({...other, stderr: normalizeStderr(other.stderr).replace(given, shown)})
       }
     })
   }
@@ -195,7 +202,7 @@ describe('encode and decode', () => {
     quiet(['decode', `{encrypted, <<"${base64}">>}`, 'pw']),
     quiet(['decode', `{encrypted,"${base64}"}`, 'pw']),
     quiet(['decode', `<<"${base64.slice(0, 20)}\n ${base64.slice(20)}">>`, 'pw']),
-    {args: ['-q', 'decode', `<<"${base64}">>`, 'pw', '--formatter', 'json'], steady: withoutNode},
+    {args: ['-q', 'decode', `<<"${base64}">>`, 'pw', '--formatter', 'json'], normalize: withoutNode},
     ...['string', 'table', 'erlang'].map((format) => quiet(['decode', `<<"${base64}">>`, 'pw', '--formatter', format])),
     quiet(['decode', `<<"${base64}">>`, 'pw', '--cipher', 'aes_128_cbc', '--hash', 'sha256', '--iterations', '1']),
     quiet(['decode', `<<"${base64}">>`, '--', 'pw']),
@@ -210,7 +217,7 @@ describe('encode and decode', () => {
         stdout: 'Decrypting an advanced.config (Erlang term) value...\n<<"guest">>\n',
       },
     },
-    ...(isOld ? named.flatMap(([, lines]) => lines.map((args): Case => ({args}))) : []),
+    ...(isOld ? named.flatMap(([, lines]) => lines.map((args): ParityCase => ({args}))) : []),
     {args: ['decode']},
     {args: ['decode', '--iterations', '0']},
     // Without other words there are no secrets to repeat, and stdin is not read before the options are checked.
@@ -218,11 +225,11 @@ describe('encode and decode', () => {
       args: ['encode', ...options],
     })),
     {args: ['encode', '--iterations', '0'], stdin: 'foo\npw\n'},
-    ...[['encode', 'foo'], ['encode']].flatMap((args): Case[] => [
+    ...[['encode', 'foo'], ['encode']].flatMap((args): ParityCase[] => [
       {args: ['-q', ...args], stdin: ''},
       ...(isOld ? [] : [{args, stdin: ''}]),
     ]),
-    {args: ['-q', 'encode'], stdin: 'foo\npw\n', steady: (text) => text.replace(/<<"[\w+/=]{64}">>/, '<<...>>')},
+    {args: ['-q', 'encode'], stdin: 'foo\npw\n', normalize: (text) => text.replace(/<<"[\w+/=]{64}">>/, '<<...>>')},
     {args: ['list_ciphers', 'x']},
     {args: ['list_hashes', 'x']},
   ])
@@ -233,9 +240,12 @@ describe('encode and decode', () => {
 describe.runIf(hasConfValues)('values of rabbitmq.conf', () => {
   const value = (text: string) => text.replace(/[\w+/=]{64}/, '...')
   compareOutcomes(broker, [
-    {args: ['encrypt_conf_value', '"bunny"', 'pw'], steady: value},
-    {args: ['encrypt_conf_value', '"bunny"', 'pw', '--formatter', 'json'], steady: (text) => value(withoutNode(text))},
-    {args: ['encrypt_conf_value', '"bunny"', 'pw', '--formatter', 'erlang'], steady: value},
+    {args: ['encrypt_conf_value', '"bunny"', 'pw'], normalize: value},
+    {
+      args: ['encrypt_conf_value', '"bunny"', 'pw', '--formatter', 'json'],
+      normalize: (text) => value(withoutNode(text)),
+    },
+    {args: ['encrypt_conf_value', '"bunny"', 'pw', '--formatter', 'erlang'], normalize: value},
     {args: ['decrypt_conf_value', `"encrypted:${base64}"`, 'pw']},
     {args: ['decrypt_conf_value', `"encrypted:${base64}"`, 'pw', '--formatter', 'string']},
     {args: ['decrypt_conf_value']},
@@ -252,9 +262,12 @@ describe('erlang_cookie_sources', () => {
 
   async function fromBoth(format: string[]) {
     const args = ['erlang_cookie_sources', ...format]
-    const other = await theirs(broker, args, {tool: 'rabbitmq-diagnostics', env})
-    const own = await ours(broker, args, {link: linkTo('rabbitmq-diagnostics'), env})
-    return [own, other].map((outcome) => ({...outcome, stdout: inKeyOrder(outcome.stdout)})) as [Outcome, Outcome]
+    const other = await runRabbitmqctl(broker, args, {tool: 'rabbitmq-diagnostics', env})
+    const own = await runRmqctl(broker, args, {link: createToolLink('rabbitmq-diagnostics'), env})
+    return [own, other].map((outcome) => ({...outcome, stdout: normalizeKeyOrder(outcome.stdout)})) as [
+      CommandOutcome,
+      CommandOutcome,
+    ]
   }
 
   const [texts, json] = [
@@ -269,7 +282,7 @@ describe('erlang_cookie_sources', () => {
   }
 
   it.runIf(isOld)('prints headings as 4.x does', async () => {
-    noteDifference('the headings are those of 4.x')
+    recordDifference('the headings are those of 4.x')
     for (const format of texts) {
       const [own, other] = await fromBoth(format)
       const plain = stripVTControlCharacters(other.stdout).replace(

@@ -1,10 +1,19 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {compareOutcomes, compareRows} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asSet, difference, linkTo, noDifference, noteDifference, ours, theirs, words} from '../helpers/live/tools.js'
+import {
+  createToolLink,
+  diffRows,
+  noDifference,
+  normalizeStderr,
+  recordDifference,
+  runRabbitmqctl,
+  runRmqctl,
+  toSortedRows,
+} from '../helpers/live/tools.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -47,7 +56,7 @@ describe.runIf(isOld)('deprecated features of a release without them', () => {
     ['rabbitmq-diagnostics', [check]],
   ] as const) {
     it(`${tool} ${args.join(' ')}`, async () => {
-      const {exitCode, stderr} = await ours(broker, [...args], {link: linkTo(tool)})
+      const {exitCode, stderr} = await runRmqctl(broker, [...args], {link: createToolLink(tool)})
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
         `Error: RabbitMQ ${broker.release} does not have a list of deprecated features, which came with 3.13.\n`,
@@ -61,14 +70,15 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
   const tool = 'rabbitmq-diagnostics'
 
   beforeAll(async () => {
-    own = await startBroker({release})
+    own = await startBroker({version: release})
   })
   afterAll(() => own?.stop())
 
   async function expectAlike(args: string[], tool = 'rabbitmqctl', isSame = true) {
-    const other = await theirs(own, args, {tool})
-    const one = await ours(own, args, {link: linkTo(tool)})
-    if (isSame) expect({...one, stderr: words(one.stderr)}).toEqual({...other, stderr: words(other.stderr)})
+    const other = await runRabbitmqctl(own, args, {tool})
+    const one = await runRmqctl(own, args, {link: createToolLink(tool)})
+    if (isSame)
+      expect({...one, stderr: normalizeStderr(one.stderr)}).toEqual({...other, stderr: normalizeStderr(other.stderr)})
     return one
   }
 
@@ -79,15 +89,15 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
     expect(outcome).toMatchObject({exitCode: 0})
   }
   const stateOf = async (name: string) =>
-    (await api(own, 'GET', '/feature-flags')).body.find((each: {name: string}) => each.name === name)?.state
+    (await callApi(own, 'GET', '/feature-flags')).body.find((each: {name: string}) => each.name === name)?.state
 
   it('lists deprecated features as the original does', async () => {
     const columns = ['name', 'deprecation_phase', 'provided_by', 'desc', 'doc_url']
     for (const format of ['table', 'json', 'csv', 'erlang', 'json_stream'])
       for (const names of [[], columns]) {
         const args = ['list_deprecated_features', ...names, '--formatter', format]
-        const [one, other] = [await ours(own, args), await theirs(own, args)]
-        expect(difference(asSet(one.stdout, format), asSet(other.stdout, format))).toEqual(noDifference)
+        const [one, other] = [await runRmqctl(own, args), await runRabbitmqctl(own, args)]
+        expect(diffRows(toSortedRows(one.stdout, format), toSortedRows(other.stdout, format))).toEqual(noDifference)
       }
   })
 
@@ -100,7 +110,7 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
 
   it('reports that a deprecated feature is in use', async () => {
     // 4.3 refuses to declare such a queue, unless its settings allow it.
-    const {status} = await api(own, 'PUT', '/queues/%2F/ftr', {durable: false})
+    const {status} = await callApi(own, 'PUT', '/queues/%2F/ftr', {durable: false})
     expect(status).toBe(201)
     for (const more of [[], ['-q'], ['-s'], json]) {
       expect(await expectAlike([check, ...more], tool)).toMatchObject({exitCode: 69})
@@ -108,18 +118,18 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
   })
 
   it('lists the deprecated feature in use', async () => {
-    noteDifference('the original calls a function that the node lacks, and lists nothing')
+    recordDifference('the original calls a function that the node lacks, and lists nothing')
     const {stdout} = await expectAlike(['list_deprecated_features', '--used', '-s', 'name', ...table], tool, false)
     expect(stdout).toBe('transient_nonexcl_queues\n')
-    await api(own, 'DELETE', '/queues/%2F/ftr')
+    await callApi(own, 'DELETE', '/queues/%2F/ftr')
   })
 
   it('enables a stable flag', async () => {
     await inject('ftr_a', 'stable')
     await inject('ftr_b', 'stable')
-    const other = await theirs(own, ['enable_feature_flag', 'ftr_a'])
+    const other = await runRabbitmqctl(own, ['enable_feature_flag', 'ftr_a'])
     expect(await stateOf('ftr_b')).toBe('disabled')
-    const one = await ours(own, ['enable_feature_flag', 'ftr_b'])
+    const one = await runRmqctl(own, ['enable_feature_flag', 'ftr_b'])
     expect({...one, stdout: one.stdout.replace('ftr_b', 'ftr_a')}).toEqual(other)
     expect([await stateOf('ftr_a'), await stateOf('ftr_b')]).toEqual(['enabled', 'enabled'])
   })
@@ -127,10 +137,10 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
   it('enables all stable flags, and no others', async () => {
     await inject('ftr_c', 'stable')
     await inject('ftr_new', 'experimental')
-    const other = await theirs(own, ['enable_feature_flag', 'all'])
+    const other = await runRabbitmqctl(own, ['enable_feature_flag', 'all'])
     expect(await stateOf('ftr_c')).toBe('enabled')
     await inject('ftr_d', 'stable')
-    expect(await ours(own, ['enable_feature_flag', 'all'])).toEqual(other)
+    expect(await runRmqctl(own, ['enable_feature_flag', 'all'])).toEqual(other)
     expect([await stateOf('ftr_d'), await stateOf('ftr_new')]).toEqual(['enabled', 'disabled'])
   })
 
@@ -138,7 +148,7 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
     await expectAlike(['enable_feature_flag', 'ftr_new'])
     await expectAlike(['enable_feature_flag', 'ftr_new', ...json])
     expect(await stateOf('ftr_new')).toBe('disabled')
-    expect(await ours(own, ['enable_feature_flag', 'ftr_new', '--opt-in'])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(own, ['enable_feature_flag', 'ftr_new', '--opt-in'])).toMatchObject({exitCode: 0})
     expect(await stateOf('ftr_new')).toBe('enabled')
   })
 })

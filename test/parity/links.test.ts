@@ -1,11 +1,11 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {until} from '../helpers/live/clients.js'
-import {aboveUsage, type Case, compareOutcomes, compareRows, pollComparison} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {compareOutcomes, compareRows, type ParityCase, pollComparison, stripUsage} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName, theirs} from '../helpers/live/tools.js'
+import {asRmqctl, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -25,19 +25,19 @@ const separators: Record<string, RegExp> = {
  * From 4.x on the original prints the members of a map in any order. So the parts of a row are compared as a set. Erlang
  * terms are compared by their lines, whose layout depends on the order.
  */
-function membersOf(formatter: string): Partial<Case> {
+function membersOf(formatter: string): Partial<ParityCase> {
   const separator = separators[formatter]
   if (isOld || !separator) return {}
   const parts = (text: string) => text.split(separator).sort().join('\t')
   return {
-    steady: (text) =>
+    normalize: (text) =>
       formatter === 'erlang' ? parts(text.replace(/\s+/g, ' ')) : text.split('\n').map(parts).join('\n'),
   }
 }
 
-const get = async (path: string) => (await api(broker, 'GET', path)).body
+const get = async (path: string) => (await callApi(broker, 'GET', path)).body
 const put = async (path: string, body: object) =>
-  expect((await api(broker, 'PUT', path, body)).status).toBeLessThan(300)
+  expect((await callApi(broker, 'PUT', path, body)).status).toBeLessThan(300)
 
 const uri = `amqp:///${v}`
 const shovels = {
@@ -56,7 +56,7 @@ async function startShovel(name: keyof typeof shovels) {
 }
 
 const shovelsRun = () =>
-  until('run the shovels', async () => {
+  waitForBroker('run the shovels', async () => {
     const all = (await get('/shovels')) as {name: string; state: string}[]
     return Object.keys(shovels).every((name) => all.some((each) => each.name === name && each.state === 'running'))
   })
@@ -76,7 +76,7 @@ beforeAll(async () => {
   await put(`/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
 })
 afterAll(async () => {
-  await api(broker, 'DELETE', `/vhosts/${v}`)
+  await callApi(broker, 'DELETE', `/vhosts/${v}`)
   // The federation links have declared queues there.
   await emptyVhost(broker, '/')
 })
@@ -87,7 +87,7 @@ const asObjects = (stdout: string) =>
 
 const expectSameObjects = (args: string[]) =>
   pollComparison(async () => {
-    const [own, original] = await Promise.all([ours(broker, args), theirs(broker, args)])
+    const [own, original] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
     expect(own.exitCode).toBe(original.exitCode)
     expect(asObjects(own.stdout)).toEqual(asObjects(original.stdout))
     return asObjects(own.stdout)
@@ -96,7 +96,7 @@ const expectSameObjects = (args: string[]) =>
 describe('side by side: no links', () => {
   compareOutcomes(
     broker,
-    ['shovel_status', 'federation_status'].flatMap((command): Case[] =>
+    ['shovel_status', 'federation_status'].flatMap((command): ParityCase[] =>
       [[], ['-q'], ['-s'], ['--formatter', 'json'], ['--formatter', 'erlang'], ['--formatter', 'csv']].flatMap(
         (more) => [{args: [command, ...more]}, ...(more.length === 0 ? [{tool, args: [command]}] : [])],
       ),
@@ -109,8 +109,8 @@ describe('side by side: no links', () => {
     {args: ['delete_shovel', '-p', 'nosuch', 'nosuch', '-q']},
     {args: ['delete_shovel', '-p', 'nosuch', 'no "such" ä', '--formatter', 'json']},
     // The usage line of 4.3 has --force, which the API cannot do.
-    {args: ['delete_shovel'], steady: aboveUsage},
-    {args: ['delete_shovel', 'a', 'b'], steady: aboveUsage},
+    {args: ['delete_shovel'], normalize: stripUsage},
+    {args: ['delete_shovel', 'a', 'b'], normalize: stripUsage},
     {args: ['restart_shovel', 'nosuch']},
     {args: ['restart_shovel', '-p', 'nosuch', 'nosuch', '--formatter', 'json']},
     {args: ['restart_shovel']},
@@ -127,16 +127,19 @@ describe('side by side: no links', () => {
 describe('side by side: shovels that run', () => {
   beforeAll(async () => {
     await startShovel('lnk queues')
-    await until('run the shovel', async () => ((await get('/shovels')) as {state: string}[])[0]?.state === 'running')
+    await waitForBroker(
+      'run the shovel',
+      async () => ((await get('/shovels')) as {state: string}[])[0]?.state === 'running',
+    )
   })
   afterAll(async () => {
     for (const name of Object.keys(shovels))
-      await api(broker, 'DELETE', `/parameters/shovel/${v}/${encodeURIComponent(name)}`)
+      await callApi(broker, 'DELETE', `/parameters/shovel/${v}/${encodeURIComponent(name)}`)
   })
 
   compareRows(
     broker,
-    ['table', 'json', 'json_stream', 'csv', 'erlang', 'string'].flatMap((formatter): Case[] => [
+    ['table', 'json', 'json_stream', 'csv', 'erlang', 'string'].flatMap((formatter): ParityCase[] => [
       {args: ['shovel_status', '--formatter', formatter], ...membersOf(formatter)},
       {args: ['-q', 'shovel_status', '-s', '--formatter', formatter], ...membersOf(formatter)},
     ]),
@@ -150,15 +153,17 @@ describe('side by side: shovels that run', () => {
   })
 
   it('shovel_status says which shovels an administrator cannot see', async () => {
-    await api(broker, 'DELETE', `/permissions/${v}/guest`)
+    await callApi(broker, 'DELETE', `/permissions/${v}/guest`)
     try {
-      const {stdout, stderr} = await ours(broker, ['-s', 'shovel_status'], ownName)
+      const {stdout, stderr} = await runRmqctl(broker, ['-s', 'shovel_status'], asRmqctl)
       expect(stdout).toBe('')
       expect(stderr).toContain(
         `Note: the shovels in '${vhost}' are hidden, because user 'guest' has no permissions there.\n`,
       )
-      expect((await ours(broker, ['restart_shovel', '-p', vhost, 'lnk queues'])).stderr).toContain('has no permissions')
-      expect((await theirs(broker, ['-s', 'shovel_status'])).stdout).toContain('lnk queues')
+      expect((await runRmqctl(broker, ['restart_shovel', '-p', vhost, 'lnk queues'])).stderr).toContain(
+        'has no permissions',
+      )
+      expect((await runRabbitmqctl(broker, ['-s', 'shovel_status'])).stdout).toContain('lnk queues')
     } finally {
       await put(`/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
     }
@@ -171,11 +176,11 @@ describe('side by side: shovels that run', () => {
   ]) {
     it(args.join(' '), async () => {
       const outcomes = []
-      for (const run of [theirs, ours]) {
-        await until('open the connections of both', async () => (await connections()).length === 4)
+      for (const run of [runRabbitmqctl, runRmqctl]) {
+        await waitForBroker('open the connections of both', async () => (await connections()).length === 4)
         const before = await connections()
         outcomes.push(await run(broker, args))
-        await until('open the connections of the shovel anew', async () => {
+        await waitForBroker('open the connections of the shovel anew', async () => {
           const now = await connections()
           return now.length === 4 && now.filter((name) => !before.includes(name)).length === 2
         })
@@ -191,14 +196,14 @@ describe('side by side: shovels that run', () => {
   ]) {
     it(args.join(' '), async () => {
       const outcomes = []
-      for (const run of [theirs, ours]) {
+      for (const run of [runRabbitmqctl, runRmqctl]) {
         for (const name of Object.keys(shovels)) await startShovel(name as keyof typeof shovels)
         await shovelsRun()
         outcomes.push(await run(broker, args))
         expect(((await get('/parameters/shovel')) as {name: string}[]).map(({name}) => name)).toEqual(
           Object.keys(shovels).filter((name) => name !== args[3]),
         )
-        await until('end the shovel', async () => (await connections()).length === 2)
+        await waitForBroker('end the shovel', async () => (await connections()).length === 2)
       }
       expect(outcomes[1]).toEqual(outcomes[0])
     })
@@ -210,7 +215,9 @@ describe('delete_shovel', () => {
     await startShovel('lnk ä/restart "x"')
     // The broker leaks the connection of a shovel that is deleted while it connects.
     await expect.poll(() => get(`/shovels/${v}`)).toMatchObject([{state: 'running'}])
-    expect(await ours(broker, ['-q', 'delete_shovel', '-p', vhost, 'lnk ä/restart "x"'])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['-q', 'delete_shovel', '-p', vhost, 'lnk ä/restart "x"'])).toMatchObject({
+      exitCode: 0,
+    })
     expect(await get('/parameters/shovel')).toEqual([])
   })
 })
@@ -227,7 +234,7 @@ describe('side by side: federation links', () => {
 
   /** Waits until only links of these types exist, to each upstream. */
   const waitForLinks = (...types: string[]) =>
-    until(`link ${types.join(' and ')}`, async () => {
+    waitForBroker(`link ${types.join(' and ')}`, async () => {
       const now = (await links()).map(({type, status}) => `${type} ${status}`).sort()
       return now.join() === types.flatMap((type) => [`${type} error`, `${type} running`]).join()
     })
@@ -241,9 +248,9 @@ describe('side by side: federation links', () => {
     await put(`/queues/${v}/fed%20%C3%A4`, {})
   })
   afterAll(async () => {
-    await api(broker, 'DELETE', `/policies/${v}/lnk`)
+    await callApi(broker, 'DELETE', `/policies/${v}/lnk`)
     for (const upstream of ['lnk-up', 'lnk-down'])
-      await api(broker, 'DELETE', `/parameters/federation-upstream/${v}/${upstream}`)
+      await callApi(broker, 'DELETE', `/parameters/federation-upstream/${v}/${upstream}`)
   })
 
   // The column names come from the first row, and the original has no order of rows. So each type is compared alone.
@@ -257,7 +264,7 @@ describe('side by side: federation links', () => {
     })
     compareRows(
       broker,
-      ['erlang', 'table', 'json', 'json_stream', 'csv', 'string'].flatMap((formatter): Case[] => {
+      ['erlang', 'table', 'json', 'json_stream', 'csv', 'string'].flatMap((formatter): ParityCase[] => {
         const words = ['federation_status', '--formatter', formatter]
         const one = {args: [...words, '--only-down'], ...membersOf(formatter)}
         // The layout of a map depends on the text before it. From 4.x on the column names can come from any row.
@@ -292,19 +299,19 @@ describe('side by side: federation links', () => {
           .map((term) => term.replace(/,$/, ''))
           .sort()
       const [own, original] = await Promise.all([
-        ours(broker, ['federation_status']),
-        theirs(broker, ['federation_status']),
+        runRmqctl(broker, ['federation_status']),
+        runRabbitmqctl(broker, ['federation_status']),
       ])
       expect(terms(own)).toEqual(terms(original))
     })
 
     it('restart_federation_link restarts a link', async () => {
       const outcomes = []
-      for (const run of [theirs, ours]) {
+      for (const run of [runRabbitmqctl, runRmqctl]) {
         const link = (await links()).find(({status, type}) => status === 'running' && type === 'exchange')
         const before = await local()
         outcomes.push({...(await run(broker, ['restart_federation_link', `${link?.id}`]))})
-        await until('run the link anew', async () => {
+        await waitForBroker('run the link anew', async () => {
           const all = (await links()).filter(({status}) => status === 'running')
           return all.length === 2 && (await local()).some((name) => !before.includes(name))
         })
@@ -321,7 +328,7 @@ const local = async () =>
 describe('permissions', () => {
   const user = 'lnk_user'
   const env = {RMQCTL_USERNAME: user, RMQCTL_PASSWORD: 's3cret'}
-  afterAll(() => api(broker, 'DELETE', `/users/${user}`))
+  afterAll(() => callApi(broker, 'DELETE', `/users/${user}`))
 
   for (const [tags, code] of [
     ['management', 77],
@@ -331,7 +338,7 @@ describe('permissions', () => {
     it(`${tags}: shovel_status and federation_status exit with ${code}`, async () => {
       await put(`/users/${user}`, {password: 's3cret', tags})
       for (const command of ['shovel_status', 'federation_status']) {
-        expect((await ours(broker, [command], {env})).exitCode).toBe(code)
+        expect((await runRmqctl(broker, [command], {env})).exitCode).toBe(code)
       }
     })
   }

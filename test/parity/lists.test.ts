@@ -3,16 +3,16 @@ import {stripVTControlCharacters} from 'node:util'
 import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {type Release, releases} from '../helpers/broker/releases.js'
-import {compareRows, compareRowsOn, printsListsAsCsv} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import {type BrokerVersion, matrixVersions} from '../helpers/broker/releases.js'
+import {canPrintListsAsCsv, compareRows, compareRowsOn} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {noteDifference, ours, theirs} from '../helpers/live/tools.js'
-import {awkwardVhost, buildTopology, removeTopology} from '../helpers/live/topology.js'
+import {recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {buildTopology, removeTopology, specialVhost} from '../helpers/live/topology.js'
 
 const release = inject('release')
 const isOld = release.startsWith('3.')
-const newer = releases.filter((each) => !each.startsWith('3.'))
+const newer = matrixVersions.filter((each) => !each.startsWith('3.'))
 let connection: ChannelModel
 
 beforeAll(async () => {
@@ -25,7 +25,7 @@ afterAll(async () => {
 })
 
 const formatters = ['table', 'json', 'json_stream', 'csv', 'erlang', 'string']
-const inVhost = ['-p', awkwardVhost]
+const inVhost = ['-p', specialVhost]
 
 /** All columns that the API has, except `arguments`, statistics that change, and those in `cannotAgree`. */
 const columns = [
@@ -65,7 +65,7 @@ const variations = [
   ...['-q', '-s'].flatMap((option) =>
     ['json', 'csv', 'erlang'].map((format) => [option, 'list_users', '--formatter', format]),
   ),
-  ['list_queues', `--vhost=${awkwardVhost}`, 'name,', 'name', ',durable,,'],
+  ['list_queues', `--vhost=${specialVhost}`, 'name,', 'name', ',durable,,'],
   ['list_queues', ...inVhost, ' name , messages '],
   ['-p', 'none', 'list_queues', ...inVhost],
   ['list_queues', ...inVhost, '--online'],
@@ -89,8 +89,8 @@ const variations = [
 
 const hasLists = /\blist_users|^list_queues .* members|^list_vhosts .* tags/
 
-const isFit = (args: string[]) => printsListsAsCsv || !args.includes('csv') || !hasLists.test(args.join(' '))
-const fit = formatters.filter((name) => printsListsAsCsv || name !== 'csv')
+const isFit = (args: string[]) => canPrintListsAsCsv || !args.includes('csv') || !hasLists.test(args.join(' '))
+const fit = formatters.filter((name) => canPrintListsAsCsv || name !== 'csv')
 
 describe('side by side: lists', () => {
   for (const formatter of formatters) {
@@ -119,12 +119,12 @@ describe('side by side: lists', () => {
       const args = ['list_queues', ...inVhost, 'name', 'arguments', '--formatter', formatter]
       // amqplib sends a value of type void as the string "undefined".
       const steady = (text: string) => text.replace(/"{1,2}undefined"{1,2}/g, 'undefined')
-      await compareRowsOn(broker, {args, steady})
+      await compareRowsOn(broker, {args, normalize: steady})
     })
   }
 
   it('sorts the rows by name', async () => {
-    const {stdout} = await ours(broker, ['-s', 'list_queues', ...inVhost, 'messages', 'name'])
+    const {stdout} = await runRmqctl(broker, ['-s', 'list_queues', ...inVhost, 'messages', 'name'])
     const names = stdout
       .trimEnd()
       .split('\n')
@@ -137,7 +137,7 @@ describe('side by side: lists', () => {
 interface Disagreement {
   reason: string
   /** default: every release */
-  on?: Release[]
+  on?: BrokerVersion[]
   args: string[]
   theirs: RegExp
   ours: RegExp
@@ -195,11 +195,11 @@ describe('a queue that has just been declared', () => {
     for (const columns of [[], counts]) {
       it(`prints the counts of a new ${type} queue at once: list_queues ${columns.join(' ')}`, async () => {
         const declare = {durable: true, arguments: {'x-queue-type': type}}
-        await api(broker, 'DELETE', '/queues/sbs_new/q')
-        expect((await api(broker, 'PUT', '/queues/sbs_new/q', declare)).status).toBe(201)
+        await callApi(broker, 'DELETE', '/queues/sbs_new/q')
+        expect((await callApi(broker, 'PUT', '/queues/sbs_new/q', declare)).status).toBe(201)
         const args = ['list_queues', '-q', '-p', 'sbs_new', ...columns]
         // The comparison is polled, so it would not notice if the first output lacked the counts.
-        const {stdout} = await ours(broker, args)
+        const {stdout} = await runRmqctl(broker, args)
         expect(stdout).toMatch(/^q\t0/m)
         await compareRowsOn(broker, {args, contains: stdout})
       })
@@ -207,20 +207,20 @@ describe('a queue that has just been declared', () => {
   }
 
   beforeAll(async () => {
-    await api(broker, 'PUT', '/vhosts/sbs_new', {})
-    await api(broker, 'PUT', '/permissions/sbs_new/guest', {configure: '.*', write: '.*', read: '.*'})
+    await callApi(broker, 'PUT', '/vhosts/sbs_new', {})
+    await callApi(broker, 'PUT', '/permissions/sbs_new/guest', {configure: '.*', write: '.*', read: '.*'})
   })
   afterAll(async () => {
-    await api(broker, 'DELETE', '/vhosts/sbs_new')
+    await callApi(broker, 'DELETE', '/vhosts/sbs_new')
   })
 })
 
 describe('known differences', () => {
   for (const {reason, args, ...expected} of cannotAgree.filter(({on = [release]}) => on.includes(release))) {
     it(`${args[0]}: ${reason}`, async () => {
-      noteDifference(reason)
+      recordDifference(reason)
       const line = ['-q', 'list_queues', ...inVhost, 'name', ...args]
-      const [original, own] = await Promise.all([theirs(broker, line), ours(broker, line)])
+      const [original, own] = await Promise.all([runRabbitmqctl(broker, line), runRmqctl(broker, line)])
       expect(original.stdout).toMatch(expected.theirs)
       expect(own.stdout).toMatch(expected.ours)
       expect([original.exitCode, own.exitCode]).toEqual([expected.exitCode ?? 0, 0])
@@ -228,9 +228,9 @@ describe('known differences', () => {
   }
 
   it('pretty_table: prints the same cells, with other lines and separators', async () => {
-    noteDifference('the original draws lines with control characters of the terminal, rmqctl with Unicode')
+    recordDifference('the original draws lines with control characters of the terminal, rmqctl with Unicode')
     const args = ['list_users', '--formatter', 'pretty_table']
-    const [original, own] = await Promise.all([theirs(broker, args), ours(broker, args)])
+    const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     const cells = (line: string) => line.replace(/^[x│]|[x│]$| [x│] /g, '|').replace(/, |[ ]+/g, '')
     const rows = (text: string) =>
       stripVTControlCharacters(text)

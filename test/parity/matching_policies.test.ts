@@ -1,10 +1,10 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
-import {api} from '../helpers/broker/api.js'
-import {until} from '../helpers/live/clients.js'
-import {type Case, compareRows, printsListsAsCsv} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {canPrintListsAsCsv, compareRows, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -14,13 +14,13 @@ const v = encodeURIComponent(vhost)
 const queue = 'queue "1" ä'
 
 const put = async (path: string, body: object) =>
-  expect((await api(broker, 'PUT', path, body)).status).toBeLessThan(300)
+  expect((await callApi(broker, 'PUT', path, body)).status).toBeLessThan(300)
 
 const policy = (name: string, pattern: string, target: string, definition: object, priority = 0) =>
   put(`/policies/${v}/${encodeURIComponent(name)}`, {pattern, definition, priority, 'apply-to': target})
 
 const inForce = async (name: string): Promise<string | undefined> =>
-  (await api(broker, 'GET', `/queues/${v}/${encodeURIComponent(name)}`)).body.policy
+  (await callApi(broker, 'GET', `/queues/${v}/${encodeURIComponent(name)}`)).body.policy
 
 const types = ['classic', 'quorum', 'stream']
 
@@ -45,24 +45,24 @@ beforeAll(async () => {
     await policy('quorum', '.*', 'quorum_queues', {'max-length': 7}, 9)
     await policy('stream', '.*', 'streams', {'max-age': '2D'}, 10)
   }
-  await until('have its queues', async () => {
-    const {body} = await api(broker, 'GET', `/queues/${v}`)
+  await waitForBroker('have its queues', async () => {
+    const {body} = await callApi(broker, 'GET', `/queues/${v}`)
     return body.every(({state}: {state?: string}) => state === 'running')
   })
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
 const list = (...args: string[]) => ['list_policies_that_match', '-p', vhost, ...args]
 /** The default, pretty_table, is left out, because rmqctl draws it with other lines. */
 const formatters = ['table', 'json', 'csv', 'erlang']
 
 /** With these formatters the original prints definitions in a form of its own, or crashes. */
-const odd = [...(since('4.3') ? [] : ['json']), ...(printsListsAsCsv ? [] : ['csv'])]
+const odd = [...(isVersionAtLeast('4.3') ? [] : ['json']), ...(canPrintListsAsCsv ? [] : ['csv'])]
 
 describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   compareRows(
     broker,
-    formatters.flatMap((formatter): Case[] => {
+    formatters.flatMap((formatter): ParityCase[] => {
       const ofExchange = ['--object-type', 'exchange', '--formatter', formatter]
       const matched = [
         ...types.map((type) => list(`${type} ${queue}`, '--formatter', formatter)),
@@ -90,8 +90,8 @@ describe.skipIf(isOld)('side by side: list_policies_that_match', () => {
   // The policy of a stream comes with its statistics, every few seconds.
   it.each(types)('prints the policy in force first, for a queue of type %s', async (type) => {
     const name = `${type} ${queue}`
-    await until('put the policy in force', async () => (await inForce(name)) === type)
-    const {stdout} = await ours(broker, list(name, '-s', '--formatter', 'table'), {link: linkTo(tool)})
+    await waitForBroker('put the policy in force', async () => (await inForce(name)) === type)
+    const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})
     expect(stdout.split('\t')[1]).toBe(type)
   })
 })
@@ -100,17 +100,17 @@ describe('list_policies_that_match', () => {
   it('orders policies of equal priority as the broker does', async () => {
     for (const name of ['tie b', 'tie a', 'tie c']) await policy(name, 'queue', 'all', {'max-length-bytes': 1}, 20)
     const name = `quorum ${queue}`
-    await until('apply one of them', async () => Boolean((await inForce(name))?.startsWith('tie ')))
+    await waitForBroker('apply one of them', async () => Boolean((await inForce(name))?.startsWith('tie ')))
     let first: string | undefined
     let names: (string | undefined)[] = []
-    await until('stay with one of them while ours asks', async () => {
+    await waitForBroker('stay with one of them while ours asks', async () => {
       first = await inForce(name)
-      const {stdout} = await ours(broker, list(name, '-s', '--formatter', 'table'), {link: linkTo(tool)})
+      const {stdout} = await runRmqctl(broker, list(name, '-s', '--formatter', 'table'), {link: createToolLink(tool)})
       names = stdout.split('\n').map((line) => line.split('\t')[1])
       return first === (await inForce(name))
     })
     expect(names[0]).toBe(first)
     expect(names.slice(0, 3).sort()).toEqual(['tie a', 'tie b', 'tie c'])
-    for (const tie of ['a', 'b', 'c']) await api(broker, 'DELETE', `/policies/${v}/tie%20${tie}`)
+    for (const tie of ['a', 'b', 'c']) await callApi(broker, 'DELETE', `/policies/${v}/tie%20${tie}`)
   })
 })

@@ -1,9 +1,9 @@
 import {afterEach, beforeEach, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asSet, difference, noDifference, ours, theirs} from '../helpers/live/tools.js'
-import {hostileNames} from '../helpers/names.js'
+import {diffRows, noDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
+import {generateAdversarialNames} from '../helpers/names.js'
 
 const vhost = 'names ä/b'
 const segment = encodeURIComponent(vhost)
@@ -92,12 +92,12 @@ function turnedRound(control: string): string {
 }
 
 async function namesIn({path}: Kind): Promise<string[]> {
-  const {body} = await api(broker, 'GET', path)
+  const {body} = await callApi(broker, 'GET', path)
   return body.map(({name}: {name: string}) => name)
 }
 
 async function state(): Promise<string[]> {
-  const {body} = await api(broker, 'GET', '/definitions')
+  const {body} = await callApi(broker, 'GET', '/definitions')
   const sections = Object.entries(body).filter(([, objects]) => Array.isArray(objects)) as [string, object[]][]
   return sections.flatMap(([section, objects]) => objects.map((each) => `${section} ${JSON.stringify(each)}`)).sort()
 }
@@ -105,25 +105,25 @@ async function state(): Promise<string[]> {
 const succeeded = {exitCode: 0, stderr: ''}
 
 async function change(line: string[], wanted: object = succeeded) {
-  expect(await ours(broker, line), JSON.stringify(line)).toMatchObject(wanted)
+  expect(await runRmqctl(broker, line), JSON.stringify(line)).toMatchObject(wanted)
 }
 
 describe.each(kinds)('hostile names of $what', (kind) => {
   let before: string[]
   let others: string[]
   beforeEach(async () => {
-    await api(broker, 'PUT', `/vhosts/${segment}`, {})
+    await callApi(broker, 'PUT', `/vhosts/${segment}`, {})
     const grant = {configure: '.*', write: '.*', read: '.*'}
-    await api(broker, 'PUT', `/permissions/${segment}/${broker.username}`, grant)
+    await callApi(broker, 'PUT', `/permissions/${segment}/${broker.username}`, grant)
     before = await state()
     others = await namesIn(kind)
   })
   afterEach(async () => {
-    await api(broker, 'DELETE', `/vhosts/${segment}`)
+    await callApi(broker, 'DELETE', `/vhosts/${segment}`)
     const [collection] = kind.path.split('?')
     if (kind.path.includes(segment)) return
     for (const name of await namesIn(kind))
-      if (!others.includes(name)) await api(broker, 'DELETE', `${collection}/${encodeURIComponent(name)}`)
+      if (!others.includes(name)) await callApi(broker, 'DELETE', `${collection}/${encodeURIComponent(name)}`)
   })
 
   it(`keep every character when written and read back, ${kind.count} of them`, async () => {
@@ -133,27 +133,27 @@ describe.each(kinds)('hostile names of $what', (kind) => {
       ![...refused, ...others].includes(name) &&
       !(remove && name.includes('\0')) &&
       !(define && name.startsWith('amq.'))
-    const names = hostileNames(count, kinds.indexOf(kind), isAllowed)
+    const names = generateAdversarialNames(count, kinds.indexOf(kind), isAllowed)
     expect(names).toHaveLength(count)
 
-    if (define) await api(broker, 'POST', '/definitions', define(names))
+    if (define) await callApi(broker, 'POST', '/definitions', define(names))
     for (const name of add ? names : []) await change((add as (name: string) => string[])(name))
     const all = [...others, ...names].sort()
     expect((await namesIn(kind)).sort()).toEqual(all)
     const full = await state()
-    expect(difference(before, full).ours, 'what was there before').toEqual([])
+    expect(diffRows(before, full).ours, 'what was there before').toEqual([])
     expect(full).toHaveLength(before.length + names.length)
 
-    const inJson = async (tool: typeof ours | typeof theirs): Promise<string[]> => {
+    const inJson = async (tool: typeof runRmqctl | typeof runRabbitmqctl): Promise<string[]> => {
       const {stdout} = await tool(broker, ['-q', ...list, '--formatter', 'json'])
       return JSON.parse(stdout)
         .map((row: Record<string, string>) => row[member])
         .sort()
     }
-    expect(await inJson(ours)).toEqual(all)
-    expect(await inJson(theirs)).toEqual(all.map(asTheirJson).sort())
-    const [one, other] = [await ours(broker, ['-q', ...list]), await theirs(broker, ['-q', ...list])]
-    expect(difference(asSet(one.stdout), asSet(other.stdout))).toEqual(noDifference)
+    expect(await inJson(runRmqctl)).toEqual(all)
+    expect(await inJson(runRabbitmqctl)).toEqual(all.map(asTheirJson).sort())
+    const [one, other] = [await runRmqctl(broker, ['-q', ...list]), await runRabbitmqctl(broker, ['-q', ...list])]
+    expect(diffRows(toSortedRows(one.stdout), toSortedRows(other.stdout))).toEqual(noDifference)
 
     const left = new Set(all)
     for (const name of remove ? names : []) {
@@ -162,7 +162,7 @@ describe.each(kinds)('hostile names of $what', (kind) => {
       if (!isRefused) left.delete(name)
       expect((await namesIn(kind)).sort()).toEqual([...left].sort())
     }
-    const rest = difference(before, await state())
+    const rest = diffRows(before, await state())
     expect(rest.ours).toEqual([])
     expect(rest.theirs).toHaveLength(left.size - others.length)
   }, 300_000)

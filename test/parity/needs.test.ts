@@ -2,11 +2,11 @@ import {readFileSync} from 'node:fs'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import type {Manifest} from '../../src/cli/parser/manifest.js'
-import {api} from '../helpers/broker/api.js'
-import {makeVhost} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {createVhost} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 // The tests check that the permissions in each command's help are sufficient, and that less is not.
 
@@ -29,29 +29,30 @@ const below: Partial<Record<Tag, Tag>> = {
 const nameOf = (tag: Tag, grant?: Grant) => `need_${tag}_${grant ?? 'outside'}`
 
 const as = (username: string, args: string[]) =>
-  ours(broker, args, {env: {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'}, link: linkTo('rmqctl')})
+  runRmqctl(broker, args, {env: {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'}, link: createToolLink('rmqctl')})
 
 beforeAll(async () => {
-  await makeVhost(broker, vhost)
+  await createVhost(broker, vhost)
   for (const tag of tags) {
-    await api(broker, 'PUT', `/users/${nameOf(tag)}`, {password: 's3cret', tags: tag})
+    await callApi(broker, 'PUT', `/users/${nameOf(tag)}`, {password: 's3cret', tags: tag})
     for (const grant of ['all', 'none'] as const) {
       const {pattern} = grants[grant]
-      await api(broker, 'PUT', `/users/${nameOf(tag, grant)}`, {password: 's3cret', tags: tag})
+      await callApi(broker, 'PUT', `/users/${nameOf(tag, grant)}`, {password: 's3cret', tags: tag})
       const permissions = {configure: pattern, write: pattern, read: pattern}
-      await api(broker, 'PUT', `/permissions/${v}/${nameOf(tag, grant)}`, permissions)
+      await callApi(broker, 'PUT', `/permissions/${v}/${nameOf(tag, grant)}`, permissions)
     }
   }
-  await api(broker, 'PUT', `/queues/${v}/quorum`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
-  await api(broker, 'PUT', `/queues/${v}/stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
-  await api(broker, 'PUT', `/queues/${v}/classic`, {durable: true})
+  await callApi(broker, 'PUT', `/queues/${v}/quorum`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
+  await callApi(broker, 'PUT', `/queues/${v}/stream`, {durable: true, arguments: {'x-queue-type': 'stream'}})
+  await callApi(broker, 'PUT', `/queues/${v}/classic`, {durable: true})
   const ofSuperStream = {type: 'direct', durable: true, arguments: {'x-super-stream': true}}
-  await api(broker, 'PUT', `/exchanges/${v}/old`, ofSuperStream)
+  await callApi(broker, 'PUT', `/exchanges/${v}/old`, ofSuperStream)
 })
 afterAll(async () => {
-  await api(broker, 'DELETE', `/vhosts/${v}`)
+  await callApi(broker, 'DELETE', `/vhosts/${v}`)
   for (const tag of tags)
-    for (const grant of [undefined, 'all', 'none'] as const) await api(broker, 'DELETE', `/users/${nameOf(tag, grant)}`)
+    for (const grant of [undefined, 'all', 'none'] as const)
+      await callApi(broker, 'DELETE', `/users/${nameOf(tag, grant)}`)
 })
 
 const upstream = '{"uri":"amqp://localhost"}'
@@ -254,9 +255,11 @@ it('has a line for each command that needs a tag', () => {
 
 /** Some releases answer these requests for every user; others do not. */
 const isLenient = (args: string[]) =>
-  since('4.0') && !since('4.3') && args.some((word) => word === 'quorum_status' || word === 'list_stream_tracking')
+  isVersionAtLeast('4.0') &&
+  !isVersionAtLeast('4.3') &&
+  args.some((word) => word === 'quorum_status' || word === 'list_stream_tracking')
 
-const listShovels = async () => (await api(broker, 'GET', '/shovels')).body
+const listShovels = async () => (await callApi(broker, 'GET', '/shovels')).body
 
 const asAdministrator = (args: string[]) => as(nameOf('administrator', 'all'), args)
 const notAtAll = (exitCode: number) => {

@@ -5,9 +5,9 @@ import {fileURLToPath} from 'node:url'
 
 import {afterAll, describe, inject} from 'vitest'
 
-import {compareOutcomes, type Difference} from '../helpers/live/compare.js'
+import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {nodeCommands, split, wrongWords} from '../helpers/node_words.js'
+import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_words.js'
 
 const release = inject('release')
 
@@ -26,7 +26,7 @@ const plugins = join(folder, 'enabled_plugins')
 const named = ['auth_backend_cache', 'auth_backend_oauth2', 'consistent_hash_exchange', 'mqtt', 'stream', 'trust_store']
 writeFileSync(plugins, `[${named.map((name) => `rabbitmq_${name}`).join(',')}].\n`)
 
-const differences: Record<string, Difference> = {
+const differences: Record<string, KnownDifference> = {
   'join_cluster --disc --ram rabbit@x': {
     ...{reason: '4.3 has no RAM nodes', on: '4.3', exitCode: 65, stderr: /must be either disc or ram/},
   },
@@ -43,14 +43,14 @@ describe('wrong arguments for commands of a node', () => {
   const cases = Object.keys(nodeCommands).flatMap((id) => {
     const [name = '', topic] = id.split(':').reverse()
     // The original crashes at this line.
-    const lines = wrongWords(id).filter(([line]) => `${name} ${line}` !== 'eval_file x y')
+    const lines = listInvalidCases(id).filter(([line]) => `${name} ${line}` !== 'eval_file x y')
     return (isThere(id) ? lines : []).map(([line]) => ({
       ...(topic && {tool: `rabbitmq-${topic}`}),
       // No node has this name, so the command fails even if its arguments are accepted.
-      args: ['-n', 'nosuch@localhost', '--enabled-plugins-file', plugins, name, ...split(line)],
+      args: ['-n', 'nosuch@localhost', '--enabled-plugins-file', plugins, name, ...splitArgs(line)],
       // Usage lines are those of the newest release.
-      steady: (text: string) => text.replace(/\n\nUsage\n[\s\S]*/, ''),
-      ...(differences[`${name} ${line}`] && {differs: differences[`${name} ${line}`] as Difference}),
+      normalize: (text: string) => text.replace(/\n\nUsage\n[\s\S]*/, ''),
+      ...(differences[`${name} ${line}`] && {differs: differences[`${name} ${line}`] as KnownDifference}),
     }))
   })
   compareOutcomes(broker, cases)

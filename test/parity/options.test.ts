@@ -1,16 +1,16 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {
-  aboveUsage,
-  type Case,
+  canPrintListsAsCsv,
   compareOutcomes,
   compareRows,
-  printsListsAsCsv,
-  sortedJson,
+  type ParityCase,
+  sortJsonKeys,
+  stripUsage,
 } from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours, theirs} from '../helpers/live/tools.js'
+import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -57,10 +57,12 @@ const one: [tool: string, ...words: string[]][] = [
 ]
 
 /** JSON keys have no order from 4.x on, and usage lines differ between releases. */
-const steady = (text: string) => sortedJson(aboveUsage(text))
+const steady = (text: string) => sortJsonKeys(stripUsage(text))
 
-const withOptions = (lines: typeof one): Case[] =>
-  lines.flatMap(([tool, ...words]) => options.map((more): Case => ({tool, args: [...words, ...more], steady})))
+const withOptions = (lines: typeof one): ParityCase[] =>
+  lines.flatMap(([tool, ...words]) =>
+    options.map((more): ParityCase => ({tool, args: [...words, ...more], normalize: steady})),
+  )
 
 describe('side by side: options of every command', () => {
   compareOutcomes(broker, withOptions(one))
@@ -90,14 +92,14 @@ describe('side by side: several options at once', () => {
     ['rabbitmqctl', 'list_user_limits', '--global'],
     ['rabbitmqctl', 'list_vhost_limits', '--global'],
   ]
-  const isFit = ({args}: Case) =>
+  const isFit = ({args}: ParityCase) =>
     // With -p rmqctl lists the permissions in one virtual host, the original those in all.
     !(args[0] === 'list_user_permissions' && args.includes('-p')) &&
-    (printsListsAsCsv || !/^list_(users|bindings|consumers),-s,--formatter=csv/.test(`${args}`))
+    (canPrintListsAsCsv || !/^list_(users|bindings|consumers),-s,--formatter=csv/.test(`${args}`))
   compareRows(
     broker,
     [...lists, ...more].flatMap(([tool, ...words]) =>
-      bundles.map((bundle): Case => ({tool, args: [...words, ...bundle], steady: aboveUsage})).filter(isFit),
+      bundles.map((bundle): ParityCase => ({tool, args: [...words, ...bundle], normalize: stripUsage})).filter(isFit),
     ),
   )
   compareOutcomes(
@@ -108,26 +110,26 @@ describe('side by side: several options at once', () => {
 
 describe('the node of -n', () => {
   const add = ['add_vhost', 'option-node']
-  const exists = async () => (await api(broker, 'GET', '/vhosts/option-node')).status === 200
+  const exists = async () => (await callApi(broker, 'GET', '/vhosts/option-node')).status === 200
   const refused = {exitCode: 69, stdout: ''}
 
   it('is refused if it is not in the cluster behind the URL, and nothing is changed', async () => {
-    for (const tool of [ours, theirs]) {
+    for (const tool of [runRmqctl, runRabbitmqctl]) {
       expect(await tool(broker, [...add, '-n', 'nosuch@localhost'])).toMatchObject(refused)
       expect(await exists()).toBe(false)
     }
     const env = {RABBITMQ_NODENAME: 'nosuch@localhost'}
-    expect(await ours(broker, add, {env})).toMatchObject(refused)
-    const line = {stdin: `${add.join(' ')} -n nosuch@localhost\n`, link: linkTo('rmqctl')}
-    expect(await ours(broker, ['batch', '-q', '-'], line)).toMatchObject({
+    expect(await runRmqctl(broker, add, {env})).toMatchObject(refused)
+    const line = {stdin: `${add.join(' ')} -n nosuch@localhost\n`, link: createToolLink('rmqctl')}
+    expect(await runRmqctl(broker, ['batch', '-q', '-'], line)).toMatchObject({
       stderr: expect.stringContaining("'nosuch@localh"),
     })
     expect(await exists()).toBe(false)
   })
 
   it('means the node behind the URL if its name has no host, as with Ansible', async () => {
-    expect(await ours(broker, ['-q', '-n', 'rabbit', ...add])).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await runRmqctl(broker, ['-q', '-n', 'rabbit', ...add])).toEqual({exitCode: 0, stdout: '', stderr: ''})
     expect(await exists()).toBe(true)
-    await api(broker, 'DELETE', '/vhosts/option-node')
+    await callApi(broker, 'DELETE', '/vhosts/option-node')
   })
 })

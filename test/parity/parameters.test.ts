@@ -1,12 +1,12 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {type Case, compareChanges, compareOutcomes, compareRows} from '../helpers/live/compare.js'
+import {compareChanges, compareOutcomes, compareRows, type ParityCase} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {makeVhost} from '../helpers/live/send.js'
+import {createVhost} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {exportedByTheirs, ours} from '../helpers/live/tools.js'
+import {exportWithRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -25,10 +25,11 @@ const policy = {pattern: '^old', definition: {'max-length': 1, expires: 5000}, p
 const own = (name: string) => name.startsWith('par')
 const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)
 const globals = async () =>
-  (await api(broker, 'GET', '/global-parameters')).body.filter(({name}: {name: string}) => own(name)).sort(byText)
+  (await callApi(broker, 'GET', '/global-parameters')).body.filter(({name}: {name: string}) => own(name)).sort(byText)
 
 async function clearGlobals() {
-  for (const {name} of await globals()) await api(broker, 'DELETE', `/global-parameters/${encodeURIComponent(name)}`)
+  for (const {name} of await globals())
+    await callApi(broker, 'DELETE', `/global-parameters/${encodeURIComponent(name)}`)
 }
 
 /** Creates upstreams, limits, operator policies and global parameters, also with unusual names. */
@@ -37,20 +38,20 @@ async function prepare() {
   await emptyVhost(broker, vhost)
   for (const name of ['old', awkward]) {
     const own = `${segment}/${encodeURIComponent(name)}`
-    await api(broker, 'PUT', `/parameters/federation-upstream/${own}`, {value: upstream})
-    await api(broker, 'PUT', `/operator-policies/${own}`, policy)
+    await callApi(broker, 'PUT', `/parameters/federation-upstream/${own}`, {value: upstream})
+    await callApi(broker, 'PUT', `/operator-policies/${own}`, policy)
   }
-  await api(broker, 'PUT', `/vhost-limits/${segment}/max-queues`, {value: 100})
-  await api(broker, 'PUT', '/global-parameters/par_old', {value: {b: [1, 'ä', null, true], a: {}}})
-  await api(broker, 'PUT', `/global-parameters/${encodeURIComponent(awkward)}`, {value: 'ä "b"'})
+  await callApi(broker, 'PUT', `/vhost-limits/${segment}/max-queues`, {value: 100})
+  await callApi(broker, 'PUT', '/global-parameters/par_old', {value: {b: [1, 'ä', null, true], a: {}}})
+  await callApi(broker, 'PUT', `/global-parameters/${encodeURIComponent(awkward)}`, {value: 'ä "b"'})
 }
 
 const ofVhost = async (path: string) =>
-  (await api(broker, 'GET', path)).body.filter((each: {vhost: string}) => each.vhost === vhost).sort(byText)
+  (await callApi(broker, 'GET', path)).body.filter((each: {vhost: string}) => each.vhost === vhost).sort(byText)
 
 /** Reads the parameters from the API and from an export of the original. */
 async function state() {
-  const {parameters, global_parameters: all} = await exportedByTheirs(broker)
+  const {parameters, global_parameters: all} = await exportWithRabbitmqctl(broker)
   return [
     ...[await ofVhost('/parameters'), await ofVhost('/operator-policies'), await globals()],
     parameters.filter((each: {vhost: string}) => each.vhost === vhost).sort(byText),
@@ -59,10 +60,10 @@ async function state() {
 }
 
 beforeAll(async () => {
-  for (const name of [vhost, empty]) await makeVhost(broker, name)
+  for (const name of [vhost, empty]) await createVhost(broker, name)
 })
 afterAll(async () => {
-  for (const name of [vhost, empty]) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  for (const name of [vhost, empty]) await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
   await clearGlobals()
 })
 
@@ -78,7 +79,7 @@ const set = (value: string, ...more: string[]) => [
 ]
 const good = '{"uri":"amqp://localhost"}'
 
-const parameterCases: Case[] = [
+const parameterCases: ParityCase[] = [
   ...[[], ['-q'], ['-s'], json, ['--formatter', 'csv'], ['--formatter', 'erlang'], ['--dry-run']].map((more) => ({
     args: set(good, ...more),
   })),
@@ -124,7 +125,7 @@ const parameterCases: Case[] = [
   {args: ['clear_parameter', '-p', 'par none', 'federation-upstream', 'old']},
 ]
 
-const globalCases: Case[] = [
+const globalCases: ParityCase[] = [
   ...['5', '-1.5', '"ä"', 'null', 'true', '[]', '{}', '{"b":1,"a":[1.0,{"x":9007199254740993}]}'].map((value) => ({
     args: ['set_global_parameter', 'par_new', value],
   })),
@@ -149,7 +150,7 @@ const operatorSet = (definition: string, ...more: string[]) => [
 ]
 const one = '{"max-length":5}'
 
-const operatorCases: Case[] = [
+const operatorCases: ParityCase[] = [
   ...[[], ['-q'], json, ['--dry-run'], ['--priority', '-7', '--apply-to', 'queues'], ['--apply-to', 'bogus']].map(
     (more) => ({
       args: operatorSet(one, ...more),
@@ -191,12 +192,12 @@ describe('lists', () => {
   ])
 
   it('shows a policymaker the parameters of their virtual hosts', async () => {
-    await api(broker, 'PUT', '/users/par_lesser', {password: 's3cret', tags: 'policymaker'})
-    await api(broker, 'PUT', `/permissions/${segment}/par_lesser`, {configure: '', write: '', read: ''})
+    await callApi(broker, 'PUT', '/users/par_lesser', {password: 's3cret', tags: 'policymaker'})
+    await callApi(broker, 'PUT', `/permissions/${segment}/par_lesser`, {configure: '', write: '', read: ''})
     const env = {RMQCTL_USERNAME: 'par_lesser', RMQCTL_PASSWORD: 's3cret'}
-    const seen = await ours(broker, ['-s', 'list_parameters', ...inVhost], {env})
-    const hidden = await ours(broker, ['-s', 'list_parameters', '-p', empty], {env})
-    await api(broker, 'DELETE', '/users/par_lesser')
+    const seen = await runRmqctl(broker, ['-s', 'list_parameters', ...inVhost], {env})
+    const hidden = await runRmqctl(broker, ['-s', 'list_parameters', '-p', empty], {env})
+    await callApi(broker, 'DELETE', '/users/par_lesser')
     expect(seen.stdout).toContain(`federation-upstream\t${awkward}\t`)
     expect({seen: seen.exitCode, hidden: hidden.exitCode}).toEqual({seen: 0, hidden: 77})
   })
@@ -206,16 +207,16 @@ describe.runIf(!isOld)('a broker that allows no changes of operator policies', (
   let restricted: StartedBroker
   beforeAll(async () => {
     const config = ['management.restrictions.operator_policy_changes.disabled = true']
-    restricted = await startBroker({release, config})
+    restricted = await startBroker({version: release, config})
   })
   afterAll(() => restricted?.stop())
 
   it('makes every such command fail with that reason', async () => {
     for (const args of [operatorSet(one), ['clear_operator_policy', 'p']]) {
-      const {exitCode, stderr} = await ours(restricted, [...args, '-q', '-p', '/'])
+      const {exitCode, stderr} = await runRmqctl(restricted, [...args, '-q', '-p', '/'])
       expect(exitCode).toBe(69)
       expect(stderr).toContain('forbids changes to operator policies over the management API')
     }
-    expect(await ours(restricted, ['list_operator_policies', '-q'])).toMatchObject({exitCode: 0, stdout: '\n'})
+    expect(await runRmqctl(restricted, ['list_operator_policies', '-q'])).toMatchObject({exitCode: 0, stdout: '\n'})
   })
 })

@@ -3,21 +3,21 @@ import {connect as connectTcp, type Socket} from 'node:net'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
-import {freePorts} from '../helpers/broker/ports.js'
-import {until} from '../helpers/live/clients.js'
-import {type Case, compareOutcomes, compareRows, withoutLists} from '../helpers/live/compare.js'
-import {mqttConnect} from '../helpers/live/mqtt_client.js'
-import {ours} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {findFreePorts} from '../helpers/broker/ports.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {compareOutcomes, compareRows, omitListColumns, type ParityCase} from '../helpers/live/compare.js'
+import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
+import {runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
-const [ports] = await freePorts(1)
+const [ports] = await findFreePorts(1)
 const [mqtt, stomp] = [ports?.amqp ?? 0, ports?.stream ?? 0]
 const broker = await startBroker({
-  release,
+  version: release,
   plugins: ['rabbitmq_mqtt', 'rabbitmq_stomp'],
   config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqtt}`, `stomp.listeners.tcp.1 = 127.0.0.1:${stomp}`],
 })
@@ -33,10 +33,10 @@ async function open(port: number, greeting: Buffer) {
 const stompConnect = Buffer.from('CONNECT\naccept-version:1.2\nhost:/\nlogin:guest\npasscode:guest\n\n\0')
 
 beforeAll(async () => {
-  for (const client of ['client "ä"', 'other']) await open(mqtt, mqttConnect(client))
+  for (const client of ['client "ä"', 'other']) await open(mqtt, encodeMqttConnect(client))
   await open(stomp, stompConnect)
-  await until('list the connections', async () => {
-    const {body} = await api(broker, 'GET', '/connections')
+  await waitForBroker('list the connections', async () => {
+    const {body} = await callApi(broker, 'GET', '/connections')
     return body.filter((each: {state?: string}) => each.state === 'running').length === 3
   })
 })
@@ -47,14 +47,18 @@ afterAll(async () => {
 
 /** Expects that the pid of each listed connection closes it. */
 async function expectClosing(command: string, column: string, count: number) {
-  const {stdout} = await ours(broker, ['-s', command, column])
+  const {stdout} = await runRmqctl(broker, ['-s', command, column])
   const pids = stdout.split(/\s+/).filter(Boolean)
   expect(pids).toHaveLength(count)
   for (const pid of pids) {
-    expect(await ours(broker, ['-q', 'close_connection', pid, 'why'])).toEqual({exitCode: 0, stdout: '', stderr: ''})
+    expect(await runRmqctl(broker, ['-q', 'close_connection', pid, 'why'])).toEqual({
+      exitCode: 0,
+      stdout: '',
+      stderr: '',
+    })
   }
-  const names = async () => (await api(broker, 'GET', '/connections')).body.map(({name}: {name: string}) => name)
-  await until('close the connections', async () =>
+  const names = async () => (await callApi(broker, 'GET', '/connections')).body.map(({name}: {name: string}) => name)
+  await waitForBroker('close the connections', async () =>
     (await names()).every((name: string) => !pids.includes(name.replaceAll(' ', ''))),
   )
 }
@@ -62,7 +66,7 @@ async function expectClosing(command: string, column: string, count: number) {
 const formatters = ['table', 'json', 'csv', 'erlang']
 const columns = ['conn_name', 'port', 'peer_port', 'host', 'peer_host', 'ssl', 'connection_state', 'channel_max']
 
-const hasProperties = !since('4.2')
+const hasProperties = !isVersionAtLeast('4.2')
 const noProperties = {
   reason: 'from 4.2 on, the API lacks the client properties of STOMP connections',
   on: ['4.2.5', '4.3'],
@@ -82,12 +86,12 @@ describe('side by side: an unknown column', () => {
 describe('side by side: list_stomp_connections', () => {
   compareRows(
     broker,
-    formatters.flatMap((formatter): Case[] =>
+    formatters.flatMap((formatter): ParityCase[] =>
       [
         ['-q', ...columns, 'frame_max', 'auth_login'],
         ['-s', 'peer_addr', 'channels'],
       ].map((words) => ({
-        args: ['list_stomp_connections', ...withoutLists(formatter, words), '--formatter', formatter],
+        args: ['list_stomp_connections', ...omitListColumns(formatter, words), '--formatter', formatter],
       })),
     ),
   )
@@ -100,7 +104,7 @@ describe('side by side: list_stomp_connections', () => {
   )
 
   it('prints the protocol version', async () => {
-    expect(await ours(broker, ['-s', 'list_stomp_connections', 'version'])).toMatchObject({stdout: '1.2\n'})
+    expect(await runRmqctl(broker, ['-s', 'list_stomp_connections', 'version'])).toMatchObject({stdout: '1.2\n'})
   })
 })
 
@@ -109,7 +113,7 @@ describe('side by side: list_mqtt_connections', () => {
   if (isOld) {
     compareRows(
       broker,
-      formatters.flatMap((formatter): Case[] => [
+      formatters.flatMap((formatter): ParityCase[] => [
         {args: ['-q', 'list_mqtt_connections', ...columns, 'user', 'vhost', '--formatter', formatter]},
         {args: ['list_mqtt_connections', '--formatter', formatter]},
       ]),
@@ -117,7 +121,7 @@ describe('side by side: list_mqtt_connections', () => {
   }
 
   it('prints the clients', async () => {
-    const {stdout} = await ours(broker, ['-s', 'list_mqtt_connections', 'client_id', 'user'])
+    const {stdout} = await runRmqctl(broker, ['-s', 'list_mqtt_connections', 'client_id', 'user'])
     expect(stdout.split('\n').sort()).toEqual(['', 'client "ä"\tguest', 'other\tguest'])
   })
 })

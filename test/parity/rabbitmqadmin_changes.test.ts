@@ -4,11 +4,18 @@ import {join} from 'node:path'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {thrifty} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import {skipRedundantPrepare} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {type Case, expectSame, folder, original, own, titleOf} from './rabbitmqadmin_script.js'
+import {
+  expectSame,
+  formatTitle,
+  type RabbitmqadminCase,
+  runRabbitmqadmin,
+  runRmqctlAsRabbitmqadmin,
+  workDirectory,
+} from './rabbitmqadmin_script.js'
 
 /** 4.0 and 4.3 cannot say what is wrong in a virtual host whose name has other characters than ASCII, nor export it. */
 const vhost = 'adm-a/b"c"'
@@ -16,12 +23,12 @@ const v = encodeURIComponent(vhost)
 const others = ['adm-new', 'adm-other']
 const users = ['adm-user', 'adm ü "new"']
 
-const get = async (path: string) => (await api(broker, 'GET', path)).body
-const put = (path: string, body: object) => api(broker, 'PUT', path, body)
+const get = async (path: string) => (await callApi(broker, 'GET', path)).body
+const put = (path: string, body: object) => callApi(broker, 'PUT', path, body)
 
 async function clear(vhosts = [vhost, ...others]) {
-  for (const name of vhosts) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
-  for (const name of users) await api(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
+  for (const name of vhosts) await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  for (const name of users) await callApi(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
 }
 
 async function prepare() {
@@ -34,14 +41,14 @@ async function prepare() {
   await put(`/queues/${v}/orders`, {durable: true})
   await put(`/queues/${v}/a%2Fb%20%C3%A4`, {durable: true})
   await put(`/exchanges/${v}/events`, {type: 'topic', durable: true})
-  await api(broker, 'POST', `/bindings/${v}/e/events/q/orders`, {routing_key: 'a.b'})
+  await callApi(broker, 'POST', `/bindings/${v}/e/events/q/orders`, {routing_key: 'a.b'})
   await put(`/policies/${v}/limit`, {pattern: 'x', definition: {'max-length': 5}})
   await put(`/operator-policies/${v}/limit`, {pattern: 'x', definition: {'max-length': 5}})
   await put(`/parameters/federation-upstream/${v}/up`, {value: {uri: 'amqp://'}})
   await put(`/vhost-limits/${v}/max-queues`, {value: 100})
   for (const payload of ['one', 'two', 'three']) {
     const message = {properties: {}, routing_key: 'orders', payload, payload_encoding: 'string'}
-    await api(broker, 'POST', `/exchanges/${v}/amq.default/publish`, message)
+    await callApi(broker, 'POST', `/exchanges/${v}/amq.default/publish`, message)
   }
 }
 
@@ -64,7 +71,7 @@ async function state() {
   const isOwn = (item: Item) => [item.vhost, item.name, item.user].some((name) => String(name).startsWith('adm'))
   const kept = Object.entries(definitions).filter(([, items]) => Array.isArray(items))
   const loggedIn = await Promise.all(
-    users.map((username) => api({...broker, username, password: 'hunter2'}, 'GET', '/whoami')),
+    users.map((username) => callApi({...broker, username, password: 'hunter2'}, 'GET', '/whoami')),
   )
   const vhosts = (await get('/vhosts')) as Item[]
   return {
@@ -81,13 +88,13 @@ async function state() {
 }
 
 const file = (name: string, text: string) => {
-  writeFileSync(join(folder, name), text)
-  return join(folder, name)
+  writeFileSync(join(workDirectory, name), text)
+  return join(workDirectory, name)
 }
 const words = (...args: string[]) => ({args: ['-V', vhost, ...args]})
 const definitions = JSON.stringify({queues: [{name: 'imported', durable: true, auto_delete: false, arguments: {}}]})
 
-const cases: Case[] = [
+const cases: RabbitmqadminCase[] = [
   words('declare', 'queue', 'name=new'),
   words('declare', 'queue', 'name=ä/b "c"', 'durable=false', 'auto_delete=true'),
   words('declare', 'queue', 'name=new', 'arguments={"x-max-length":10,"x-note":"ä"}'),
@@ -197,11 +204,11 @@ const cases: Case[] = [
     differs: {reason: 'the original prints a stack trace', stderr: /^\nERROR: Format nonsense not recognised\n/},
   },
   {
-    ...words('get', 'queue=a/b ä', `payload_file=${join(folder, 'none')}`),
+    ...words('get', 'queue=a/b ä', `payload_file=${join(workDirectory, 'none')}`),
     differs: {reason: 'the original prints a stack trace', stderr: /^\*\*\* The queue is empty: no file was written\./},
   },
-  words('get', 'queue=orders', `payload_file=${join(folder, 'payload')}`),
-  words('get', 'queue=orders', 'count=2', `payload_file=${join(folder, 'payload')}`),
+  words('get', 'queue=orders', `payload_file=${join(workDirectory, 'payload')}`),
+  words('get', 'queue=orders', 'count=2', `payload_file=${join(workDirectory, 'payload')}`),
   {args: ['-V', vhost, 'import', file('definitions.json', definitions)]},
   {args: ['-V', vhost, '-q', 'import', file('definitions.json', definitions)]},
   {args: ['import', file('refused.json', '{"queues":[{"name":"x"}]}')]},
@@ -217,8 +224,8 @@ const loses = /nonsense .*ack_requeue_false/
 afterAll(() => clear())
 
 describe('rabbitmqadmin changes', () => {
-  const stage = thrifty({prepare, state})
-  it.each(cases.map((each) => [titleOf(each), each] as const))('%s', async (title, each) => {
+  const stage = skipRedundantPrepare({prepare, state})
+  it.each(cases.map((each) => [formatTitle(each), each] as const))('%s', async (title, each) => {
     // A message that was read once looks different the next time, although the state is the same.
     const restore = each.args.includes('get') ? prepare : stage.prepare
     const reset = async () => {
@@ -227,10 +234,10 @@ describe('rabbitmqadmin changes', () => {
       if (each.args.includes('name=adm-other')) await put('/vhosts/adm-other', {})
     }
     await reset()
-    const [its, left] = [await original(broker, each), await stage.state()]
+    const [its, left] = [await runRabbitmqadmin(broker, each), await stage.state()]
     await reset()
     const before = await state()
-    const [mine, ours] = [await own(broker, each), await stage.state()]
+    const [mine, ours] = [await runRmqctlAsRabbitmqadmin(broker, each), await stage.state()]
     expectSame(each, mine, its)
     expect(ours).toEqual(loses.test(title) ? before : left)
   })
@@ -238,30 +245,30 @@ describe('rabbitmqadmin changes', () => {
   it('export', async () => {
     await prepare()
     const line = {args: ['-V', vhost, 'export', 'exported.json']}
-    const path = join(folder, 'exported.json')
-    const its = await original(broker, line)
+    const path = join(workDirectory, 'exported.json')
+    const its = await runRabbitmqadmin(broker, line)
     const wanted = JSON.parse(readFileSync(path, 'utf8'))
     rmSync(path)
-    const mine = await own(broker, {args: ['-V', vhost, 'export', path]})
+    const mine = await runRmqctlAsRabbitmqadmin(broker, {args: ['-V', vhost, 'export', path]})
     expect(mine).toEqual({...its, stdout: its.stdout.replace('"exported.json"', `"${path}"`)})
     expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual(wanted)
   })
 
   it('writes the same payload to a file', async () => {
-    const path = join(folder, 'payload')
+    const path = join(workDirectory, 'payload')
     await prepare()
     const line = words('get', 'queue=orders', `payload_file=${path}`)
-    const read = async (run: typeof own) => {
+    const read = async (run: typeof runRmqctlAsRabbitmqadmin) => {
       rmSync(path, {force: true})
       await run(broker, line)
       return readFileSync(path, 'utf8')
     }
-    expect([await read(original), await read(own)]).toEqual(['one', 'one'])
+    expect([await read(runRabbitmqadmin), await read(runRmqctlAsRabbitmqadmin)]).toEqual(['one', 'one'])
   })
 
   it('keeps the description and the tags of a virtual host', async () => {
     await prepare()
-    await own(broker, {args: ['declare', 'vhost', `name=${vhost}`, 'tracing=true']})
+    await runRmqctlAsRabbitmqadmin(broker, {args: ['declare', 'vhost', `name=${vhost}`, 'tracing=true']})
     const found = await get(`/vhosts/${v}`)
     expect(found).toMatchObject({tracing: true, description: 'of the tests', tags: ['adm']})
   })

@@ -1,11 +1,17 @@
 import {afterAll, beforeAll, describe, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {openClients} from '../helpers/live/clients.js'
 import {pollComparison} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {type Case, compareOutcomes, expectSame, original, own} from './rabbitmqadmin_script.js'
+import {
+  compareOutcomes,
+  expectSame,
+  type RabbitmqadminCase,
+  runRabbitmqadmin,
+  runRmqctlAsRabbitmqadmin,
+} from './rabbitmqadmin_script.js'
 
 /** The original does not find a virtual host with a space in its name. */
 const vhost = 'adm-ä/b"c"'
@@ -19,24 +25,24 @@ const policy = {
 
 let clients: Awaited<ReturnType<typeof openClients>>
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${v}`, {})
-  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
-  await api(broker, 'PUT', `/vhost-limits/${v}/max-queues`, {value: 100})
-  await api(broker, 'PUT', `/policies/${v}/adm%20policy`, policy)
-  await api(broker, 'PUT', `/operator-policies/${v}/adm%20limit`, {...policy, definition: {'max-length': 99}})
-  await api(broker, 'PUT', `/parameters/shovel/${v}/adm`, {
+  await callApi(broker, 'PUT', `/vhosts/${v}`, {})
+  await callApi(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', `/vhost-limits/${v}/max-queues`, {value: 100})
+  await callApi(broker, 'PUT', `/policies/${v}/adm%20policy`, policy)
+  await callApi(broker, 'PUT', `/operator-policies/${v}/adm%20limit`, {...policy, definition: {'max-length': 99}})
+  await callApi(broker, 'PUT', `/parameters/shovel/${v}/adm`, {
     value: {'src-uri': 'amqp://', 'src-queue': 'a', 'dest-uri': 'amqp://', 'dest-queue': 'b'},
   })
   const queueArguments = {'x-max-length': 5, 'x-overflow': 'reject-publish'}
-  await api(broker, 'PUT', `/queues/${v}/adm%20%E6%97%A5%F0%9F%90%B0`, {durable: true, arguments: queueArguments})
-  await api(broker, 'PUT', `/queues/${v}/plain`, {durable: false, auto_delete: true})
-  await api(broker, 'PUT', `/exchanges/${v}/adm%20e`, {type: 'topic', durable: true})
-  await api(broker, 'POST', `/bindings/${v}/e/adm%20e/q/plain`, {routing_key: 'a.#', arguments: {x: [1, 2.5, 'ä']}})
+  await callApi(broker, 'PUT', `/queues/${v}/adm%20%E6%97%A5%F0%9F%90%B0`, {durable: true, arguments: queueArguments})
+  await callApi(broker, 'PUT', `/queues/${v}/plain`, {durable: false, auto_delete: true})
+  await callApi(broker, 'PUT', `/exchanges/${v}/adm%20e`, {type: 'topic', durable: true})
+  await callApi(broker, 'POST', `/bindings/${v}/e/adm%20e/q/plain`, {routing_key: 'a.#', arguments: {x: [1, 2.5, 'ä']}})
   clients = await openClients(broker)
 })
 afterAll(async () => {
   await clients?.close()
-  await api(broker, 'DELETE', `/vhosts/${v}`)
+  await callApi(broker, 'DELETE', `/vhosts/${v}`)
   // The shovel has declared queues there.
   await emptyVhost(broker, '/')
 })
@@ -77,7 +83,7 @@ describe('rabbitmqadmin lists the usual columns', () => {
   const nouns = Object.keys(columns).filter((noun) => !/nodes|vhosts/.test(noun))
   compareOutcomes(broker, [
     ...nouns.map((noun) => ({args: ['list', noun]})),
-    ...['nodes', 'vhosts'].map((noun) => ({args: ['list', noun], steady: withoutNumbers})),
+    ...['nodes', 'vhosts'].map((noun) => ({args: ['list', noun], normalize: withoutNumbers})),
     {args: ['show', 'overview', 'rabbitmq_version', 'cluster_name', 'exchange_types', 'listeners']},
     {args: ['-f', 'kvp', 'show', 'overview', 'management_version']},
     {args: ['-f', 'raw_json', 'show', 'overview', 'management_version']},
@@ -85,7 +91,7 @@ describe('rabbitmqadmin lists the usual columns', () => {
 })
 
 describe('rabbitmqadmin lists a virtual host', () => {
-  const some: Case[] = [
+  const some: RabbitmqadminCase[] = [
     ...inVhost.map((noun) => ({args: ['-V', vhost, 'list', noun]})),
     ...['exchanges', 'bindings'].flatMap((noun) =>
       ['1', '2', '3'].map((depth) => ({args: ['-V', vhost, '-d', depth, 'list', noun]})),
@@ -112,6 +118,6 @@ describe('rabbitmqadmin lists a virtual host', () => {
         stdout: /\| plain +\| +\|\n/,
         stderr: /^$/,
       }
-      expectSame({...line, differs}, await own(broker, line), await original(broker, line))
+      expectSame({...line, differs}, await runRmqctlAsRabbitmqadmin(broker, line), await runRabbitmqadmin(broker, line))
     }))
 })

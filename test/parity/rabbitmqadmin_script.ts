@@ -6,53 +6,56 @@ import {join} from 'node:path'
 
 import {expect, inject, it} from 'vitest'
 
-import {type Broker, type Outcome, startBroker} from '../helpers/broker/index.js'
-import type {Release} from '../helpers/broker/releases.js'
+import {type Broker, type CommandOutcome, startBroker} from '../helpers/broker/index.js'
+import type {BrokerVersion} from '../helpers/broker/releases.js'
 import {pollComparison} from '../helpers/live/compare.js'
-import {linkTo, noteComparison, noteDifference, ours} from '../helpers/live/tools.js'
+import {createToolLink, recordComparison, recordDifference, runRmqctl} from '../helpers/live/tools.js'
 
-/** It belongs to these tests, and is empty at first. */
-export const folder = mkdtempSync(join(tmpdir(), 'rmqctl-rabbitmqadmin-'))
-process.once('exit', () => rmSync(folder, {recursive: true, force: true}))
+/** A temporary directory for these tests, initially empty. */
+export const workDirectory = mkdtempSync(join(tmpdir(), 'rmqctl-rabbitmqadmin-'))
+process.once('exit', () => rmSync(workDirectory, {recursive: true, force: true}))
 
-const fetchFrom = async ({url}: {url: string}) => {
+const downloadScript = async ({url}: {url: string}) => {
   const response = await fetch(`${url}/cli/rabbitmqadmin`)
   return response.ok ? response.text() : undefined
 }
 
-/** 4.3 does not serve the script any more. There the one of 4.0.5 runs. */
+/** 4.3 no longer serves the script, so the script of 4.0.5 is used there. */
 async function fetchScript(broker: Broker): Promise<string> {
-  let text = await fetchFrom(broker)
+  let text = await downloadScript(broker)
   if (text === undefined) {
-    const older = await startBroker({release: '4.0.5'})
-    text = await fetchFrom(older).finally(() => older.stop())
+    const olderBroker = await startBroker({version: '4.0.5'})
+    text = await downloadScript(olderBroker).finally(() => olderBroker.stop())
   }
-  const script = join(folder, 'rabbitmqadmin')
+  const script = join(workDirectory, 'rabbitmqadmin')
   writeFileSync(script, text ?? '')
   return script
 }
 
-/** A wrapper of some version manager would take longer than the script itself. */
+/** Resolves the real interpreter, because a version manager's shim would take longer than the script itself. */
 const python = spawnSync('python3', ['-c', 'import sys; print(sys.executable)'], {encoding: 'utf8'}).stdout?.trim()
 if (!python) throw new Error('rabbitmqadmin needs python3, which is not on the PATH: run `npm run test:setup`.')
 
 let script: Promise<string> | undefined
 
-export interface Line {
+export interface RabbitmqadminInvocation {
   args: string[]
   stdin?: string
   env?: Record<string, string>
 }
 
-const argsFor = ({managementPort}: Broker, args: string[]) => ['-P', String(managementPort), ...args]
+const withPortArgs = ({managementPort}: Broker, args: string[]) => ['-P', String(managementPort), ...args]
 
-/** Runs the Python script, and notes it as a comparison. */
-export async function original(broker: Broker, {args, stdin = '', env = {}}: Line): Promise<Outcome> {
+/** Runs the Python script, and records it as a comparison. */
+export async function runRabbitmqadmin(
+  broker: Broker,
+  {args, stdin = '', env = {}}: RabbitmqadminInvocation,
+): Promise<CommandOutcome> {
   script ??= fetchScript(broker)
-  const words = argsFor(broker, args)
-  noteComparison(broker.release, ['rabbitmqadmin', ...args])
-  const child = spawn(python, [await script, ...words], {
-    cwd: folder,
+  const scriptArgs = withPortArgs(broker, args)
+  recordComparison(broker.release, ['rabbitmqadmin', ...args])
+  const child = spawn(python, [await script, ...scriptArgs], {
+    cwd: workDirectory,
     env: {PATH: process.env.PATH ?? '', LANG: 'C.UTF-8', COLUMNS: '80', ...env},
   })
   const outcome = {stdout: '', stderr: '', exitCode: -1}
@@ -67,27 +70,30 @@ export async function original(broker: Broker, {args, stdin = '', env = {}}: Lin
 }
 
 /** Runs rmqctl through a link named rabbitmqadmin. */
-export const own = (broker: Broker, {args, ...options}: Line): Promise<Outcome> =>
-  ours(broker, argsFor(broker, args), {...options, link: linkTo('rabbitmqadmin')})
+export const runRmqctlAsRabbitmqadmin = (
+  broker: Broker,
+  {args, ...options}: RabbitmqadminInvocation,
+): Promise<CommandOutcome> =>
+  runRmqctl(broker, withPortArgs(broker, args), {...options, link: createToolLink('rabbitmqadmin')})
 
 /** Why the tools differ, and what rmqctl does instead. */
-export interface Difference {
+export interface RabbitmqadminDifference {
   reason: string
-  /** default: every release */
-  on?: Release[]
+  /** The affected versions. Default: all. */
+  on?: BrokerVersion[]
   stdout?: string | RegExp
   stderr?: RegExp
   exitCode?: number
 }
 
-export interface Case extends Line {
-  differs?: Difference
-  /** removes from stdout what changes each time */
-  steady?: (text: string) => string
+export interface RabbitmqadminCase extends RabbitmqadminInvocation {
+  differs?: RabbitmqadminDifference
+  /** Removes volatile text from stdout. */
+  normalize?: (text: string) => string
 }
 
-/** A script may parse JSON, whose spaces and order have no meaning. */
-function parsed(text: string): unknown {
+/** Scripts parse JSON output, so whitespace and key order are insignificant. */
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
@@ -95,8 +101,8 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Up to 4.0 the broker writes its reasons for HTML. The script prints lists in the syntax of Python. */
-const plain = (stderr: string) =>
+/** Up to 4.0, the broker HTML-escapes its error reasons. The script prints lists in Python syntax. */
+const normalizeStderr = (stderr: string) =>
   stderr
     .replaceAll('&lt;', '<')
     .replaceAll('&gt;', '>')
@@ -104,39 +110,46 @@ const plain = (stderr: string) =>
     .replace(/^\*\*\* \['(\w+)', '(.*)'\]$/gm, '*** $1: "$2"')
     .trim()
 
-const crash = {
+const crashDifference = {
   reason: 'the original prints a stack trace',
-  // One sentence is enough.
+  // rmqctl prints a one-line error instead.
   stderr: /^(\nERROR: .+\n\nrabbitmqadmin --help for help\n|\*\*\* .+\n)\n$/,
 }
 
-/** Expects the same stdout and exit code, and the same words on stderr, except where the original prints a stack trace. */
-export function expectSame({differs, steady = (text) => text}: Case, mine: Outcome, its: Outcome): void {
-  const hasCrashed = its.stderr.startsWith('Traceback')
-  const isHere = differs?.on?.includes(inject('release')) ?? true
-  const difference = (isHere && differs) || (hasCrashed ? crash : undefined)
+/** Expects the same stdout, exit code and normalized stderr, except where the Python script prints a stack trace. */
+export function expectSame(
+  {differs, normalize = (text) => text}: RabbitmqadminCase,
+  actual: CommandOutcome,
+  expected: CommandOutcome,
+): void {
+  const hasCrashed = expected.stderr.startsWith('Traceback')
+  const appliesToVersion = differs?.on?.includes(inject('release')) ?? true
+  const difference = (appliesToVersion && differs) || (hasCrashed ? crashDifference : undefined)
   if (difference) {
-    noteDifference(difference.reason)
-    expect(mine, `no difference any more: ${difference.reason}`).not.toEqual(its)
+    recordDifference(difference.reason)
+    expect(actual, `no difference any more: ${difference.reason}`).not.toEqual(expected)
   }
-  const {exitCode = its.exitCode, stdout, stderr}: Partial<Difference> = difference ?? {}
-  if (stdout instanceof RegExp) expect(mine.stdout).toMatch(stdout)
-  else expect(parsed(steady(mine.stdout))).toEqual(parsed(stdout ?? steady(its.stdout)))
-  expect(mine.exitCode, mine.stderr).toBe(exitCode)
-  if (stderr) expect(mine.stderr).toMatch(stderr)
-  else expect(plain(mine.stderr)).toBe(plain(its.stderr))
+  const {exitCode = expected.exitCode, stdout, stderr}: Partial<RabbitmqadminDifference> = difference ?? {}
+  if (stdout instanceof RegExp) expect(actual.stdout).toMatch(stdout)
+  else expect(tryParseJson(normalize(actual.stdout))).toEqual(tryParseJson(stdout ?? normalize(expected.stdout)))
+  expect(actual.exitCode, actual.stderr).toBe(exitCode)
+  if (stderr) expect(actual.stderr).toMatch(stderr)
+  else expect(normalizeStderr(actual.stderr)).toBe(normalizeStderr(expected.stderr))
 }
 
-export const titleOf = ({args, stdin}: Line) =>
+export const formatTitle = ({args, stdin}: RabbitmqadminInvocation) =>
   [...args, ...(stdin === undefined ? [] : [`< ${JSON.stringify(stdin)}`])].join(' ') || 'no words'
 
-/** Makes one test for each command line that changes nothing. */
-export function compareOutcomes(broker: Broker, cases: Case[]): void {
-  for (const each of cases) {
-    it(titleOf(each), () =>
+/** Defines one test for each read-only command line. */
+export function compareOutcomes(broker: Broker, cases: RabbitmqadminCase[]): void {
+  for (const testCase of cases) {
+    it(formatTitle(testCase), () =>
       pollComparison(async () => {
-        const [mine, its] = await Promise.all([own(broker, each), original(broker, each)])
-        expectSame(each, mine, its)
+        const [actual, expected] = await Promise.all([
+          runRmqctlAsRabbitmqadmin(broker, testCase),
+          runRabbitmqadmin(broker, testCase),
+        ])
+        expectSame(testCase, actual, expected)
       }),
     )
   }

@@ -4,11 +4,17 @@ import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 import {broker} from '../helpers/live/shared_broker.js'
-import {type Case, compareOutcomes, folder, original, own} from './rabbitmqadmin_script.js'
+import {
+  compareOutcomes,
+  type RabbitmqadminCase,
+  runRabbitmqadmin,
+  runRmqctlAsRabbitmqadmin,
+  workDirectory,
+} from './rabbitmqadmin_script.js'
 
 const {managementPort: port} = broker
 
-const home = join(folder, 'home')
+const home = join(workDirectory, 'home')
 mkdirSync(home, {recursive: true})
 const configuration = (name: string, text: string) => {
   const path = join(home, name)
@@ -108,7 +114,7 @@ const commandLines = [
   ['--base-uri', `${uri}/`, '-H', 'nowhere', '-P', '1', ...list],
 ]
 
-const files: Case[] = [
+const files: RabbitmqadminCase[] = [
   {args: list, ...atHome},
   {args: ['-f', 'table', ...list], ...atHome},
   {args: ['-N', 'quiet', ...list], ...atHome},
@@ -142,7 +148,7 @@ describe('rabbitmqadmin reads', () => {
 
 /** Runs the completion of a script in bash, for words of which the last is completed. */
 function complete(script: string, words: string[]) {
-  const file = join(folder, 'completion')
+  const file = join(workDirectory, 'completion')
   writeFileSync(file, script)
   const line = `source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _rabbitmqadmin; printf '%s\\n' "\${COMPREPLY[@]}"`
   const {stdout} = spawnSync('bash', ['-c', line, file, 'rabbitmqadmin', ...words], {encoding: 'utf8'})
@@ -152,7 +158,7 @@ function complete(script: string, words: string[]) {
 describe('rabbitmqadmin explains', () => {
   it('--bash-completion', async () => {
     const line = {args: ['--bash-completion']}
-    const [mine, its] = [await own(broker, line), await original(broker, line)]
+    const [mine, its] = [await runRmqctlAsRabbitmqadmin(broker, line), await runRabbitmqadmin(broker, line)]
     expect(mine).toMatchObject({exitCode: its.exitCode, stderr: ''})
     for (const words of [
       ['list', 'ex'],
@@ -173,7 +179,7 @@ describe('rabbitmqadmin explains', () => {
 
   it('help subcommands', async () => {
     const line = {args: ['help', 'subcommands']}
-    const [mine, its] = [await own(broker, line), await original(broker, line)]
+    const [mine, its] = [await runRmqctlAsRabbitmqadmin(broker, line), await runRabbitmqadmin(broker, line)]
     const commandsIn = (text: string) => text.split('\n').filter((each) => /^ +\w.*(=\.\.\.|[\]>])$/.test(each))
     const wanted = commandsIn(its.stdout).map((each) =>
       each.replace('[tracing=...]', '[tracing=... default_queue_type=...]'),
@@ -184,7 +190,10 @@ describe('rabbitmqadmin explains', () => {
   })
 
   it.each([['--help'], ['-h'], ['help']])('%s', async (word) => {
-    const [mine, its] = [await own(broker, {args: [word]}), await original(broker, {args: [word]})]
+    const [mine, its] = [
+      await runRmqctlAsRabbitmqadmin(broker, {args: [word]}),
+      await runRabbitmqadmin(broker, {args: [word]}),
+    ]
     const optionsIn = (text: string) => text.match(/^--[a-z-]+/gm)?.sort()
     expect(optionsIn(mine.stdout)).toEqual(optionsIn(its.stdout))
     expect(mine.exitCode).toBe(its.exitCode)

@@ -2,22 +2,22 @@ import {stripVTControlCharacters} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {compareOutcomes, pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {noteDifference, ours, ownName, theirs} from '../helpers/live/tools.js'
+import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const release = inject('release')
 const vhost = 'report ä/b "c"'
 const path = encodeURIComponent(vhost)
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${path}`, {})
-  await api(broker, 'PUT', `/permissions/${path}/guest`, {configure: '.*', write: '.*', read: '.*'})
-  await api(broker, 'PUT', `/queues/${path}/a%2Fb`, {durable: true})
-  await api(broker, 'PUT', `/policies/${path}/p`, {pattern: '^x', definition: {'max-length': 5}})
+  await callApi(broker, 'PUT', `/vhosts/${path}`, {})
+  await callApi(broker, 'PUT', `/permissions/${path}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', `/queues/${path}/a%2Fb`, {durable: true})
+  await callApi(broker, 'PUT', `/policies/${path}/p`, {pattern: '^x', definition: {'max-length': 5}})
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${path}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${path}`))
 
 /** Splits a report into parts by their first lines. Parts of two vhosts with the same first line are merged. */
 function partsOf(stdout: string): Map<string, string> {
@@ -39,8 +39,11 @@ describe('report', () => {
 
   it('prints the parts of the original, with the same text where it cannot change', () =>
     pollComparison(async () => {
-      const [one, other] = await Promise.all([ours(broker, ['report'], ownName), theirs(broker, ['report'])])
-      noteDifference('the API lacks the command line and the environment variables of the node')
+      const [one, other] = await Promise.all([
+        runRmqctl(broker, ['report'], asRmqctl),
+        runRabbitmqctl(broker, ['report']),
+      ])
+      recordDifference('the API lacks the command line and the environment variables of the node')
       expect(one.exitCode).toBe(0)
       expect(one.stdout.split('\n')[0]).toBe(other.stdout.split('\n')[0])
       const [mine, its] = [one, other].map(({stdout}) => partsOf(stdout)) as [Map<string, string>, Map<string, string>]
@@ -65,7 +68,7 @@ describe('report', () => {
     }))
 
   it('prints neither banners nor column names with -s', async () => {
-    const {stdout, exitCode} = await ours(broker, ['-s', 'report'])
+    const {stdout, exitCode} = await runRmqctl(broker, ['-s', 'report'])
     expect(exitCode).toBe(0)
     expect(stdout).not.toMatch(/^(Listing|Status of|source_name|user\tconfigure)/m)
     expect(stdout).toMatch(/^guest\t\.\*\t\.\*\t\.\*$/m)

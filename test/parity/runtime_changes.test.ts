@@ -1,24 +1,24 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import type {Outcome} from '../helpers/broker/index.js'
-import {until} from '../helpers/live/clients.js'
-import {type Case, compareChanges, compareOn, compareOutcomes} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import type {CommandOutcome} from '../helpers/broker/index.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {compareChanges, compareOn, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {noteDifference, ours, theirs, words} from '../helpers/live/tools.js'
+import {normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('release').startsWith('3.')
 const json = ['--formatter', 'json']
 
 describe('side by side: the name of the cluster', () => {
-  const nameOf = async () => (await api(broker, 'GET', '/cluster-name')).body.name as string
+  const nameOf = async () => (await callApi(broker, 'GET', '/cluster-name')).body.name as string
   let former = ''
   beforeAll(async () => {
     former = await nameOf()
   })
-  afterAll(() => api(broker, 'PUT', '/cluster-name', {name: former}))
-  const prepare = async () => void (await api(broker, 'PUT', '/cluster-name', {name: 'before'}))
+  afterAll(() => callApi(broker, 'PUT', '/cluster-name', {name: former}))
+  const prepare = async () => void (await callApi(broker, 'PUT', '/cluster-name', {name: 'before'}))
 
   compareChanges(
     broker,
@@ -60,7 +60,7 @@ describe('side by side: ping', () => {
       ['-n', 'nosuch@localhost', 'ping', ...json],
       ['ping', 'extra'],
     ]
-      .map((args): Case => ({args}))
+      .map((args): ParityCase => ({args}))
       .concat({
         args: ['-n', 'nosuch', 'ping'],
         differs: {
@@ -74,7 +74,7 @@ describe('side by side: ping', () => {
   compareOutcomes(broker, [{tool: 'rabbitmq-diagnostics', args: ['ping']}])
 
   it('fails as the original does if nothing answers, and adds the reason', async () => {
-    const own = await ours(broker, ['ping', '-q'], {env: {RMQCTL_URL: 'http://127.0.0.1:1'}})
+    const own = await runRmqctl(broker, ['ping', '-q'], {env: {RMQCTL_URL: 'http://127.0.0.1:1'}})
     expect(own).toMatchObject({exitCode: 69, stdout: ''})
     expect(own.stderr).toMatch(
       /^Error:\nFailed to connect and authenticate to http:\/\/127.0.0.1:1 in 60000 ms\n.*refused/,
@@ -104,41 +104,41 @@ describe('side by side: cluster_status', () => {
       ['cluster_status', '--dry-run'],
       ['cluster_status', '-t', '9', '-n', broker.node],
       ['cluster_status', 'extra'],
-    ].map((args) => ({args, steady: words})),
+    ].map((args) => ({args, normalize: normalizeStderr})),
   )
 
   it('prints the same Erlang terms, except for host names and options of the listeners', async () => {
-    noteDifference('the API lacks the host names of the listeners, and some of their options')
+    recordDifference('the API lacks the host names of the listeners, and some of their options')
     const args = ['-q', 'cluster_status', '--formatter', 'erlang']
-    const [original, own] = await Promise.all([theirs(broker, args), ours(broker, args)])
-    const parts = ({stdout}: Outcome) =>
+    const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
+    const parts = ({stdout}: CommandOutcome) =>
       stdout.replace(/\{listeners,[\s\S]*(?= \{versions,)/, '').replace(/\{versions,[\s\S]*\}\}\]\},/, '')
     expect(parts(own)).toBe(parts(original))
   })
 
   it('prints alarms', async () => {
     await alarms('set')
-    await until('raise its alarms', async () => {
-      const {body} = await api(broker, 'GET', '/nodes')
+    await waitForBroker('raise its alarms', async () => {
+      const {body} = await callApi(broker, 'GET', '/nodes')
       return body[0].disk_free_alarm && body[0].mem_alarm
     })
     try {
-      const sorted = (text: string) => words(text).split('\n').sort().join('\n')
-      const {stdout} = await compareOn(broker, {args: ['cluster_status'], steady: sorted})
+      const sorted = (text: string) => normalizeStderr(text).split('\n').sort().join('\n')
+      const {stdout} = await compareOn(broker, {args: ['cluster_status'], normalize: sorted})
       expect(stdout).toContain(
         `\n\nFree disk space alarm on node ${broker.node}\nMemory alarm on node ${broker.node}\n\n`,
       )
     } finally {
       await alarms('clear')
       await expect
-        .poll(async () => (await api(broker, 'GET', '/nodes')).body)
+        .poll(async () => (await callApi(broker, 'GET', '/nodes')).body)
         .toMatchObject([{disk_free_alarm: false, mem_alarm: false}])
     }
   })
 
   it('fails as the original does for a node that does not exist', async () => {
     const args = ['-n', 'nosuch@localhost', 'cluster_status']
-    const [original, own] = await Promise.all([theirs(broker, args), ours(broker, args)])
+    const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     const start = "Error: unable to perform an operation on node 'nosuch@localhost'"
     for (const {exitCode, stdout, stderr} of [original, own]) {
       expect({exitCode, stdout}).toEqual({exitCode: 69, stdout: ''})
@@ -148,13 +148,13 @@ describe('side by side: cluster_status', () => {
 
   it('needs the monitoring tag, unlike ping', async () => {
     for (const tags of ['monitoring', 'management']) {
-      await api(broker, 'PUT', '/users/run_lesser', {password: 's3cret', tags})
+      await callApi(broker, 'PUT', '/users/run_lesser', {password: 's3cret', tags})
       const env = {RMQCTL_USERNAME: 'run_lesser', RMQCTL_PASSWORD: 's3cret'}
-      const {exitCode} = await ours(broker, ['cluster_status'], {env})
+      const {exitCode} = await runRmqctl(broker, ['cluster_status'], {env})
       expect(exitCode).toBe(tags === 'monitoring' ? 0 : 77)
-      expect(await ours(broker, ['ping', '-q'], {env})).toMatchObject({exitCode: 0, stdout: 'Ping succeeded\n'})
+      expect(await runRmqctl(broker, ['ping', '-q'], {env})).toMatchObject({exitCode: 0, stdout: 'Ping succeeded\n'})
     }
-    await api(broker, 'DELETE', '/users/run_lesser')
+    await callApi(broker, 'DELETE', '/users/run_lesser')
   })
 })
 
@@ -163,12 +163,12 @@ describe('side by side: queues that cannot be synchronised', () => {
   const path = `/vhosts/${encodeURIComponent(vhost)}`
 
   beforeAll(async () => {
-    await api(broker, 'PUT', path, {})
+    await callApi(broker, 'PUT', path, {})
     const grant = {configure: '.*', write: '.*', read: '.*'}
-    await api(broker, 'PUT', `/permissions/${encodeURIComponent(vhost)}/guest`, grant)
+    await callApi(broker, 'PUT', `/permissions/${encodeURIComponent(vhost)}/guest`, grant)
     if (isOld) {
       const policy = {pattern: '^mirrored', definition: {'ha-mode': 'all', 'ha-sync-mode': 'manual'}}
-      await api(broker, 'PUT', `/policies/${encodeURIComponent(vhost)}/ha`, policy)
+      await callApi(broker, 'PUT', `/policies/${encodeURIComponent(vhost)}/ha`, policy)
     }
     const connection = await amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`)
     const channel = await connection.createChannel()
@@ -178,13 +178,13 @@ describe('side by side: queues that cannot be synchronised', () => {
     await channel.assertQueue('mirrored "ä"')
     await connection.close()
     if (isOld) {
-      await until('show the mirrors of a new queue, once it has its statistics', async () => {
-        const {body} = await api(broker, 'GET', `/queues/${encodeURIComponent(vhost)}/mirrored%20%22%C3%A4%22`)
+      await waitForBroker('show the mirrors of a new queue, once it has its statistics', async () => {
+        const {body} = await callApi(broker, 'GET', `/queues/${encodeURIComponent(vhost)}/mirrored%20%22%C3%A4%22`)
         return body.slave_nodes !== undefined
       })
     }
   })
-  afterAll(() => api(broker, 'DELETE', path))
+  afterAll(() => callApi(broker, 'DELETE', path))
 
   const commandLines = [
     ['sync_queue', '-p', vhost, 'nosuch'],
@@ -212,13 +212,13 @@ describe('side by side: queues that cannot be synchronised', () => {
 
   for (const command of ['sync_queue', 'cancel_sync_queue']) {
     it.runIf(isOld)(`${command} says that a stream has no mirrors`, async () => {
-      const {exitCode, stderr} = await ours(broker, ['-q', command, '-p', vhost, 'stream'])
+      const {exitCode, stderr} = await runRmqctl(broker, ['-q', command, '-p', vhost, 'stream'])
       expect({exitCode, stderr}).toEqual({exitCode: 69, stderr: 'Error:\nstream_queue_not_supported\n'})
     })
 
     it.runIf(!isOld)(`${command} says that the release has no mirrors`, async () => {
       for (const queue of ['classic', 'quorum', 'nosuch']) {
-        const {exitCode, stderr} = await ours(broker, [command, '-p', vhost, queue])
+        const {exitCode, stderr} = await runRmqctl(broker, [command, '-p', vhost, queue])
         expect(exitCode).toBe(69)
         expect(stderr).toBe(
           `Error: RabbitMQ ${broker.release} cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.\n`,

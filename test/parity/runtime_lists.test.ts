@@ -1,9 +1,15 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {noClients, openClients, openDirect, openStream} from '../helpers/live/clients.js'
-import {compareOutcomes, compareRows, compareRowsOn, printsListsAsCsv, withoutLists} from '../helpers/live/compare.js'
+import {closeAllConnections, openClients, openDirectConnections, openStreamConnection} from '../helpers/live/clients.js'
+import {
+  canPrintListsAsCsv,
+  compareOutcomes,
+  compareRows,
+  compareRowsOn,
+  omitListColumns,
+} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asSet, noteDifference, ours, ownName, theirs} from '../helpers/live/tools.js'
+import {asRmqctl, recordDifference, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
 
 const isOld = inject('release').startsWith('3.')
 
@@ -22,7 +28,7 @@ const channelColumns = [
 ].flatMap((line) => line.split(' '))
 
 describe('side by side: no connections', () => {
-  beforeAll(() => noClients(broker))
+  beforeAll(() => closeAllConnections(broker))
 
   compareRows(
     broker,
@@ -41,9 +47,9 @@ describe('side by side: connections and channels', () => {
 
   for (const formatter of formatters) {
     for (const args of [
-      ...(printsListsAsCsv || formatter !== 'csv' ? [['list_connections']] : []),
-      ['list_connections', ...withoutLists(formatter, connectionColumns)],
-      ['list_connections', 'state,user', ...withoutLists(formatter, ['peer_host'])],
+      ...(canPrintListsAsCsv || formatter !== 'csv' ? [['list_connections']] : []),
+      ['list_connections', ...omitListColumns(formatter, connectionColumns)],
+      ['list_connections', 'state,user', ...omitListColumns(formatter, ['peer_host'])],
       ['list_channels', ...channelColumns],
       ['list_channels', 'number,', 'name', ...(isOld ? ['global_prefetch_count'] : [])],
     ]) {
@@ -53,15 +59,15 @@ describe('side by side: connections and channels', () => {
       })
     }
 
-    it.runIf(printsListsAsCsv || formatter !== 'csv')(
+    it.runIf(canPrintListsAsCsv || formatter !== 'csv')(
       `prints client_properties whose types JSON can tell apart as ${formatter}`,
       async () => {
         const args = ['list_connections', 'user', 'client_properties', '--formatter', formatter]
         const sorting = (text: string) =>
-          asSet(text, formatter)
+          toSortedRows(text, formatter)
             .filter((row) => row.includes('guest') && !row.includes('amqplib'))
             .join('\n')
-        const {stdout} = await compareRowsOn(broker, {args, steady: sorting})
+        const {stdout} = await compareRowsOn(broker, {args, normalize: sorting})
         expect(sorting(stdout).match(/guest/g)?.length).toBe(2)
       },
     )
@@ -77,15 +83,15 @@ describe('side by side: connections and channels', () => {
 
   it('list_channels prints the same default columns, except for pids', async () => {
     const steady = (text: string) => text.replace(/^<[^>]+>\t/gm, '\t')
-    await compareRowsOn(broker, {args: ['list_channels'], steady})
-    const {stderr} = await ours(broker, ['list_channels'], ownName)
+    await compareRowsOn(broker, {args: ['list_channels'], normalize: steady})
+    const {stderr} = await runRmqctl(broker, ['list_channels'], asRmqctl)
     expect(stderr).toBe('Warning: the management API has no pid (nearest: name); printed empty.\n')
   })
 
   it('list_channels prints the same JSON, except for pids', () =>
     compareRowsOn(broker, {
       args: ['list_channels', '--formatter', 'json'],
-      steady: (text) => text.replace(/"[^"]*#PID[^"]+"/g, '""'),
+      normalize: (text) => text.replace(/"[^"]*#PID[^"]+"/g, '""'),
     }))
 
   for (const [command, column] of [
@@ -94,14 +100,14 @@ describe('side by side: connections and channels', () => {
   ] as const) {
     it(`${command}: the column ${column} has the name of the connection instead of its pid`, async () => {
       const steady = (text: string) => text.replace(/\t(<[^>]+>|[^\s]+->[^\s]+)$/gm, '\t')
-      await compareRowsOn(broker, {args: [command, 'name', column], steady})
-      const {stdout} = await ours(broker, ['-s', command, column])
+      await compareRowsOn(broker, {args: [command, 'name', column], normalize: steady})
+      const {stdout} = await runRmqctl(broker, ['-s', command, column])
       expect(stdout).toMatch(/^(\S+->\S+\n)+$/)
     })
   }
 
   it('sorts the rows by names and numbers', async () => {
-    const {stdout} = await ours(broker, ['-s', 'list_channels', 'name', 'number'])
+    const {stdout} = await runRmqctl(broker, ['-s', 'list_channels', 'name', 'number'])
     const ofSecond =
       stdout
         .split('\n')
@@ -113,14 +119,14 @@ describe('side by side: connections and channels', () => {
 
   it('prints numbers of bytes and packets in every row', async () => {
     const columns = ['recv_oct', 'recv_cnt', 'send_oct', 'send_cnt']
-    const {stdout} = await ours(broker, ['-s', 'list_connections', ...columns])
+    const {stdout} = await runRmqctl(broker, ['-s', 'list_connections', ...columns])
     expect(stdout).toMatch(/^(\d+\t\d+\t\d+\t\d+\n)+$/)
   })
 
   it('sorts client_properties by name', async () => {
-    noteDifference('the API sorts the client properties')
+    recordDifference('the API sorts the client properties')
     const args = ['-s', 'list_connections', 'client_properties']
-    const [original, own] = await Promise.all([theirs(broker, args), ours(broker, args)])
+    const [original, own] = await Promise.all([runRabbitmqctl(broker, args), runRmqctl(broker, args)])
     expect(original.stdout).toMatch(/^\[\{"product","amqplib"\}.*\{"capabilities",/m)
     expect(own.stdout).toMatch(/^\[\{"capabilities",.*\{"product","amqplib"\}/m)
   })
@@ -131,14 +137,14 @@ describe('side by side: connections and channels', () => {
       ['list_connections', 1],
       ['list_channels', 10],
     ] as const) {
-      const {stdout} = await ours(broker, ['-s', command, 'user'], {env})
+      const {stdout} = await runRmqctl(broker, ['-s', command, 'user'], {env})
       expect(stdout).toBe(`${clients.user}\n`.repeat(count))
     }
   })
 
   it('lists no connections of streams or of the broker itself, but lists their channels', async () => {
-    const stream = await openStream(broker)
-    const closeDirect = await openDirect(broker)
+    const stream = await openStreamConnection(broker)
+    const closeDirect = await openDirectConnections(broker)
     try {
       await compareRowsOn(broker, {args: ['list_connections', 'name', 'protocol', 'user']})
       await compareRowsOn(broker, {args: ['list_channels', 'name', 'user', 'vhost', 'number']})

@@ -1,11 +1,11 @@
 import {describe, expect, inject, it} from 'vitest'
 
-import {type Case, compareOnce, titleOf} from '../helpers/live/compare.js'
+import {compareOnce, formatTitle, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours} from '../helpers/live/tools.js'
+import {runRmqctl} from '../helpers/live/tools.js'
 
 describe('reset_stats_db', () => {
-  const cases: Case[] = [
+  const cases: ParityCase[] = [
     {args: ['reset_stats_db']},
     {args: ['reset_stats_db', 'extra', 'words']},
     {args: ['reset_stats_db', '--all']},
@@ -13,9 +13,9 @@ describe('reset_stats_db', () => {
     {args: ['reset_stats_db', '-n', broker.node, '--dry-run']},
   ]
   // Debian's 3.10.8 does not find the command of its own plugin.
-  if (inject('release') !== '3.10.8') for (const each of cases) it(titleOf(each), () => compareOnce(broker, each))
+  if (inject('release') !== '3.10.8') for (const each of cases) it(formatTitle(each), () => compareOnce(broker, each))
   else
     it('empties the statistics', async () => {
-      for (const {args} of cases) expect(await ours(broker, args)).toMatchObject({exitCode: 0, stderr: ''})
+      for (const {args} of cases) expect(await runRmqctl(broker, args)).toMatchObject({exitCode: 0, stderr: ''})
     })
 })

@@ -2,12 +2,12 @@ import {stripVTControlCharacters} from 'node:util'
 
 import {beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
-import {noClients, until} from '../helpers/live/clients.js'
-import {type Case, compareOutcomes, type Difference, pollComparison} from '../helpers/live/compare.js'
+import {closeAllConnections, waitForBroker} from '../helpers/live/clients.js'
+import {compareOutcomes, type KnownDifference, type ParityCase, pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours, theirs} from '../helpers/live/tools.js'
+import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
@@ -67,17 +67,17 @@ function sectionsOf(text: string): Section[] {
 
 // The node reports some data late: its start, and connections that another file has just closed.
 beforeAll(async () => {
-  await noClients(broker)
-  await until('have statistics', async () => {
-    const [{uptime, sockets_used}] = (await api(broker, 'GET', '/nodes')).body
+  await closeAllConnections(broker)
+  await waitForBroker('have statistics', async () => {
+    const [{uptime, sockets_used}] = (await callApi(broker, 'GET', '/nodes')).body
     if (uptime === undefined || !isOld) return uptime !== undefined
-    return (await theirs(broker, ['status', '-q'])).stdout.includes(`Sockets: ${sockets_used}, `)
+    return (await runRabbitmqctl(broker, ['status', '-q'])).stdout.includes(`Sockets: ${sockets_used}, `)
   })
 })
 
 describe('status', () => {
   compareOutcomes(broker, [
-    {args: ['status'], steady},
+    {args: ['status'], normalize: steady},
     {args: ['status', 'surplus']},
     {args: ['status', '--unit', 'bogus']},
     {args: ['status', '--dry-run']},
@@ -94,7 +94,10 @@ describe('status', () => {
     it(`${tool} status ${options.join(' ')} prints the same sections, if the API has all their data`, () =>
       pollComparison(async () => {
         const args = ['status', ...options]
-        const [one, other] = await Promise.all([ours(broker, args, {link: linkTo(tool)}), theirs(broker, args, {tool})])
+        const [one, other] = await Promise.all([
+          runRmqctl(broker, args, {link: createToolLink(tool)}),
+          runRabbitmqctl(broker, args, {tool}),
+        ])
         const [mine, its] = [one, other].map(({stdout}) => sectionsOf(steady(stdout))) as [Section[], Section[]]
         const whole = (sections: Section[]) => sections.filter(([name]) => name === '' || inFull.has(name))
         expect(whole(mine)).toEqual(whole(its))
@@ -107,7 +110,7 @@ describe('status', () => {
   it('status --formatter json prints the keys of the original, and the values that the API has', () =>
     pollComparison(async () => {
       const args = ['status', '--formatter', 'json']
-      const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
+      const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
       const [mine, its] = [one, other].map(({stdout}) => JSON.parse(stdout.split('\n').at(-2) ?? '')) as [
         Record<string, unknown>,
         Record<string, unknown>,
@@ -143,7 +146,7 @@ describe('status', () => {
   it('status --formatter erlang prints the members that the API has', () =>
     pollComparison(async () => {
       const args = ['status', '-q', '--formatter', 'erlang']
-      const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
+      const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
       const [mine, its] = [membersOf(one.stdout), membersOf(other.stdout)]
       const lacking = [...its.keys()].filter((name) => !mine.has(name))
       expect([...mine.keys()].filter((name) => !its.has(name))).toEqual([])
@@ -178,14 +181,14 @@ describe('status', () => {
 describe('a node with alarms', () => {
   it('shows the alarms and the number of connections in status', async () => {
     const alarmed = await startBroker({
-      release,
+      version: release,
       config: ['vm_memory_high_watermark.absolute = 1MB', 'disk_free_limit.absolute = 900000GB'],
     })
     try {
       await expect
-        .poll(async () => (await ours(alarmed, ['-q', 'status'])).stdout, {timeout: 30_000, interval: 500})
+        .poll(async () => (await runRmqctl(alarmed, ['-q', 'status'])).stdout, {timeout: 30_000, interval: 500})
         .toMatch(/Alarms\n\nFree disk space alarm on node .*\nMemory alarm on node .*\n\n/)
-      const [one, other] = await Promise.all([ours(alarmed, ['status']), theirs(alarmed, ['status'])])
+      const [one, other] = await Promise.all([runRmqctl(alarmed, ['status']), runRabbitmqctl(alarmed, ['status'])])
       const alarms = ({stdout}: {stdout: string}) =>
         steady(stdout)
           .match(/^.* alarm on node .*$/gm)
@@ -207,7 +210,7 @@ const asBag = (text: string) =>
     .join('\n')
 
 describe('environment', () => {
-  const lacking: Difference = {
+  const lacking: KnownDifference = {
     reason: 'the API of 3.10.8 lacks the application environment',
     on: '3.10.8',
     exitCode: 69,
@@ -216,9 +219,9 @@ describe('environment', () => {
   }
   compareOutcomes(broker, [
     ...(isOld ? [[]] : [[], ['-q'], ['-s'], ['--formatter', 'erlang']]).map(
-      (options): Case => ({
+      (options): ParityCase => ({
         args: ['environment', ...options],
-        steady: isOld ? (text) => text : asBag,
+        normalize: isOld ? (text) => text : asBag,
         differs: lacking,
       }),
     ),
@@ -228,7 +231,7 @@ describe('environment', () => {
 
   it.skipIf(isOld)('prints the members of the original as JSON', async () => {
     const args = ['environment', '--formatter', 'json']
-    const [one, other] = await Promise.all([ours(broker, args), theirs(broker, args)])
+    const [one, other] = await Promise.all([runRmqctl(broker, args), runRabbitmqctl(broker, args)])
     // 4.0.5 prints characters as numbers.
     const plain = (_: string, value: unknown) =>
       Array.isArray(value) &&

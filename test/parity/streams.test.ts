@@ -1,19 +1,19 @@
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {noClients, until} from '../helpers/live/clients.js'
+import {callApi} from '../helpers/broker/api.js'
+import {closeAllConnections, waitForBroker} from '../helpers/live/clients.js'
 import {
-  aboveUsage,
-  type Case,
   compareChanges,
   compareOutcomes,
   compareRows,
-  withoutLists,
+  omitListColumns,
+  type ParityCase,
+  stripUsage,
 } from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {StreamClient} from '../helpers/live/stream_client.js'
-import {linkTo, ours} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -23,16 +23,16 @@ const stream = 'str "1" ä'
 const v = encodeURIComponent(vhost)
 const s = encodeURIComponent(stream)
 
-const get = async (path: string) => (await api(broker, 'GET', path)).body
+const get = async (path: string) => (await callApi(broker, 'GET', path)).body
 const put = async (path: string, body: object) =>
-  expect((await api(broker, 'PUT', path, body)).status).toBeLessThan(300)
+  expect((await callApi(broker, 'PUT', path, body)).status).toBeLessThan(300)
 
 beforeAll(async () => {
-  await noClients(broker)
+  await closeAllConnections(broker)
   await put(`/vhosts/${v}`, {})
   await put(`/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${v}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${v}`))
 
 const formatters = ['table', 'json', 'json_stream', 'csv', 'erlang', 'string']
 const lists = ['list_stream_connections', 'list_stream_consumers', 'list_stream_publishers']
@@ -40,7 +40,7 @@ const lists = ['list_stream_connections', 'list_stream_consumers', 'list_stream_
 describe('side by side: no clients of streams', () => {
   compareOutcomes(
     broker,
-    lists.flatMap((command): Case[] => [
+    lists.flatMap((command): ParityCase[] => [
       {args: [command]},
       {args: ['-s', command, '--formatter', 'table']},
       {args: [command, '--formatter', 'json']},
@@ -56,7 +56,7 @@ describe('side by side: no clients of streams', () => {
 
   compareOutcomes(
     broker,
-    lists.flatMap((command): Case[] => [
+    lists.flatMap((command): ParityCase[] => [
       {args: [command, 'nosuch']},
       {tool: 'rabbitmq-diagnostics', args: [command, '-V', 'nosuch']},
     ]),
@@ -69,7 +69,7 @@ describe('side by side: clients of streams', () => {
     await put(`/queues/${v}/${s}`, {durable: true, arguments: {'x-queue-type': 'stream'}})
     const {listeners} = (await get('/overview')) as {listeners: {protocol: string; port: number}[]}
     const port = listeners.find(({protocol}) => protocol === 'stream')?.port ?? 0
-    await until('have a leader', async () => (await get(`/queues/${v}/${s}`)).state === 'running')
+    await waitForBroker('have a leader', async () => (await get(`/queues/${v}/${s}`)).state === 'running')
     const [one, two] = [await StreamClient.open(port, vhost), await StreamClient.open(port, vhost)]
     clients.push(one, two)
     await one.declarePublisher(0, 'ref ä', stream)
@@ -80,7 +80,7 @@ describe('side by side: clients of streams', () => {
     await two.subscribe(16, stream, 1)
     await one.subscribe(2, stream, 1)
     two.storeOffset('reader ä', stream, 1)
-    await until('count what is published and consumed', async () => {
+    await waitForBroker('count what is published and consumed', async () => {
       const [consumers, publishers] = [await get('/stream/consumers'), await get('/stream/publishers')]
       return (
         consumers.length === 3 &&
@@ -93,7 +93,7 @@ describe('side by side: clients of streams', () => {
     })
     // The original prints current numbers, the API those of its last statistics.
     let [last, same] = ['', 0]
-    await until('settle', async () => {
+    await waitForBroker('settle', async () => {
       const now = JSON.stringify([await get('/stream/consumers'), await get('/stream/publishers')])
       same = now === last ? same + 1 : 0
       last = now
@@ -102,7 +102,7 @@ describe('side by side: clients of streams', () => {
   })
   afterAll(async () => {
     for (const client of clients) client.close()
-    await noClients(broker)
+    await closeAllConnections(broker)
   })
 
   const connection = [
@@ -130,9 +130,9 @@ describe('side by side: clients of streams', () => {
 
   compareRows(
     broker,
-    formatters.flatMap((formatter): Case[] => [
+    formatters.flatMap((formatter): ParityCase[] => [
       {
-        args: ['-q', 'list_stream_connections', ...withoutLists(formatter, connection), '--formatter', formatter],
+        args: ['-q', 'list_stream_connections', ...omitListColumns(formatter, connection), '--formatter', formatter],
       },
       ...[
         ['list_stream_consumers', ...consumer, ...(hasProperties(formatter) ? ['properties'] : [])],
@@ -149,16 +149,18 @@ describe('side by side: clients of streams', () => {
   const noPid = (text: string) => text.replace(/"((Pid\()?#PID<[^>]*>\)?|[^" ]+->[^" ]+)"/g, '""')
   compareRows(
     broker,
-    lists.flatMap((command): Case[] => [
-      {args: [command, '-p', vhost, '--formatter', 'json'], steady: noPid},
-      {args: [command, '-p', vhost, '-V', '--formatter', 'json'], steady: noPid},
-      {tool, args: [command, '-p', vhost, '--verbose', '--formatter', 'json'], steady: noPid},
+    lists.flatMap((command): ParityCase[] => [
+      {args: [command, '-p', vhost, '--formatter', 'json'], normalize: noPid},
+      {args: [command, '-p', vhost, '-V', '--formatter', 'json'], normalize: noPid},
+      {tool, args: [command, '-p', vhost, '--verbose', '--formatter', 'json'], normalize: noPid},
     ]),
   )
 
   if (isOld) {
     it('list_stream_tracking says that the release lacks it', async () => {
-      const outcome = await ours(broker, ['list_stream_tracking', '-p', vhost, stream], {link: linkTo(tool)})
+      const outcome = await runRmqctl(broker, ['list_stream_tracking', '-p', vhost, stream], {
+        link: createToolLink(tool),
+      })
       expect(outcome.exitCode).toBe(69)
       expect(outcome.stderr).toMatch(/RabbitMQ 3\.10\.8 does not have a list of the offsets that streams track/)
     })
@@ -166,13 +168,16 @@ describe('side by side: clients of streams', () => {
     compareRows(
       broker,
       formatters.map(
-        (formatter): Case => ({tool, args: ['list_stream_tracking', '-p', vhost, stream, '--formatter', formatter]}),
+        (formatter): ParityCase => ({
+          tool,
+          args: ['list_stream_tracking', '-p', vhost, stream, '--formatter', formatter],
+        }),
       ),
     )
     compareRows(
       broker,
       ['--all', '--offset', '--writer'].map(
-        (option): Case => ({
+        (option): ParityCase => ({
           tool,
           args: ['list_stream_tracking', '-p', vhost, stream, option, '--formatter', 'json'],
         }),
@@ -201,14 +206,14 @@ describe('side by side: super streams', () => {
   })
   const prepare = async () => {
     const {exchanges, queues} = await state()
-    for (const {name} of exchanges) await api(broker, 'DELETE', `/exchanges/${v}/${encodeURIComponent(name)}`)
-    for (const {name} of queues) await api(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
+    for (const {name} of exchanges) await callApi(broker, 'DELETE', `/exchanges/${v}/${encodeURIComponent(name)}`)
+    for (const {name} of queues) await callApi(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
     await put(`/exchanges/${v}/sup%20there`, {type: 'topic'})
     await put(`/queues/${v}/sup%20half-1`, {durable: true})
     await put(`/exchanges/${v}/sup%20old`, {type: 'direct', durable: true, arguments: {'x-super-stream': true}})
     for (const i of [0, 1]) {
       await put(`/queues/${v}/sup%20old-${i}`, {durable: true, arguments: {'x-queue-type': 'stream'}})
-      await api(broker, 'POST', `/bindings/${v}/e/sup%20old/q/sup%20old-${i}`, {
+      await callApi(broker, 'POST', `/bindings/${v}/e/sup%20old/q/sup%20old-${i}`, {
         routing_key: String(i),
         arguments: {'x-stream-partition-order': i},
       })
@@ -216,8 +221,8 @@ describe('side by side: super streams', () => {
   }
   afterAll(async () => {
     const {exchanges, queues} = await state()
-    for (const {name} of exchanges) await api(broker, 'DELETE', `/exchanges/${v}/${encodeURIComponent(name)}`)
-    for (const {name} of queues) await api(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
+    for (const {name} of exchanges) await callApi(broker, 'DELETE', `/exchanges/${v}/${encodeURIComponent(name)}`)
+    for (const {name} of queues) await callApi(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
   })
 
   const keys = isOld ? '--routing-keys' : '--binding-keys'
@@ -259,8 +264,8 @@ describe('side by side: super streams', () => {
     add('sup old'),
     {tool, args: ['add_super_stream', '-p', vhost, 'x', '--dry-run']},
     // The usage line of 3.10.8 calls binding keys routing keys.
-    {tool, args: ['add_super_stream'], steady: aboveUsage},
-    {tool, args: ['add_super_stream', 'a', 'b'], steady: aboveUsage},
+    {tool, args: ['add_super_stream'], normalize: stripUsage},
+    {tool, args: ['add_super_stream', 'a', 'b'], normalize: stripUsage},
     {tool, args: ['delete_super_stream', '-p', vhost, 'sup old']},
     {tool, args: ['delete_super_stream', '-p', vhost, 'sup old', '-s']},
     {tool, args: ['delete_super_stream', '-p', vhost, 'nosuch']},
@@ -271,8 +276,8 @@ describe('side by side: super streams', () => {
   it('delete_super_stream refuses an exchange that is not a super stream, which the original deletes', async () => {
     await prepare()
     const before = await state()
-    const outcome = await ours(broker, ['streams', 'delete_super_stream', '-p', vhost, 'sup there'], {
-      link: linkTo('rmqctl'),
+    const outcome = await runRmqctl(broker, ['streams', 'delete_super_stream', '-p', vhost, 'sup there'], {
+      link: createToolLink('rmqctl'),
     })
     expect(outcome).toMatchObject({exitCode: 70, stderr: 'Error:\nstream_not_found\n'})
     expect(await state()).toEqual(before)
@@ -282,13 +287,13 @@ describe('side by side: super streams', () => {
     const allowConfigure = (configure: string) =>
       put(`/permissions/${v}/sup_user`, {configure, write: '.*', read: '.*'})
     const addAsUser = (...words: string[]) =>
-      ours(broker, ['streams', 'add_super_stream', '-p', ...words], {
+      runRmqctl(broker, ['streams', 'add_super_stream', '-p', ...words], {
         env: {RMQCTL_USERNAME: 'sup_user', RMQCTL_PASSWORD: 's3cret'},
-        link: linkTo('rmqctl'),
+        link: createToolLink('rmqctl'),
       })
     beforeAll(() => put('/users/sup_user', {password: 's3cret', tags: 'management'}))
     beforeEach(prepare)
-    afterAll(() => api(broker, 'DELETE', '/users/sup_user'))
+    afterAll(() => callApi(broker, 'DELETE', '/users/sup_user'))
 
     it('needs no other tag', async () => {
       await allowConfigure('^sup new')
@@ -328,7 +333,7 @@ describe('side by side: set_stream_retention_policy', () => {
 
   const others = {reason: 'the API can set the retention only by a policy', exitCode: 69, stderr: /only with a policy/}
   // The original lacks the command from 4.2 on.
-  const cases: Case[] = [
+  const cases: ParityCase[] = [
     {args: [command, '-p', vhost, 'kept ä', '24h']},
     {args: [command, '-p', vhost, 'kept ä', '1D', '--formatter', 'json']},
     {args: [command, '-p', vhost, 'kept ä', '1D', '-q']},
@@ -342,7 +347,7 @@ describe('side by side: set_stream_retention_policy', () => {
     {args: [command, 'one']},
     {args: [command, 'one', '1D', 'more']},
   ]
-  if (!since('4.2'))
+  if (!isVersionAtLeast('4.2'))
     compareOutcomes(
       broker,
       cases.map((each) => ({tool, ...each})),
@@ -353,7 +358,7 @@ describe('side by side: set_stream_retention_policy', () => {
       ['classic', '1D', "Error: queue 'classic' is not a stream: only streams have a retention.\n"],
       ['not there', 'soon', 'Error:\ninvalid_max_age\n'],
     ] as const)
-      expect(await ours(broker, ['-q', command, '-p', vhost, name, age], {link: linkTo(tool)})).toEqual({
+      expect(await runRmqctl(broker, ['-q', command, '-p', vhost, name, age], {link: createToolLink(tool)})).toEqual({
         exitCode: 69,
         stdout: '',
         stderr,
@@ -362,15 +367,15 @@ describe('side by side: set_stream_retention_policy', () => {
 
   it('names a command that sets the retention', async () => {
     const policy = async () => (await get(`/queues/${v}/kept%20%C3%A4`)).policy
-    await api(broker, 'DELETE', `/policies/${v}/${encodeURIComponent('kept ä-retention')}`)
-    await until('be without the policy', async () => (await policy()) !== 'kept ä-retention')
+    await callApi(broker, 'DELETE', `/policies/${v}/${encodeURIComponent('kept ä-retention')}`)
+    await waitForBroker('be without the policy', async () => (await policy()) !== 'kept ä-retention')
     const wanted = [command, '-p', vhost, 'kept ä', '3D']
-    const {exitCode, stderr} = await ours(broker, wanted, {link: linkTo(tool)})
+    const {exitCode, stderr} = await runRmqctl(broker, wanted, {link: createToolLink(tool)})
     expect(exitCode).toBe(69)
     const line = /set_policy .*(?=\n$)/.exec(stderr)?.[0] ?? ''
     const words = [...line.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '')
-    expect(await ours(broker, words)).toMatchObject({exitCode: 0})
-    await until('apply the policy', async () => (await policy()) === 'kept ä-retention')
-    expect(await ours(broker, wanted, {link: linkTo(tool)})).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await runRmqctl(broker, words)).toMatchObject({exitCode: 0})
+    await waitForBroker('apply the policy', async () => (await policy()) === 'kept ä-retention')
+    expect(await runRmqctl(broker, wanted, {link: createToolLink(tool)})).toMatchObject({exitCode: 0, stderr: ''})
   })
 })

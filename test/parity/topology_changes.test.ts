@@ -1,12 +1,12 @@
 import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished, vi} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {type Case, compareChanges, compareOutcomes} from '../helpers/live/compare.js'
+import {callApi} from '../helpers/broker/api.js'
+import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {exportedByTheirs, noteDifference, ours, theirs} from '../helpers/live/tools.js'
+import {exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const isOld = inject('release').startsWith('3.')
 
@@ -20,14 +20,14 @@ let connection: ChannelModel
 let channel: ConfirmChannel
 
 beforeAll(async () => {
-  await makeVhost(broker, vhost)
+  await createVhost(broker, vhost)
   connection = await amqp.connect(`${broker.amqpUrl}/${segment}`)
   channel = await connection.createConfirmChannel()
   await channel.prefetch(2)
 })
 afterAll(async () => {
   await connection?.close()
-  await api(broker, 'DELETE', `/vhosts/${segment}`)
+  await callApi(broker, 'DELETE', `/vhosts/${segment}`)
 })
 
 const policy = {
@@ -39,8 +39,8 @@ const policy = {
 
 async function preparePolicies() {
   await emptyVhost(broker, vhost)
-  await api(broker, 'PUT', `/policies/${segment}/old`, policy)
-  await api(broker, 'PUT', `/policies/${segment}/${encodeURIComponent(awkward)}`, policy)
+  await callApi(broker, 'PUT', `/policies/${segment}/old`, policy)
+  await callApi(broker, 'PUT', `/policies/${segment}/${encodeURIComponent(awkward)}`, policy)
 }
 
 /** Queues of all types: empty, with four messages, with two of four unacknowledged, and with only a consumer. */
@@ -82,13 +82,13 @@ async function prepareQueues() {
 const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)
 
 async function policies() {
-  const {policies} = await exportedByTheirs(broker)
+  const {policies} = await exportWithRabbitmqctl(broker)
   return policies.filter((each: {vhost: string}) => each.vhost === vhost).sort(byText)
 }
 
 /** Reads ready and unacknowledged messages from the broker itself. */
 async function queues() {
-  const {body} = await api(broker, 'GET', `/queues/${segment}?disable_stats=true`)
+  const {body} = await callApi(broker, 'GET', `/queues/${segment}?disable_stats=true`)
   const counts: typeof readyCounts = {}
   for (const {name} of body as {name: string}[])
     counts[name] = name.startsWith('stream') ? 'there' : (await channel.checkQueue(name)).messageCount
@@ -97,7 +97,7 @@ async function queues() {
 
 const set = (definition: string, ...more: string[]) => ['set_policy', ...inVhost, 'p', '^x', definition, ...more]
 const one = '{"max-length":5}'
-const policyCases: Case[] = [
+const policyCases: ParityCase[] = [
   {args: set(one)},
   {args: set(one, '-q')},
   {args: set(one, ...json)},
@@ -163,7 +163,7 @@ const refusedOnQuorum = {
   },
 }
 
-const queueCases: Case[] = [
+const queueCases: ParityCase[] = [
   ...['classic full', 'classic empty', 'classic busy', 'quorum full', 'quorum busy', awkward].map((name) => ({
     args: ['purge_queue', ...inVhost, name],
   })),
@@ -210,26 +210,26 @@ describe('known differences', () => {
   beforeEach(prepareQueues)
 
   it('a queue that is exclusive to another connection cannot be reached', async () => {
-    noteDifference('the API cannot reach a queue that is exclusive to a connection')
+    recordDifference('the API cannot reach a queue that is exclusive to a connection')
     for (const command of ['purge_queue', 'delete_queue']) {
-      const {exitCode, stderr} = await ours(broker, [command, ...inVhost, 'exclusive'])
+      const {exitCode, stderr} = await runRmqctl(broker, [command, ...inVhost, 'exclusive'])
       expect(exitCode).toBe(65)
       expect(stderr).toMatch(/cannot obtain exclusive access/)
     }
-    expect((await theirs(broker, ['purge_queue', ...inVhost, 'exclusive'])).exitCode).toBe(0)
+    expect((await runRabbitmqctl(broker, ['purge_queue', ...inVhost, 'exclusive'])).exitCode).toBe(0)
   })
 
   for (const command of ['purge_queue', 'delete_queue']) {
     it(`${command} names the missing permission on the virtual host`, async () => {
       const path = `/permissions/${segment}/guest`
-      await api(broker, 'DELETE', path)
-      onTestFinished(() => sendTo(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'}))
-      const before = await api(broker, 'GET', `/queues/${segment}?columns=name`)
-      const {exitCode, stderr} = await ours(broker, [command, ...inVhost, 'classic full'])
+      await callApi(broker, 'DELETE', path)
+      onTestFinished(() => sendRequest(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'}))
+      const before = await callApi(broker, 'GET', `/queues/${segment}?columns=name`)
+      const {exitCode, stderr} = await runRmqctl(broker, [command, ...inVhost, 'classic full'])
       expect(exitCode).toBe(77)
       const advice = stderr.match(/set_permissions (-p .*)\n$/)?.[1]
       expect(advice).toBe(`-p 'tpc a/b "c"' 'guest' '.*' '.*' '.*'`)
-      expect(await api(broker, 'GET', `/queues/${segment}?columns=name`)).toEqual(before)
+      expect(await callApi(broker, 'GET', `/queues/${segment}?columns=name`)).toEqual(before)
     })
   }
 })

@@ -1,10 +1,10 @@
 import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {compareRows, compareRowsOn, printsListsAsCsv} from '../helpers/live/compare.js'
+import {canPrintListsAsCsv, compareRows, compareRowsOn} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
-import {buildRouting, removeRouting, routing} from '../helpers/live/topology.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {buildRouting, removeRouting, routingVhosts} from '../helpers/live/topology.js'
 
 let connections: ChannelModel[] = []
 
@@ -18,8 +18,8 @@ afterAll(async () => {
 })
 
 const formatters = ['table', 'json', 'json_stream', 'csv', 'erlang', 'string']
-const inVhost = ['-p', routing.awkward]
-const inPlain = ['-p', routing.plain]
+const inVhost = ['-p', routingVhosts.special]
+const inPlain = ['-p', routingVhosts.plain]
 
 /** The columns without pids. If types cannot be told apart in JSON, also without arguments. */
 const columns = {
@@ -37,7 +37,7 @@ const lists = [
 ]
 
 /** Virtual hosts that have little or nothing in them, or do not exist. */
-const places = [routing.unaddressable, routing.empty, 'no such vhost', '', '.']
+const places = [routingVhosts.unaddressable, routingVhosts.empty, 'no such vhost', '', '.']
 
 /** Command lines that vary rows, banners and headers. */
 const variations = [
@@ -54,12 +54,12 @@ const variations = [
     ['list_policies', '-p', vhost, '--formatter', 'json'],
   ]),
   ['list_exchanges', ...inVhost],
-  ...(printsListsAsCsv ? [['list_bindings', ...inPlain, '--formatter', 'CSV']] : []),
-  ['list_policies', '-p', routing.empty, '--formatter', 'csv'],
+  ...(canPrintListsAsCsv ? [['list_bindings', ...inPlain, '--formatter', 'CSV']] : []),
+  ['list_policies', '-p', routingVhosts.empty, '--formatter', 'csv'],
   ['list_exchanges', ...inVhost, 'type,name', ' durable '],
   ['list_bindings', ...inVhost, 'routing_key,', 'routing_key', ',source_name'],
   ['list_consumers', ...inVhost, 'active,active', '--', 'queue_name'],
-  ['list_bindings', `--vhost=${routing.awkward}`, 'routing_key', '-t', '9'],
+  ['list_bindings', `--vhost=${routingVhosts.special}`, 'routing_key', '-t', '9'],
   ['list_exchanges', 'nosuch,name', 'alsonot'],
   ['list_bindings', 'source'],
   ['list_consumers', 'pid'],
@@ -90,7 +90,7 @@ const groups = (text: string) =>
 
 const hasLists = (args: string[]) => args.includes('arguments') || (args[0] === 'list_bindings' && args.length < 6)
 
-const isFit = (formatter: string, args: string[]) => printsListsAsCsv || formatter !== 'csv' || !hasLists(args)
+const isFit = (formatter: string, args: string[]) => canPrintListsAsCsv || formatter !== 'csv' || !hasLists(args)
 
 describe('side by side: lists of a topology', () => {
   for (const formatter of formatters) {
@@ -100,7 +100,7 @@ describe('side by side: lists of a topology', () => {
         .filter((args) => isFit(formatter, args))
         .map((args) => ({
           args: [...args, '--formatter', formatter],
-          steady: groups,
+          normalize: groups,
         })),
     )
   }
@@ -118,7 +118,7 @@ describe('side by side: lists of a topology', () => {
     ].filter((list) => isFit(formatter, list))) {
       it(`${list.join(' ')} prints arguments of every type as ${formatter}, which shows no types`, async () => {
         const args = [...list, '--formatter', formatter]
-        const {stdout} = await compareRowsOn(broker, {args, steady: voids})
+        const {stdout} = await compareRowsOn(broker, {args, normalize: voids})
         expect(stdout).toContain('x-whole-double')
       })
     }
@@ -139,7 +139,7 @@ describe('side by side: lists of a topology', () => {
       ['list_bindings', 'source_name', 'destination_name', 'destination_kind', 'routing_key'],
       ['list_consumers', 'queue_name', 'consumer_tag'],
     ]) {
-      const {stdout} = await ours(broker, ['-s', ...args, ...inVhost, '--formatter', 'json_stream'])
+      const {stdout} = await runRmqctl(broker, ['-s', ...args, ...inVhost, '--formatter', 'json_stream'])
       const keys = stdout
         .split('\n\n')
         .filter(Boolean)
@@ -152,7 +152,7 @@ describe('side by side: lists of a topology', () => {
 
 describe('what the API lacks', () => {
   it('list_consumers prints empty pids and a warning', async () => {
-    const {exitCode, stdout, stderr} = await ours(broker, ['list_consumers', ...inPlain], ownName)
+    const {exitCode, stdout, stderr} = await runRmqctl(broker, ['list_consumers', ...inPlain], asRmqctl)
     expect(stdout).toMatch(/^q\t\tt\ttrue\t0\ttrue\t\[\{"x-priority",2\},\{"x-rate",true\}\]$/m)
     expect(stderr).toBe(
       'Warning: the management API has no channel_pid (nearest: channel_details.name); printed empty.\n',
@@ -161,7 +161,7 @@ describe('what the API lacks', () => {
   })
 
   it('list_bindings prints integers as long and floats as double', async () => {
-    const {stdout} = await ours(broker, ['list_bindings', ...inVhost, 'arguments', '--formatter', 'json'])
+    const {stdout} = await runRmqctl(broker, ['list_bindings', ...inVhost, 'arguments', '--formatter', 'json'])
     expect(stdout).toMatch(/\["x-byte","long",-5\].*\["x-float","double",0.5\].*\["x-int","long",70000\]/)
   })
 })

@@ -3,8 +3,8 @@ import {readFileSync} from 'node:fs'
 import {describe, inject} from 'vitest'
 
 import type {Entry, Manifest} from '../../src/cli/parser/manifest.js'
-import {isOf, type Release} from '../helpers/broker/releases.js'
-import {aboveUsage, type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {type BrokerVersion, matchesVersion} from '../helpers/broker/releases.js'
+import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
 const release = inject('release')
@@ -28,7 +28,7 @@ function entryOf({name, tools}: Original): Entry {
 }
 
 /** These commands have the usage line of the newest release, which differs from older ones. */
-const late: Partial<Record<Release, string[]>> = {
+const late: Partial<Record<BrokerVersion, string[]>> = {
   '3.10.8': [
     ...['add_member', 'add_super_stream', 'add_user', 'check_port_connectivity', 'delete_queue', 'enable_feature_flag'],
     ...['grow', 'import_definitions', 'rebalance'],
@@ -48,11 +48,12 @@ const misnamed = [
 /** These commands ignore extra arguments. Other tests compare them. */
 const takesAny = ['federation_status', 'reset_stats_db', 'shovel_status', 'trace_off', 'trace_on']
 
-const isHere = (each: Original) => each.class !== 'none' && each.releases.some((version) => isOf(release, version))
+const isHere = (each: Original) =>
+  each.class !== 'none' && each.releases.some((version) => matchesVersion(release, version))
 const isAlike = ({name}: Original) => ![...masking, ...own, ...misnamed, ...(late[release] ?? [])].includes(name)
 
 /** Makes one command line without arguments if some are needed, and one with too many. */
-function wrong(each: Original): Case[] {
+function wrong(each: Original): ParityCase[] {
   const {name, tools} = each
   const args = Object.values(entryOf(each).args)
   const tool = tools[0] as string
@@ -64,10 +65,10 @@ function wrong(each: Original): Case[] {
 }
 
 /** Compares only the error above the usage line, without a password to mask. */
-const wrongAbove = (each: Original): Case[] =>
+const wrongAbove = (each: Original): ParityCase[] =>
   wrong(each)
     .filter(({args}) => !masking.includes(each.name) || args.length === 1)
-    .map((line) => ({...line, steady: aboveUsage}))
+    .map((line) => ({...line, normalize: stripUsage}))
 
 describe('side by side: errors above the usage lines of another release', () =>
   compareOutcomes(broker, catalogue.filter((each) => isHere(each) && !isAlike(each)).flatMap(wrongAbove)))

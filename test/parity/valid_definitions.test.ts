@@ -3,7 +3,7 @@ import {expect, inject, it} from 'vitest'
 import {queue} from '../../src/operations/definitions/kinds/index.js'
 import {policySettings, queueArguments} from '../../src/operations/definitions/kinds/known_settings.js'
 import {findSchemaViolations} from '../../src/operations/definitions/load/schema.js'
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
 const values = [-1, 0, 1, 255, 256, 3_000_000_001, 1.5, '', '5', 'x', '7D', '7d', '0D', true, null, [], 'lazy', 'all']
@@ -20,10 +20,10 @@ it('validate refuses no setting of a policy that the broker takes', async () => 
       const definition = {...(name === 'ha-params' && {'ha-mode': 'exactly'}), [name]: value}
       const policy = {pattern: '^none$', definition}
       if (!isWrong({policies: [{name, ...policy}]})) continue
-      const {status} = await api(broker, 'PUT', `/policies/%2F/${name}`, policy)
+      const {status} = await callApi(broker, 'PUT', `/policies/%2F/${name}`, policy)
       if (status < 300) taken.push(`${name}: ${JSON.stringify(value)}`)
     }
-    await api(broker, 'DELETE', `/policies/%2F/${name}`)
+    await callApi(broker, 'DELETE', `/policies/%2F/${name}`)
     return taken
   }
   const all = await Promise.all(Object.keys(policySettings).filter(isAnswered).map(takenOf))
@@ -33,8 +33,8 @@ it('validate refuses no setting of a policy that the broker takes', async () => 
 it('validate refuses no argument of a queue that the broker takes and reads', async () => {
   const declare = async (type: string, name: string, value: unknown) => {
     const body = {durable: true, arguments: {'x-queue-type': type, [name]: value}}
-    const {status} = await api(broker, 'PUT', `/queues/%2F/${name}-${type}`, body)
-    if (status < 300) await api(broker, 'DELETE', `/queues/%2F/${name}-${type}`)
+    const {status} = await callApi(broker, 'PUT', `/queues/%2F/${name}-${type}`, body)
+    if (status < 300) await callApi(broker, 'DELETE', `/queues/%2F/${name}-${type}`)
     return status < 300
   }
   const takenOf = async (name: string, type: string) => {
@@ -68,8 +68,8 @@ const valid: Record<string, object> = {
 it('validate refuses no argument for a type of queue that the broker takes', async () => {
   const declare = async (type: string, name: string) => {
     const own = {'x-queue-type': type, ...(valid[name] ?? {[name]: 1})}
-    const {status} = await api(broker, 'PUT', `/queues/%2F/${type}${name}`, {durable: true, arguments: own})
-    if (status < 300) await api(broker, 'DELETE', `/queues/%2F/${type}${name}`)
+    const {status} = await callApi(broker, 'PUT', `/queues/%2F/${type}${name}`, {durable: true, arguments: own})
+    if (status < 300) await callApi(broker, 'DELETE', `/queues/%2F/${type}${name}`)
     const isRefused = queue.findContradiction?.({name, arguments: own} as never, false) !== undefined
     return isRefused && status < 300 ? [`${type} ${name}`] : []
   }
@@ -85,8 +85,8 @@ it('validate refuses the patterns that the broker refuses, and no others', async
   const answers = await Promise.all(
     patterns.map(async (pattern, at) => {
       const policy = {pattern, definition: {'max-length': 1}}
-      const {status} = await api(broker, 'PUT', `/policies/%2F/probe${at}`, policy)
-      await api(broker, 'DELETE', `/policies/%2F/probe${at}`)
+      const {status} = await callApi(broker, 'PUT', `/policies/%2F/probe${at}`, policy)
+      await callApi(broker, 'DELETE', `/policies/%2F/probe${at}`)
       return [pattern, status < 300]
     }),
   )

@@ -5,10 +5,10 @@ import {join} from 'node:path'
 import * as amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {shellJoin} from '../../src/lib/shell_quote.js'
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {asSet, linkTo, ours, theirs} from '../helpers/live/tools.js'
+import {createToolLink, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-way-'))
 const log = join(folder, 'log')
@@ -32,9 +32,9 @@ const env = {RMQCTL_VIA: way}
 const nowhere = {...env, RMQCTL_URL: 'http://127.0.0.1:9'}
 
 /** Runs rmqctl, and returns its outcome with the command lines that the node's own tool got. */
-async function asked(args: string[], options: Parameters<typeof ours>[2] = {env}) {
+async function asked(args: string[], options: Parameters<typeof runRmqctl>[2] = {env}) {
   writeFileSync(log, '')
-  const outcome = await ours(broker, args, options)
+  const outcome = await runRmqctl(broker, args, options)
   return {...outcome, told: readFileSync(log, 'utf8').split('\n').filter(Boolean)}
 }
 
@@ -46,7 +46,7 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await connection.close().catch(() => {})
-  await api(broker, 'DELETE', `/users/${user}`)
+  await callApi(broker, 'DELETE', `/users/${user}`)
   rmSync(folder, {recursive: true})
 })
 
@@ -62,10 +62,13 @@ describe('with --via', () => {
     ['rabbitmq-plugins', 'is_enabled', 'rabbitmq_shovel', '--offline'],
   ] as [string, ...string[]][]) {
     it(`${tool} ${args.join(' ')} prints what the original prints`, async () => {
-      const [one, other] = [await asked(args, {env, link: linkTo(tool)}), await theirs(broker, args, {tool})]
-      expect({...one, stdout: asSet(one.stdout), told: one.told.length}).toEqual({
+      const [one, other] = [
+        await asked(args, {env, link: createToolLink(tool)}),
+        await runRabbitmqctl(broker, args, {tool}),
+      ]
+      expect({...one, stdout: toSortedRows(one.stdout), told: one.told.length}).toEqual({
         exitCode: 0,
-        stdout: asSet(other.stdout),
+        stdout: toSortedRows(other.stdout),
         stderr: '',
         told: 1,
       })
@@ -122,40 +125,40 @@ describe('with --via, if the management API does not answer', () => {
     if (isOld) {
       const {exitCode, told} = await asked(['add_user', user, 's3cret'], {env: nowhere})
       expect({exitCode, told}).toEqual({exitCode: 0, told: [`rabbitmqctl add_user ${user}`]})
-      expect((await theirs(broker, ['authenticate_user', user, 's3cret'])).exitCode).toBe(0)
-    } else await api(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: ''})
+      expect((await runRabbitmqctl(broker, ['authenticate_user', user, 's3cret'])).exitCode).toBe(0)
+    } else await callApi(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: ''})
     expect((await asked(['set_user_tags', user, 'monitoring'], {env: nowhere})).exitCode).toBe(0)
-    expect((await api(broker, 'GET', `/users/${user}`)).body.tags).toEqual(['monitoring'])
+    expect((await callApi(broker, 'GET', `/users/${user}`)).body.tags).toEqual(['monitoring'])
   })
 
   it('prints the text of the original and exits with its code', async () => {
     const args = ['delete_user', 'via nosuch']
     const {told, ...own} = await asked(args, {env: nowhere})
     expect(told).toHaveLength(1)
-    expect(own).toEqual(await theirs(broker, args))
+    expect(own).toEqual(await runRabbitmqctl(broker, args))
   })
 })
 
 it('reads at once what was just changed, and reaches a node under maintenance', async () => {
-  const own = await startBroker({release: inject('release')})
+  const own = await startBroker({version: inject('release')})
   const env = {RMQCTL_VIA: wayTo(own, 'other')}
-  const options = {env, link: linkTo('rabbitmq-plugins')}
-  const upgrade = {env, link: linkTo('rabbitmq-upgrade')}
+  const options = {env, link: createToolLink('rabbitmq-plugins')}
+  const upgrade = {env, link: createToolLink('rabbitmq-upgrade')}
   try {
-    const plugins = async () => (await ours(own, ['list', '-E', '-m', '-q'], options)).stdout.split('\n')
+    const plugins = async () => (await runRmqctl(own, ['list', '-E', '-m', '-q'], options)).stdout.split('\n')
     for (const [verb, isThere] of [
       ['enable', true],
       ['disable', false],
     ] as const) {
-      expect((await ours(own, [verb, 'rabbitmq_top'], options)).exitCode).toBe(0)
+      expect((await runRmqctl(own, [verb, 'rabbitmq_top'], options)).exitCode).toBe(0)
       expect((await plugins()).includes('rabbitmq_top')).toBe(isThere)
     }
     // A node under maintenance closes its API port.
-    expect((await ours(own, ['drain'], upgrade)).exitCode).toBe(0)
-    expect(await ours(own, ['list_feature_flags'])).toMatchObject({exitCode: 69})
-    expect(await ours(own, ['list_feature_flags'], {env})).toMatchObject({exitCode: 0, stderr: ''})
-    expect((await ours(own, ['revive'], upgrade)).exitCode).toBe(0)
-    expect(await ours(own, ['list_feature_flags'])).toMatchObject({exitCode: 0})
+    expect((await runRmqctl(own, ['drain'], upgrade)).exitCode).toBe(0)
+    expect(await runRmqctl(own, ['list_feature_flags'])).toMatchObject({exitCode: 69})
+    expect(await runRmqctl(own, ['list_feature_flags'], {env})).toMatchObject({exitCode: 0, stderr: ''})
+    expect((await runRmqctl(own, ['revive'], upgrade)).exitCode).toBe(0)
+    expect(await runRmqctl(own, ['list_feature_flags'])).toMatchObject({exitCode: 0})
   } finally {
     await own.stop()
   }

@@ -4,22 +4,22 @@ import type {Socket} from 'node:net'
 import {WebSocket} from 'undici'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
-import {freePorts} from '../helpers/broker/ports.js'
+import {findFreePorts} from '../helpers/broker/ports.js'
 import {openAmqp10} from '../helpers/live/amqp10_client.js'
-import {until} from '../helpers/live/clients.js'
-import {type Case, compareOutcomes, compareRows, withoutLists} from '../helpers/live/compare.js'
-import {mqttConnect} from '../helpers/live/mqtt_client.js'
-import {ours} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
+import {waitForBroker} from '../helpers/live/clients.js'
+import {compareOutcomes, compareRows, omitListColumns, type ParityCase} from '../helpers/live/compare.js'
+import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
+import {runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
-const [ports] = await freePorts(1)
+const [ports] = await findFreePorts(1)
 const webMqtt = ports?.stream ?? 0
 const broker = await startBroker({
-  release,
+  version: release,
   plugins: ['rabbitmq_web_mqtt', ...(isOld ? ['rabbitmq_amqp1_0'] : [])],
   config: ['web_mqtt.tcp.ip = 127.0.0.1', `web_mqtt.tcp.port = ${webMqtt}`],
 })
@@ -30,15 +30,15 @@ async function openWebMqtt(client: string) {
   const socket = new WebSocket(`ws://127.0.0.1:${webMqtt}/ws`, ['mqtt'])
   webSockets.push(socket)
   await once(socket, 'open')
-  socket.send(mqttConnect(client))
+  socket.send(encodeMqttConnect(client))
   await once(socket, 'message')
 }
 
 beforeAll(async () => {
   for (const client of ['web "ä"', 'web']) await openWebMqtt(client)
   for (const container of ['box "ä"', 'box']) sockets.push(await openAmqp10(broker.amqpPort, container))
-  await until('list the connections', async () => {
-    const {body} = await api(broker, 'GET', '/connections')
+  await waitForBroker('list the connections', async () => {
+    const {body} = await callApi(broker, 'GET', '/connections')
     return body.filter(({client_properties}: {client_properties?: object}) => client_properties).length === 4
   })
 })
@@ -53,12 +53,12 @@ const formatters = ['table', 'json', 'csv', 'erlang']
 describe('side by side: list_web_mqtt_connections', () => {
   const command = 'list_web_mqtt_connections'
   // The command came with 3.13.1. The tool of 4.0.5 finds only a listener on all addresses.
-  if (since('4.2')) {
+  if (isVersionAtLeast('4.2')) {
     const columns = ['conn_name', 'port', 'peer_port', 'host', 'peer_host', 'ssl', 'connection_state', 'user', 'vhost']
     compareRows(
       broker,
-      formatters.flatMap((formatter): Case[] => [
-        {args: ['-q', command, ...withoutLists(formatter, columns), '--formatter', formatter]},
+      formatters.flatMap((formatter): ParityCase[] => [
+        {args: ['-q', command, ...omitListColumns(formatter, columns), '--formatter', formatter]},
         {args: [command, '--formatter', formatter]},
       ]),
     )
@@ -71,7 +71,7 @@ describe('side by side: list_web_mqtt_connections', () => {
     ])
 
   it('prints only the clients of this protocol', async () => {
-    const {stdout} = await ours(broker, ['-s', command, 'client_id', 'user'])
+    const {stdout} = await runRmqctl(broker, ['-s', command, 'client_id', 'user'])
     expect(stdout.split('\n').sort()).toEqual(['', 'web\tguest', 'web "ä"\tguest'])
   })
 })
@@ -89,7 +89,7 @@ describe('side by side: list_amqp10_connections', () => {
   }
 
   it('prints only the connections of this protocol', async () => {
-    const {stdout} = await ours(broker, ['-s', command, 'conn_name', 'user'])
+    const {stdout} = await runRmqctl(broker, ['-s', command, 'conn_name', 'user'])
     expect(stdout).toMatch(/^(127\.0\.0\.1:\d+ -> 127\.0\.0\.1:\d+\tguest\n){2}$/)
   })
 })

@@ -5,17 +5,17 @@ import {join} from 'node:path'
 import amqp, {type Options} from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'
-import {Gate} from '../helpers/gate.js'
-import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
+import {TcpProxy} from '../helpers/gate.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/filled_queue.js'
 import {startNode} from '../helpers/live/own_brokers.js'
-import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
-import {ctl} from './nodes.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
+import {runCtl} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForMessages} from './statistics.js'
-import {outcomeOf, Tripwire} from './tripwire.js'
+import {collectOutcome, FaultProxy} from './tripwire.js'
 
 /** Not the shared one: if a client is killed while it reads messages, the broker keeps a connection that other tests would see. */
 let broker: StartedBroker
@@ -26,20 +26,20 @@ const file = join(folder, 'backup.jsonl')
 
 beforeAll(async () => {
   broker = await startNode()
-  await api(broker, 'PUT', `/vhosts/${v}`, {})
-  await api(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', `/vhosts/${v}`, {})
+  await callApi(broker, 'PUT', `/permissions/${v}/guest`, {configure: '.*', write: '.*', read: '.*'})
 })
 afterAll(async () => {
   await broker?.stop()
   rmSync(folder, {recursive: true})
 })
 
-const rmqctl = (...args: string[]) => ours(broker, ['-q', '-p', vhost, ...args], ownName)
+const rmqctl = (...args: string[]) => runRmqctl(broker, ['-q', '-p', vhost, ...args], asRmqctl)
 
 async function declare(name: string, type = 'classic') {
-  await api(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
+  await callApi(broker, 'DELETE', `/queues/${v}/${encodeURIComponent(name)}`)
   // This is the default from 4.0 on. 3.10.8 does not need a limit.
-  const needsLimit = type === 'quorum' && since('3.13') && !since('4.0')
+  const needsLimit = type === 'quorum' && isVersionAtLeast('3.13') && !isVersionAtLeast('4.0')
   await rmqctl('declare_queue', '--type', type, ...(needsLimit ? ['--argument', 'x-delivery-limit=20'] : []), name)
 }
 
@@ -48,14 +48,14 @@ const backup = ['get_messages', '-q', '-p', vhost, '--remove', '--formatter', 'j
 /** Starts rmqctl in a shell, where `"$@"` is its command line. */
 function spawnInShell(script: string, args: string[], {url}: {url: string} = broker) {
   // Bash would read ~/.bashrc, because its stdin is a socket.
-  const words = ['--norc', '-c', script, 'bash', process.execPath, ownName.link, ...args]
+  const words = ['--norc', '-c', script, 'bash', process.execPath, asRmqctl.link, ...args]
   const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: url, TMPDIR: folder, file}
   const child = spawn('bash', words, {env})
   child.stdin.end()
   return child
 }
 
-const inShell = (...args: Parameters<typeof spawnInShell>) => outcomeOf(spawnInShell(...args))
+const inShell = (...args: Parameters<typeof spawnInShell>) => collectOutcome(spawnInShell(...args))
 
 /** The payloads of all whole lines. */
 const payloadsIn = (path: string): string[] =>
@@ -71,55 +71,55 @@ const distinct = (payloads: string[]) => [...new Set(payloads)].sort(byNumber)
 describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {timeout: 120_000}, (type) => {
   it('saves all messages in order', async () => {
     await declare('all', type)
-    await fill(broker, vhost, 'all', 1000)
+    await fillQueue(broker, vhost, 'all', 1000)
     expect(await inShell('"$@" > "$file"', [...backup, '2000', 'all'])).toEqual({exitCode: 0, stdout: '', stderr: ''})
     expect(payloadsIn(file)).toEqual(numbers(1000))
-    expect(await drain(broker, vhost, 'all')).toEqual([])
+    expect(await drainQueue(broker, vhost, 'all')).toEqual([])
   })
 
   it('removes nothing if the disk is full', async () => {
     await declare('full', type)
-    await fill(broker, vhost, 'full', 300)
+    await fillQueue(broker, vhost, 'full', 300)
     const {exitCode, stderr} = await inShell('"$@" > /dev/full', [...backup, '300', 'full'])
     expect({exitCode, stderr}).toEqual({
       exitCode: 74,
       stderr:
         "No message was taken: all are still in 'full', also if the output has more.\nError: the output cannot be written: no space is left on the device.\n",
     })
-    expect((await drain(broker, vhost, 'full')).sort(byNumber)).toEqual(numbers(300))
+    expect((await drainQueue(broker, vhost, 'full')).sort(byNumber)).toEqual(numbers(300))
   })
 
   it('removes only what is in the file if the disk fills up', async () => {
     await declare('filling', type)
-    await fill(broker, vhost, 'filling', 1000)
+    await fillQueue(broker, vhost, 'filling', 1000)
     const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '1000', 'filling'])
     const taken = Number(/^(\d+) messages? w\w+ taken/.exec(stderr)?.[1])
     expect(exitCode).toBe(74)
     expect(taken).toBeGreaterThan(0)
-    const left = await drain(broker, vhost, 'filling')
+    const left = await drainQueue(broker, vhost, 'filling')
     expect(left).toHaveLength(1000 - taken)
     expect(distinct([...payloadsIn(file).slice(0, taken), ...left])).toEqual(numbers(1000))
     const restored = await rmqctl('publish_message', '--from', file)
     expect(restored.exitCode).toBe(65)
     expect(restored.stderr).toContain('is cut off')
-    expect(await drain(broker, vhost, 'filling')).toEqual([])
+    expect(await drainQueue(broker, vhost, 'filling')).toEqual([])
   })
 
   it('loses nothing if the reader of a pipe ends early', async () => {
     await declare('piped', type)
-    await fill(broker, vhost, 'piped', 1000)
+    await fillQueue(broker, vhost, 'piped', 1000)
     const {stdout, stderr} = await inShell('"$@" | head -1', [...backup, '1000', 'piped'])
     const kept = /They are also in (\S+),/.exec(stderr)?.[1]
-    const left = await drain(broker, vhost, 'piped')
+    const left = await drainQueue(broker, vhost, 'piped')
     expect(distinct([JSON.parse(stdout).payload, ...(kept ? payloadsIn(kept) : []), ...left])).toEqual(numbers(1000))
   })
 
   it.each(['SIGKILL', 'SIGTERM', 'SIGINT'] as const)('loses nothing after %s at any time', async (signal) => {
     const killer = new RandomKiller()
-    const watched = await killer.watch(broker)
+    const watched = await killer.proxy(broker)
     for (let time = 0; time < 3; time++) {
       await declare('killed', type)
-      await fill(broker, vhost, 'killed', 1000)
+      await fillQueue(broker, vhost, 'killed', 1000)
       const child = spawnInShell('exec "$@" > "$file"', [...backup, '1000', 'killed'], watched)
       // The messages are taken in 16 portions, with two requests each.
       const {moment, stderr} = await killer.kill(child, 28, signal)
@@ -129,7 +129,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
       const left: string[] = []
       // The queue requeues what a closed connection has held a moment later.
       const listAll = async () => {
-        left.push(...(await drain(broker, vhost, 'killed')))
+        left.push(...(await drainQueue(broker, vhost, 'killed')))
         return distinct([...saved, ...left])
       }
       await expect.poll(listAll, {message: `${signal} ${moment}`}).toEqual(numbers(1000))
@@ -142,17 +142,17 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
 
   it('says what may be in both places if an answer is lost', async () => {
     await declare('lost', type)
-    await fill(broker, vhost, 'lost', 100)
-    const gate = new Gate(Number(new URL(broker.url).port))
+    await fillQueue(broker, vhost, 'lost', 100)
+    const gate = new TcpProxy(Number(new URL(broker.url).port))
     await gate.open()
     let requests = 0
     // Each portion has two: one reads, the other removes.
-    gate.watch = (request, cut) => {
+    gate.onRequest = (request, cut) => {
       if (request.endsWith('/get') && ++requests === 8) cut()
     }
     const {exitCode, stderr} = await inShell('"$@" > "$file"', [...backup, '100', 'lost'], {url: gate.url})
     gate.close()
-    const left = await drain(broker, vhost, 'lost')
+    const left = await drainQueue(broker, vhost, 'lost')
     expect(exitCode).toBe(69)
     expect(stderr).toContain("The last 8 messages of the output may still be in 'lost' too")
     expect(payloadsIn(file)).toHaveLength(15)
@@ -161,7 +161,7 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
 
   it('saves each message of a queue that somebody else reads at the same time', async () => {
     await declare('shared', type)
-    await fill(broker, vhost, 'shared', 1000)
+    await fillQueue(broker, vhost, 'shared', 1000)
     const connection = await amqp.connect(`${broker.amqpUrl}/${v}`)
     const channel = await connection.createChannel()
     const theirs: string[] = []
@@ -176,24 +176,24 @@ describe.each(['classic', 'quorum'])('get_messages --remove from a %s queue', {t
     isOver = true
     await reading
     await connection.close()
-    const left = await drain(broker, vhost, 'shared')
+    const left = await drainQueue(broker, vhost, 'shared')
     expect(exitCode).toBe(0)
     expect(theirs.length).toBeGreaterThan(0)
     expect(distinct([...payloadsIn(file), ...theirs, ...left])).toEqual(numbers(1000))
   })
 })
 
-describe.runIf(since('3.13'))('get_messages --remove from a quorum queue without a delivery limit', () => {
+describe.runIf(isVersionAtLeast('3.13'))('get_messages --remove from a quorum queue without a delivery limit', () => {
   beforeEach(async () => {
-    await api(broker, 'DELETE', `/queues/${v}/unlimited`)
-    const limit = since('4.0') ? ['--argument', 'x-delivery-limit=-1'] : []
+    await callApi(broker, 'DELETE', `/queues/${v}/unlimited`)
+    const limit = isVersionAtLeast('4.0') ? ['--argument', 'x-delivery-limit=-1'] : []
     await rmqctl('declare_queue', '--type', 'quorum', ...limit, 'unlimited')
-    await fill(broker, vhost, 'unlimited', 1000)
+    await fillQueue(broker, vhost, 'unlimited', 1000)
   })
 
   it('removes nothing, since a full disk would lose messages', async () => {
     const {exitCode, stderr} = await inShell('ulimit -f 40; "$@" > "$file"', [...backup, '1000', 'unlimited'])
-    expect((await drain(broker, vhost, 'unlimited')).sort(byNumber)).toEqual(numbers(1000))
+    expect((await drainQueue(broker, vhost, 'unlimited')).sort(byNumber)).toEqual(numbers(1000))
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining('has no delivery limit')})
   })
 
@@ -201,7 +201,7 @@ describe.runIf(since('3.13'))('get_messages --remove from a quorum queue without
     const args = [...backup, '2000', '--allow-data-loss', 'unlimited']
     expect(await inShell('"$@" > "$file"', args)).toMatchObject({exitCode: 0})
     expect(payloadsIn(file).sort(byNumber)).toEqual(numbers(1000))
-    expect(await drain(broker, vhost, 'unlimited')).toEqual([])
+    expect(await drainQueue(broker, vhost, 'unlimited')).toEqual([])
   })
 })
 
@@ -225,7 +225,7 @@ const send = (exchange: string, key: string, options: Options.Publish, payload =
  */
 async function closeAbandonedConnections(): Promise<void> {
   // `DELETE /api/connections/username/{user}` leaves it listed on 3.10.8.
-  await ctl(broker, 'eval', '[catch amqp_connection:close(Pid) || Pid <- rabbit_direct:list_local()].')
+  await runCtl(broker, 'eval', '[catch amqp_connection:close(Pid) || Pid <- rabbit_direct:list_local()].')
 }
 
 const receive = (queue: string) =>
@@ -313,15 +313,15 @@ describe('a message that comes back', {timeout: 60_000}, () => {
 
   it('stays in the queue if only another user can publish it', async () => {
     await declare('signed')
-    await api(broker, 'PUT', '/users/signer', {password: 's3cret', tags: ''})
-    await api(broker, 'PUT', `/permissions/${v}/signer`, {configure: '', write: '.*', read: ''})
+    await callApi(broker, 'PUT', '/users/signer', {password: 's3cret', tags: ''})
+    await callApi(broker, 'PUT', `/permissions/${v}/signer`, {configure: '', write: '.*', read: ''})
     const credentials = amqp.credentials.plain('signer', 's3cret')
     const connection = await amqp.connect(`${broker.amqpUrl}/${v}`, {credentials})
     const channel = await connection.createConfirmChannel()
     channel.sendToQueue('signed', Buffer.from('x'), {userId: 'signer'})
     await channel.waitForConfirms()
     await connection.close()
-    await api(broker, 'DELETE', '/users/signer')
+    await callApi(broker, 'DELETE', '/users/signer')
     const {exitCode, stderr} = await inShell('"$@" > "$file"', [...backup, '1', 'signed'])
     expect({exitCode, stderr}).toEqual({exitCode: 65, stderr: expect.stringContaining("its user_id is 'signer'")})
     expect((await receive('signed'))?.properties.userId).toBe('signer')
@@ -340,14 +340,14 @@ describe('a message that comes back', {timeout: 60_000}, () => {
       routingKey: 'invoice.created',
       properties: {headers: {a: 1, CC: ['copies']}},
     })
-    expect([await drain(broker, vhost, 'audit'), await drain(broker, vhost, 'copies')]).toEqual([['x'], []])
-    const {body} = await api(broker, 'GET', `/exchanges/${v}`)
+    expect([await drainQueue(broker, vhost, 'audit'), await drainQueue(broker, vhost, 'copies')]).toEqual([['x'], []])
+    const {body} = await callApi(broker, 'GET', `/exchanges/${v}`)
     expect(body.map(({name}: {name: string}) => name).filter((name: string) => name.startsWith('rmqctl'))).toEqual([])
   })
 
   it('leaves no exchange behind if the command is interrupted, or after the next one if it was killed', async () => {
     const own = async () =>
-      (await api(broker, 'GET', `/exchanges/${v}?columns=name`)).body.filter(({name}: {name: string}) =>
+      (await callApi(broker, 'GET', `/exchanges/${v}?columns=name`)).body.filter(({name}: {name: string}) =>
         name.startsWith('rmqctl-restore-'),
       )
     await Promise.all(['many', 'others'].map((name) => declare(name)))
@@ -362,20 +362,21 @@ describe('a message that comes back', {timeout: 60_000}, () => {
     const restore = ['publish_message', '-p', vhost, '--from']
     // The broker has done the fifth publish, and nothing else is on its way.
     const end = async (signal: NodeJS.Signals, sent = 0) => {
-      const wire = new Tripwire()
-      const child = spawnOurs(await wire.before(broker), [...restore, endless], ownName)
-      return (await wire.trip(child, signal, (request) => request.endsWith('/publish') && ++sent === 5)).outcome
+      const wire = new FaultProxy()
+      const child = spawnRmqctl(await wire.proxy(broker), [...restore, endless], asRmqctl)
+      return (await wire.signalOnRequest(child, signal, (request) => request.endsWith('/publish') && ++sent === 5))
+        .outcome
     }
     const {stderr} = await end('SIGINT')
     expect(stderr).toMatch(/^Interrupted: \d+ messages were published, [^\n]*\n$/)
     expect(await own()).toEqual([])
-    expect([0, 1]).toContain((await drain(broker, vhost, 'many')).length - Number(/\d+/.exec(stderr)))
+    expect([0, 1]).toContain((await drainQueue(broker, vhost, 'many')).length - Number(/\d+/.exec(stderr)))
     await end('SIGKILL')
     expect(await own()).toHaveLength(1)
     await rmqctl('purge_queue', 'many')
     expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(0)
     expect(await own()).toEqual([])
-    expect(await drain(broker, vhost, 'many')).toEqual(numbers(3))
+    expect(await drainQueue(broker, vhost, 'many')).toEqual(numbers(3))
   })
 
   it('goes through its exchange if that leads to no other queue', async () => {
@@ -390,50 +391,50 @@ describe('a message that comes back', {timeout: 60_000}, () => {
 
   it('is published only if all lines of the file are right', async () => {
     await declare('checked')
-    await fill(broker, vhost, 'checked', 3)
+    await fillQueue(broker, vhost, 'checked', 3)
     await inShell('"$@" > "$file"', [...backup, '3', 'checked'])
     writeFileSync(file, `${readFileSync(file, 'utf8')}{}\n`)
     expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(65)
-    expect(await drain(broker, vhost, 'checked')).toEqual([])
+    expect(await drainQueue(broker, vhost, 'checked')).toEqual([])
   })
 
   it('says how far it is if a queue takes no more', async () => {
-    await api(broker, 'DELETE', `/queues/${v}/narrow`)
+    await callApi(broker, 'DELETE', `/queues/${v}/narrow`)
     await rmqctl('declare_queue', '--argument', 'x-max-length=5', '--argument', 'x-overflow=reject-publish', 'narrow')
-    await fill(broker, vhost, 'narrow', 5)
+    await fillQueue(broker, vhost, 'narrow', 5)
     await inShell('"$@" > "$file"', [...backup, '5', 'narrow'])
-    await fill(broker, vhost, 'narrow', 3)
+    await fillQueue(broker, vhost, 'narrow', 3)
     const {exitCode, stderr} = await rmqctl('publish_message', '--from', file)
     expect({exitCode, stderr}).toEqual({
       exitCode: 3,
       // Each message is followed by an empty line.
       stderr: expect.stringMatching(/^Error: [23] messages were published, up to line [35], then: the broker refused/),
     })
-    expect(await drain(broker, vhost, 'narrow')).toHaveLength(3 + Number(/\d/.exec(stderr)?.[0]))
+    expect(await drainQueue(broker, vhost, 'narrow')).toHaveLength(3 + Number(/\d/.exec(stderr)?.[0]))
   })
 
   it('makes a full queue drop nothing, unless that is allowed', async () => {
-    await api(broker, 'DELETE', `/queues/${v}/short`)
+    await callApi(broker, 'DELETE', `/queues/${v}/short`)
     await rmqctl('declare_queue', '--argument', 'x-max-length=5', 'short')
-    await fill(broker, vhost, 'short', 5)
+    await fillQueue(broker, vhost, 'short', 5)
     await inShell('"$@" > "$file"', [...backup, '5', 'short'])
-    await fill(broker, vhost, 'short', 3)
+    await fillQueue(broker, vhost, 'short', 3)
     expect(await rmqctl('publish_message', '--from', file)).toEqual({
       exitCode: 3,
       stdout: '',
       stderr:
         "Error: 2 messages were published, up to line 3, then: 'short' keeps at most 5 messages and would drop 1 of 6. To publish the message all the same, add --allow-data-loss.\n",
     })
-    expect(await drain(broker, vhost, 'short')).toEqual(['0', '1', '2', '0', '1'])
-    await fill(broker, vhost, 'short', 5)
+    expect(await drainQueue(broker, vhost, 'short')).toEqual(['0', '1', '2', '0', '1'])
+    await fillQueue(broker, vhost, 'short', 5)
     expect((await rmqctl('publish_message', '--from', file)).exitCode).toBe(2)
     expect((await rmqctl('publish_message', '--allow-data-loss', '--from', file)).exitCode).toBe(0)
-    expect(await drain(broker, vhost, 'short')).toEqual(numbers(5))
+    expect(await drainQueue(broker, vhost, 'short')).toEqual(numbers(5))
   })
 
   it('of a dead letter can be sent back to the queue that rejected it', async () => {
     await declare('dead')
-    await api(broker, 'DELETE', `/queues/${v}/work`)
+    await callApi(broker, 'DELETE', `/queues/${v}/work`)
     await rmqctl(
       'declare_queue',
       '--argument',
@@ -442,14 +443,14 @@ describe('a message that comes back', {timeout: 60_000}, () => {
       'x-dead-letter-routing-key=dead',
       'work',
     )
-    await fill(broker, vhost, 'work', 3)
+    await fillQueue(broker, vhost, 'work', 3)
     await rejectAll(broker, vhost, 'work', 3)
     await waitForMessages(broker, vhost, 'dead', 3)
     await inShell('"$@" > "$file"', [...backup, '3', 'dead'])
     expect(payloadsIn(file)).toEqual(numbers(3))
     await rmqctl('publish_message', '--from', file)
     expect((await rmqctl('requeue_messages', 'dead')).stdout).toContain("3 messages went back to 'work'")
-    expect(await drain(broker, vhost, 'work')).toEqual(numbers(3))
+    expect(await drainQueue(broker, vhost, 'work')).toEqual(numbers(3))
   })
 })
 
@@ -471,9 +472,9 @@ it('publish_message --each-line keeps all bytes of a line', async () => {
 
 it('get_messages removes nothing in a batch, or with --truncate', async () => {
   await declare('whole')
-  await fill(broker, vhost, 'whole', 1)
+  await fillQueue(broker, vhost, 'whole', 1)
   writeFileSync(file, 'get_messages --remove whole\n')
   expect((await rmqctl('batch', file)).stderr).toContain('messages cannot be removed in a batch')
   expect((await rmqctl('get_messages', '--remove', '--truncate', '1', 'whole')).exitCode).toBe(64)
-  expect(await drain(broker, vhost, 'whole')).toEqual(['0'])
+  expect(await drainQueue(broker, vhost, 'whole')).toEqual(['0'])
 })

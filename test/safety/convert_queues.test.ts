@@ -1,13 +1,13 @@
 import amqp from 'amqplib'
 import {afterAll, describe, expect, inject, it, onTestFinished} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/filled_queue.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
-import {libraries, PythonWorker} from './python_worker.js'
+import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
+import {PythonWorker, pythonLibraries} from './python_worker.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
 import {Worker} from './worker.js'
@@ -15,8 +15,8 @@ import {Worker} from './worker.js'
 const release = inject('release')
 const isOld = release === '3.10.8'
 afterAll(async () => {
-  for (const vhost of ['upgraded', 'typed', 'shared', 'killed']) await api(broker, 'DELETE', `/vhosts/${vhost}`)
-  await api(broker, 'DELETE', '/users/worker')
+  for (const vhost of ['upgraded', 'typed', 'shared', 'killed']) await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
+  await callApi(broker, 'DELETE', '/users/worker')
 })
 
 const e = encodeURIComponent
@@ -24,7 +24,7 @@ const e = encodeURIComponent
 const [count, times] = process.env.RMQCTL_TEST_FULL ? [3000, 5] : [200, 2]
 const numbers = Array.from({length: count}, (_, at) => `${at}`)
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 
 const kinds: Record<string, {durable?: boolean; auto_delete?: boolean; arguments?: object}> = {
   'ä/b "c"': {},
@@ -41,7 +41,7 @@ const staying = new Set(['transient', 'passing'])
 async function build(vhost: string) {
   const v = e(vhost)
   await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
-  await makeVhost(broker, vhost, ['guest', 'worker'])
+  await createVhost(broker, vhost, ['guest', 'worker'])
   await send('PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
   // Quorum queues ignore a policy with queue-mode, and would follow the other one, which keeps a single message.
   const policy = (priority: number, definition: object) => ({pattern: '.*', 'apply-to': 'queues', priority, definition})
@@ -54,21 +54,21 @@ async function build(vhost: string) {
     await send('PUT', `/queues/${v}/${e(name)}`, {durable: true, ...more})
     await send('POST', `/bindings/${v}/e/events/q/${e(name)}`, {routing_key: `${name}.#`})
   }
-  for (const {name, kind} of names) if (kind !== 'quorum') await fill(broker, vhost, name, count)
+  for (const {name, kind} of names) if (kind !== 'quorum') await fillQueue(broker, vhost, name, count)
   return names
 }
 
 const bindingsOf = async (vhost: string) => (await send('GET', `/bindings/${e(vhost)}`)).map(JSON.stringify).sort()
 
 const convert = (vhost: string, ...more: string[]) =>
-  startedOurs(broker, ['convert_queues', '-p', vhost, ...more], ownName)
+  runRmqctlInNewProcess(broker, ['convert_queues', '-p', vhost, ...more], asRmqctl)
 
 async function expectConverted(vhost: string, names: Awaited<ReturnType<typeof build>>) {
   const found = await send('GET', `/queues/${e(vhost)}?columns=name,type`)
   for (const {kind, name} of names) {
     const type = found.find((queue: {name: string}) => queue.name === name)?.type
     expect([name, type]).toEqual([name, staying.has(kind) ? 'classic' : 'quorum'])
-    const all = kind === 'quorum' ? numbers : await drain(broker, vhost, name)
+    const all = kind === 'quorum' ? numbers : await drainQueue(broker, vhost, name)
     expect([name, all.length, numbers.filter((each) => !all.includes(each))]).toEqual([name, count, []])
   }
 }
@@ -80,12 +80,12 @@ describe('convert_queues', {timeout: 600_000}, () => {
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
     const clients = [
       new Worker(broker.amqpPort, vhost, true),
-      ...libraries.map((library) => new PythonWorker(broker.amqpPort, vhost, library)),
+      ...pythonLibraries.map((library) => new PythonWorker(broker.amqpPort, vhost, library)),
     ]
     await Promise.all(clients.map((client) => client.start()))
     const before = await bindingsOf(vhost)
-    await waitForConsumers(broker, vhost, ['jobs', ...libraries])
-    const checked = await startedOurs(broker, ['check_upgrade', '4.3'], ownName)
+    await waitForConsumers(broker, vhost, ['jobs', ...pythonLibraries])
+    const checked = await runRmqctlInNewProcess(broker, ['check_upgrade', '4.3'], asRmqctl)
     if (release !== '4.3') expect(checked.stdout).toMatch(/^stops +queues "transient", /m)
     const first = await convert(vhost)
     expect(first.stderr).toContain('stay classic, since they are not durable.')
@@ -94,7 +94,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
     if (isOld)
       expect(first.stderr).toMatch(/"jobs" stays classic: worker \(.*\) would have to declare it with x-queue-type/)
     // 4.0 to 4.2 do not tell who has a prefetch for a whole channel. Celery has one, and looks like any program with kombu.
-    const isSuspect = since('4.0') && !since('4.3')
+    const isSuspect = isVersionAtLeast('4.0') && !isVersionAtLeast('4.3')
     if (isSuspect) expect(first.stderr).toMatch(/"kombu" stays classic: kombu \(py-amqp .*\) has a prefetch/)
     const done = await convert(vhost, '--disconnect', ...(isSuspect ? ['--ignore-clients'] : []))
     expect(done.exitCode, done.stdout + done.stderr).toBe(0)
@@ -103,7 +103,7 @@ describe('convert_queues', {timeout: 600_000}, () => {
       await expect.poll(() => client.done.length, {timeout: 60_000}).toBeGreaterThan(handled + 5)
       await client.stop()
       expect(client.reconnects).toBeGreaterThan(0)
-      const arrived = new Set([...client.done, ...(await drain(broker, vhost, client.queue))])
+      const arrived = new Set([...client.done, ...(await drainQueue(broker, vhost, client.queue))])
       expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
       expect((await send('GET', `/queues/${e(vhost)}/${client.queue}`)).type).toBe(isOld ? 'classic' : 'quorum')
     }
@@ -114,18 +114,18 @@ describe('convert_queues', {timeout: 600_000}, () => {
   })
 
   it('keeps the dead letters of a queue whose policy is for classic queues alone', {skip: isOld}, async () => {
-    await makeVhost(broker, 'typed')
+    await createVhost(broker, 'typed')
     for (const name of ['jobs', 'failed']) await send('PUT', `/queues/typed/${name}`, {durable: true})
     const definition = {'dead-letter-exchange': '', 'dead-letter-routing-key': 'failed'}
     await send('PUT', '/policies/typed/letters', {pattern: '^jobs$', 'apply-to': 'classic_queues', definition})
     expect(await convert('typed', 'jobs')).toMatchObject({exitCode: 0})
-    await fill(broker, 'typed', 'jobs', 1)
+    await fillQueue(broker, 'typed', 'jobs', 1)
     await rejectAll(broker, 'typed', 'jobs', 1)
-    await expect.poll(() => drain(broker, 'typed', 'failed'), {interval: 500}).toEqual(['0'])
+    await expect.poll(() => drainQueue(broker, 'typed', 'failed'), {interval: 500}).toEqual(['0'])
   })
 
   it('advises to use another user if clients have the same one', async () => {
-    await makeVhost(broker, 'shared')
+    await createVhost(broker, 'shared')
     await send('PUT', '/queues/shared/jobs', {durable: true})
     const client = await amqp.connect(`${broker.amqpUrl}/shared`)
     onTestFinished(() => client.close())
@@ -144,11 +144,14 @@ describe('convert_queues', {timeout: 600_000}, () => {
     const names = await build(vhost)
     const before = await bindingsOf(vhost)
     const killer = new RandomKiller()
-    const watched = await killer.watch(broker)
+    const watched = await killer.proxy(broker)
     // Five kinds are converted, with more than 20 changes for each queue, so neither run can finish.
     const changes = 5 * times * 10
     for (let kill = 0; kill < 2; kill++) {
-      const {moment, stderr} = await killer.kill(spawnOurs(watched, ['convert_queues', '-p', vhost], ownName), changes)
+      const {moment, stderr} = await killer.kill(
+        spawnRmqctl(watched, ['convert_queues', '-p', vhost], asRmqctl),
+        changes,
+      )
       expect(moment, stderr).toBeDefined()
       await annotate(`killed ${moment}`)
     }

@@ -1,30 +1,30 @@
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {temporaryObjectName} from '../../src/operations/recreate/item.js'
-import {api} from '../helpers/broker/api.js'
-import {Gate} from '../helpers/gate.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {TcpProxy} from '../helpers/gate.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const marks = '/parameters/exchange-delete-in-progress/marked'
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
-const rmqctl = (...words: string[]) => ours(broker, ['-q', '-p', 'marked', ...words], ownName)
-const exists = async () => (await api(broker, 'GET', '/exchanges/marked/events')).status === 200
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
+const rmqctl = (...words: string[]) => runRmqctl(broker, ['-q', '-p', 'marked', ...words], asRmqctl)
+const exists = async () => (await callApi(broker, 'GET', '/exchanges/marked/events')).status === 200
 
 /** Leaves what the broker leaves if a client goes away while an exchange is deleted. */
 const mark = (name: string) => send('PUT', `${marks}/${name}`, {value: true})
 
 afterAll(async () => {
-  await api(broker, 'DELETE', '/vhosts/marked')
-  await api(broker, 'DELETE', '/users/marked')
+  await callApi(broker, 'DELETE', '/vhosts/marked')
+  await callApi(broker, 'DELETE', '/users/marked')
 })
 
 describe('an exchange whose deletion was interrupted', () => {
   beforeEach(async () => {
-    await makeVhost(broker, 'marked')
+    await createVhost(broker, 'marked')
     for (const name of ['events', 'other']) await mark(name)
   })
 
@@ -38,7 +38,7 @@ describe('an exchange whose deletion was interrupted', () => {
 
   it('is created by apply', async () => {
     const stdin = JSON.stringify({exchanges: [{vhost: 'marked', name: 'events'}]})
-    expect(await ours(broker, ['apply', '-'], {...ownName, stdin})).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['apply', '-'], {...asRmqctl, stdin})).toMatchObject({exitCode: 0})
     expect(await exists()).toBe(true)
     expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
   })
@@ -61,27 +61,27 @@ describe('an exchange whose deletion was interrupted', () => {
 
   it('does not stop convert_queues, if it is one of its own', async () => {
     await send('PUT', '/queues/marked/jobs', {durable: true})
-    await fill(broker, 'marked', 'jobs', 2)
+    await fillQueue(broker, 'marked', 'jobs', 2)
     for (const way of ['out', 'back']) await mark(`${temporaryObjectName({kind: 'queue', name: 'jobs'})}-${way}`)
     await expect.poll(() => send('GET', '/vhosts/marked/channels'), {timeout: 30_000}).toEqual([])
     expect(await rmqctl('convert_queues', 'jobs')).toMatchObject({exitCode: 0})
     expect((await send('GET', '/queues/marked/jobs')).type).toBe('quorum')
-    expect(await drain(broker, 'marked', 'jobs')).toEqual(['0', '1'])
+    expect(await drainQueue(broker, 'marked', 'jobs')).toEqual(['0', '1'])
   })
 })
 
 it.each([1, 2, 4, 8])('apply leaves a whole virtual host if its connection ends after %d ms', async (ms) => {
-  await api(broker, 'DELETE', '/vhosts/marked')
-  const gate = new Gate(broker.managementPort)
+  await callApi(broker, 'DELETE', '/vhosts/marked')
+  const gate = new TcpProxy(broker.managementPort)
   await gate.open()
-  gate.watch = (request, cut) => {
+  gate.onRequest = (request, cut) => {
     if (request.startsWith('GET ')) return
     cut()
     setTimeout(() => gate.close(), ms)
   }
-  const options = {...ownName, stdin: JSON.stringify({vhosts: [{name: 'marked'}]})}
-  expect((await ours({...broker, url: gate.url}, ['apply', '--retries', '0', '-'], options)).exitCode).not.toBe(0)
-  expect(await ours(broker, ['apply', '-'], options)).toMatchObject({exitCode: 0})
+  const options = {...asRmqctl, stdin: JSON.stringify({vhosts: [{name: 'marked'}]})}
+  expect((await runRmqctl({...broker, url: gate.url}, ['apply', '--retries', '0', '-'], options)).exitCode).not.toBe(0)
+  expect(await runRmqctl(broker, ['apply', '-'], options)).toMatchObject({exitCode: 0})
   await expect
     .poll(() => send('GET', '/vhosts/marked'), {timeout: 10_000})
     .toMatchObject({cluster_state: {[broker.node]: 'running'}})

@@ -1,10 +1,10 @@
 import {expect, it} from 'vitest'
 
 import {broker} from '../helpers/live/shared_broker.js'
-import {ctl} from './nodes.js'
+import {runCtl} from './nodes.js'
 
 // The shared broker is started by `startNode`, like all others in this directory.
 it.each(['collect_statistics_interval', 'quorum_tick_interval'])('the broker has the default %s', async (setting) => {
   // RabbitMQ has the default of the tick interval in its code.
-  expect(await ctl(broker, 'eval', `application:get_env(rabbit, ${setting}, 5000).`)).toBe('5000\n')
+  expect(await runCtl(broker, 'eval', `application:get_env(rabbit, ${setting}, 5000).`)).toBe('5000\n')
 })

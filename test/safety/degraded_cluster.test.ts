@@ -1,13 +1,13 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
-import {definitionsFile} from '../helpers/definitions_file.js'
-import {Front} from '../helpers/front.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {InterceptingProxy} from '../helpers/front.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
 import {startNodes} from '../helpers/live/own_brokers.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
-import {ours, ownName} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
-import {ctl, eventually, outages, takeDown} from './nodes.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
+import {clusterPollOptions, outages, runCtl, takeDown} from './nodes.js'
 
 const ids = Array.from({length: 100}, (_, id) => `${id}`)
 
@@ -21,40 +21,42 @@ beforeAll(async () => {
 })
 afterAll(() => cluster?.stop())
 
-const rmqctl = (...args: string[]) => ours(first, args, ownName)
+const rmqctl = (...args: string[]) => runRmqctl(first, args, asRmqctl)
 
-const file = (definitions: object) => definitionsFile(JSON.stringify(definitions))
+const file = (definitions: object) => writeDefinitionsFile(JSON.stringify(definitions))
 
 async function declare(node: Broker, vhost: string, name: string, count: number, args: object = {}): Promise<void> {
-  await sendTo(node, 'PUT', `/queues/${vhost}/${name}`, {durable: true, arguments: args})
-  await fill(node, vhost, name, count)
+  await sendRequest(node, 'PUT', `/queues/${vhost}/${name}`, {durable: true, arguments: args})
+  await fillQueue(node, vhost, name, count)
 }
 
 /** Makes a virtual host with `orders`, which has 100 messages on the third node and is bound to amq.fanout. */
 async function prepare(vhost: string): Promise<void> {
-  await makeVhost(first, vhost)
+  await createVhost(first, vhost)
   await declare(third, vhost, 'orders', ids.length)
-  await sendTo(first, 'POST', `/bindings/${vhost}/e/amq.fanout/q/orders`, {})
+  await sendRequest(first, 'POST', `/bindings/${vhost}/e/amq.fanout/q/orders`, {})
 }
 
 /** Like `prepare`, and binds `orders` to the direct exchange `events` too. */
 async function prepareExchange(vhost: string): Promise<void> {
   await prepare(vhost)
-  await sendTo(first, 'PUT', `/exchanges/${vhost}/events`, {type: 'direct', durable: true})
-  await sendTo(first, 'POST', `/bindings/${vhost}/e/events/q/orders`, {routing_key: 'paid'})
+  await sendRequest(first, 'PUT', `/exchanges/${vhost}/events`, {type: 'direct', durable: true})
+  await sendRequest(first, 'POST', `/bindings/${vhost}/e/events/q/orders`, {routing_key: 'paid'})
 }
 
 const awaitBinding = (vhost: string) =>
-  expect.poll(() => sendTo(first, 'GET', `/bindings/${vhost}/e/events/q/orders`), eventually).toHaveLength(1)
+  expect
+    .poll(() => sendRequest(first, 'GET', `/bindings/${vhost}/e/events/q/orders`), clusterPollOptions)
+    .toHaveLength(1)
 
 const listQueues = async (vhost: string): Promise<{name: string; type: string; state: string}[]> =>
-  sendTo(first, 'GET', `/queues/${vhost}?disable_stats=true&columns=name,type,state`)
+  sendRequest(first, 'GET', `/queues/${vhost}?disable_stats=true&columns=name,type,state`)
 
 /** Takes the messages of a queue as soon as it runs. */
 async function idsIn(vhost: string, name: string): Promise<string[]> {
-  const listing = () => sendTo(first, 'GET', `/queues/${vhost}?disable_stats=true&enable_queue_totals=true`)
-  await expect.poll(listing, eventually).toContainEqual(expect.objectContaining({name, state: 'running'}))
-  return drain(first, vhost, name)
+  const listing = () => sendRequest(first, 'GET', `/queues/${vhost}?disable_stats=true&enable_queue_totals=true`)
+  await expect.poll(listing, clusterPollOptions).toContainEqual(expect.objectContaining({name, state: 'running'}))
+  return drainQueue(first, vhost, name)
 }
 
 const pruneQueues = (vhost: string) => ['apply', '-p', vhost, '--prune', file({queues: []})]
@@ -106,17 +108,17 @@ beforeAll(async () => {
   await declare(first, 'dead-letters', 'spare', ids.length)
   await declare(first, 'dead-letters', 'short', 0, {'x-max-length': 10, 'x-dead-letter-exchange': 'amq.fanout'})
   await declare(first, 'dead-letters', 'work', ids.length, {'x-dead-letter-exchange': 'amq.fanout'})
-  await makeVhost(first, 'requeued')
+  await createVhost(first, 'requeued')
   await declare(third, 'requeued', 'orders', 0, {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'failed'})
   for (const name of ['failed', 'unrelated']) await declare(first, 'requeued', name, ids.length)
-  await makeVhost(first, 'replicated')
+  await createVhost(first, 'replicated')
   await declare(third, 'replicated', 'orders', ids.length, {'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1})
 })
 
 /** Reads the ids without removing the messages. */
 async function peek(vhost: string, name: string): Promise<string[]> {
   const body = {count: 1000, ackmode: 'ack_requeue_true', encoding: 'auto'}
-  const messages: {payload: string}[] = await sendTo(first, 'POST', `/queues/${vhost}/${name}/get`, body)
+  const messages: {payload: string}[] = await sendRequest(first, 'POST', `/queues/${vhost}/${name}/get`, body)
   return messages.map(({payload}) => payload)
 }
 
@@ -173,7 +175,7 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
       'orders\t\tdown\n',
     )
     const described = await rmqctl('describe_queue', '-p', 'observed', 'orders')
-    if (since('3.13')) expect(described.stdout).toMatch(/^ +messages +unknown$/m)
+    if (isVersionAtLeast('3.13')) expect(described.stdout).toMatch(/^ +messages +unknown$/m)
     else expect(described).toMatchObject({exitCode: 69, stderr: expect.stringContaining(third.node)})
     const {stderr} = await rmqctl('delete_queue', '-p', 'observed', '--match', '^orders$')
     expect(stderr).toContain('1 of them holds an unknown number of messages.')
@@ -197,24 +199,25 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
 
   it('apply --replace of an exchange is refused if the binding of the queue is hidden', async () => {
     const {exitCode, stderr} = await rmqctl(...replaceExchange(allowed('rebound')))
-    if (!since('3.13')) expect(stderr).toContain(`is down on node ${third.node}`)
-    expect(exitCode).toBe(since('3.13') ? 0 : 2)
+    if (!isVersionAtLeast('3.13')) expect(stderr).toContain(`is down on node ${third.node}`)
+    expect(exitCode).toBe(isVersionAtLeast('3.13') ? 0 : 2)
   })
 
   // Before 3.13 the queue is "not found". After a shutdown, 4.x answers a deletion with `badrpc,nodedown`.
-  const canDelete = since('3.13') && !(outage === 'shutdown' && since('4.0'))
+  const canDelete = isVersionAtLeast('3.13') && !(outage === 'shutdown' && isVersionAtLeast('4.0'))
 
   it.runIf(!canDelete)('nothing is changed where RabbitMQ itself cannot delete the queue', async () => {
     const deletion = ['delete_queue', '-p', allowed('deleted'), 'orders']
-    const [exitCode, reason] = since('3.13') ? [69, 'until its node'] : [64, 'Queue not found']
+    const [exitCode, reason] = isVersionAtLeast('3.13') ? [69, 'until its node'] : [64, 'Queue not found']
     expect(await first.rabbitmqctl(...deletion)).toMatchObject({exitCode})
-    expect(await ours(first, deletion)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
+    expect(await runRmqctl(first, deletion)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
 
     const vhost = allowed('converted')
     expect(await rmqctl('convert_queues', '-p', vhost, '--allow-data-loss')).toMatchObject({exitCode: 2})
     expect(await listQueues(vhost)).toMatchObject([{name: 'orders', type: 'classic'}])
-    if (since('3.13')) expect(await sendTo(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
-    expect(await ours(first, ['delete_vhost', vhost])).toMatchObject({exitCode: 0})
+    if (isVersionAtLeast('3.13'))
+      expect(await sendRequest(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
+    expect(await runRmqctl(first, ['delete_vhost', vhost])).toMatchObject({exitCode: 0})
   })
 
   it.runIf(canDelete)('--allow-data-loss overrides, and a replaced queue keeps its bindings', async () => {
@@ -224,14 +227,14 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
     const vhost = allowed('converted')
     expect(await rmqctl('convert_queues', '-p', vhost, '--allow-data-loss')).toMatchObject({exitCode: 0})
     expect(await listQueues(vhost)).toMatchObject([{name: 'orders', type: 'quorum'}])
-    expect(await sendTo(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
+    expect(await sendRequest(first, 'GET', `/bindings/${vhost}/e/amq.fanout/q/orders`)).toHaveLength(1)
   })
 
   it.runIf(canDelete)('plain delete_queue and delete_vhost delete', async () => {
     const vhost = allowed('deleted')
-    expect(await ours(first, ['delete_queue', '-p', vhost, 'orders'])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(first, ['delete_queue', '-p', vhost, 'orders'])).toMatchObject({exitCode: 0})
     expect(await listQueues(vhost)).toEqual([])
-    expect(await ours(first, ['delete_vhost', vhost])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(first, ['delete_vhost', vhost])).toMatchObject({exitCode: 0})
   })
 
   it('the main job works', async () => {
@@ -244,19 +247,19 @@ describe.each(outages.map((outage, round) => ({outage, round})))('after $outage 
       ['list_queues', '-p', name],
       ['cluster_status'],
     ])
-      expect({args, ...(await ours(first, args))}).toMatchObject({exitCode: 0, stderr: ''})
-    expect(await sendTo(first, 'GET', `/vhosts/${name}/permissions`)).toMatchObject([{user: name, read: '.*'}])
-    expect(await sendTo(first, 'GET', `/policies/${name}`)).toMatchObject([{name: 'ttl'}])
+      expect({args, ...(await runRmqctl(first, args))}).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await sendRequest(first, 'GET', `/vhosts/${name}/permissions`)).toMatchObject([{user: name, read: '.*'}])
+    expect(await sendRequest(first, 'GET', `/policies/${name}`)).toMatchObject([{name: 'ttl'}])
   })
 
   it('every message is there when the node returns', async () => {
-    if (outage === 'stop_app') await ctl(third, 'start_app')
-    await cluster.revive(...(outage === 'stop_app' ? [] : [third]))
-    const totals = () => sendTo(first, 'GET', '/queues?disable_stats=true&enable_queue_totals=true')
+    if (outage === 'stop_app') await runCtl(third, 'start_app')
+    await cluster.restart(...(outage === 'stop_app' ? [] : [third]))
+    const totals = () => sendRequest(first, 'GET', '/queues?disable_stats=true&enable_queue_totals=true')
     for (const [index, {title, hasSpare}] of refusals.entries()) {
       const vhost = vhostOf(index)
       await expect
-        .poll(totals, eventually)
+        .poll(totals, clusterPollOptions)
         .toContainEqual(expect.objectContaining({vhost, name: 'orders', state: 'running'}))
       expect(await peek(vhost, 'orders'), title).toEqual(ids)
       if (hasSpare) expect(await peek(vhost, 'spare'), title).toEqual(ids)
@@ -276,32 +279,32 @@ describe('a node that stops while a command runs', () => {
     args: string[],
     {before = async () => {}, whileDown = async () => {}} = {},
   ) {
-    const front = new Front(first.url)
+    const front = new InterceptingProxy(first.url)
     let stopped: Promise<void> | undefined
-    const url = await front.client(async (request, response) => {
+    const url = await front.http(async (request, response) => {
       if (trigger.test(`${request.method} ${request.url}`))
         stopped ??= before().then(() => takeDown(third, 'stop_app', first))
       await stopped
-      const {status, headers, body} = await front.pass(request)
+      const {status, headers, body} = await front.forward(request)
       response.writeHead(status, headers).end(body)
     })
     try {
-      const outcome = await ours({...first, url}, args, ownName)
+      const outcome = await runRmqctl({...first, url}, args, asRmqctl)
       await whileDown()
       return outcome
     } finally {
       await front.close()
-      await ctl(third, 'start_app')
-      await cluster.revive()
+      await runCtl(third, 'start_app')
+      await cluster.restart()
     }
   }
 
   it('keeps a queue that was empty in the plan of apply --prune', async () => {
-    await makeVhost(first, 'late')
+    await createVhost(first, 'late')
     await declare(third, 'late', 'orders', 0)
     // The permissions are checked between the plan and the first change.
     const {exitCode, stdout} = await runStopping(/^GET .*\/users\/guest\/permissions/, pruneQueues('late'), {
-      before: () => fill(first, 'late', 'orders', ids.length),
+      before: () => fillQueue(first, 'late', 'orders', ids.length),
     })
     expect(await idsIn('late', 'orders')).toEqual(ids)
     expect(stdout).toContain(`is down on node ${third.node}`)
@@ -315,7 +318,7 @@ describe('a node that stops while a command runs', () => {
     const vhost = `unbound-${when}`
     await prepareExchange(vhost)
     const {exitCode} = await runStopping(trigger, replaceExchange(vhost))
-    expect(exitCode).toBe(since('3.13') ? 0 : 3)
+    expect(exitCode).toBe(isVersionAtLeast('3.13') ? 0 : 3)
     expect(await rmqctl(...replaceExchange(vhost))).toMatchObject({exitCode: 0})
     await awaitBinding(vhost)
   })
@@ -326,7 +329,7 @@ describe('a node that stops while a command runs', () => {
     ['strict', {'x-queue-type': 'quorum', 'x-delivery-limit': 3}],
   ])('ends move_messages from a %s queue with 3 if it has the destination', async (vhost, args) => {
     const many = Array.from({length: 1000}, (_, id) => `${id}`)
-    await makeVhost(first, vhost)
+    await createVhost(first, vhost)
     await declare(third, vhost, 'orders', 0)
     await declare(first, vhost, 'spare', many.length, args)
     const move = ['move_messages', '-p', vhost, 'spare', 'orders']
@@ -337,8 +340,8 @@ describe('a node that stops while a command runs', () => {
   })
 
   it('ends move_messages to another virtual host with 3', async () => {
-    await makeVhost(first, 'there')
-    await makeVhost(first, 'here')
+    await createVhost(first, 'there')
+    await createVhost(first, 'here')
     await declare(third, 'there', 'empty', 0)
     await declare(first, 'here', 'spare', ids.length)
     const move = ['move_messages', '-p', 'here', 'spare', 'empty', '--to-vhost', 'there']
@@ -348,14 +351,14 @@ describe('a node that stops while a command runs', () => {
   })
 
   it('ends requeue_messages with 3 if it has the queue that the messages come from', async () => {
-    await makeVhost(first, 'dead')
+    await createVhost(first, 'dead')
     await declare(first, 'dead', 'failed', 0)
     await declare(third, 'dead', 'orders', 0, {
       'x-dead-letter-exchange': '',
       'x-dead-letter-routing-key': 'failed',
     })
-    await fill(third, 'dead', 'orders', ids.length, {expiration: '0'})
-    await expect.poll(() => peek('dead', 'failed'), eventually).toEqual(ids)
+    await fillQueue(third, 'dead', 'orders', ids.length, {expiration: '0'})
+    await expect.poll(() => peek('dead', 'failed'), clusterPollOptions).toEqual(ids)
     const {exitCode} = await runStopping(/^POST \/api\/definitions/, ['requeue_messages', '-p', 'dead', 'failed'])
     expect([...(await idsIn('dead', 'failed')), ...(await idsIn('dead', 'orders'))].sort()).toEqual(ids.toSorted())
     expect(exitCode).toBe(3)
@@ -363,7 +366,7 @@ describe('a node that stops while a command runs', () => {
 
   it('leaves a conversion for the next run, and blocks no other virtual host', async () => {
     await prepare('half')
-    await makeVhost(first, 'elsewhere')
+    await createVhost(first, 'elsewhere')
     const convert = ['convert_queues', '-p', 'half']
     const {exitCode} = await runStopping(/^DELETE \/api\/bindings\/half/, convert, {
       async whileDown() {
@@ -382,7 +385,7 @@ describe('a node that stops while a command runs', () => {
 
 describe('a destination on another node than the source', () => {
   const namesIn = async (vhost: string, kind: string): Promise<string[]> =>
-    (await sendTo(first, 'GET', `/${kind}/${vhost}?disable_stats=true`)).map(({name}: {name: string}) => name)
+    (await sendRequest(first, 'GET', `/${kind}/${vhost}?disable_stats=true`)).map(({name}: {name: string}) => name)
 
   it('gets the messages in order, and nothing is left behind', async () => {
     await prepare('across')
@@ -405,9 +408,9 @@ describe('a destination on another node than the source', () => {
   })
 
   it('gets the messages that match its binding to a direct exchange, and the others stay', async () => {
-    await makeVhost(first, 'matched')
+    await createVhost(first, 'matched')
     await declare(third, 'matched', 'orders', 0)
-    await sendTo(first, 'POST', '/bindings/matched/e/amq.direct/q/orders', {routing_key: 'spare'})
+    await sendRequest(first, 'POST', '/bindings/matched/e/amq.direct/q/orders', {routing_key: 'spare'})
     await declare(first, 'matched', 'spare', ids.length)
     await declare(first, 'matched', 'other', ids.length)
     const move = (from: string) => rmqctl('move_messages', '-p', 'matched', from, 'amq.direct', '--to-exchange')
@@ -417,12 +420,12 @@ describe('a destination on another node than the source', () => {
   })
 
   it('needs --allow-data-loss behind a fanout exchange before 3.13', async () => {
-    await makeVhost(first, 'behind')
+    await createVhost(first, 'behind')
     await declare(third, 'behind', 'orders', 0)
-    await sendTo(first, 'POST', '/bindings/behind/e/amq.fanout/q/orders', {})
+    await sendRequest(first, 'POST', '/bindings/behind/e/amq.fanout/q/orders', {})
     await declare(first, 'behind', 'spare', ids.length)
     const move = ['move_messages', '-p', 'behind', 'spare', 'amq.fanout', '--to-exchange']
-    if (!since('3.13')) {
+    if (!isVersionAtLeast('3.13')) {
       expect(await rmqctl(...move)).toMatchObject({exitCode: 2, stderr: expect.stringContaining('if its node stops')})
       move.push('--allow-data-loss')
     }
@@ -432,7 +435,7 @@ describe('a destination on another node than the source', () => {
 })
 
 it('move_messages refuses a quorum queue whose only member is on a drained node', async () => {
-  await makeVhost(first, 'drained')
+  await createVhost(first, 'drained')
   await declare(third, 'drained', 'orders', 0, {'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1})
   await declare(first, 'drained', 'spare', ids.length)
   expect(await third.tool('rabbitmq-upgrade', ['drain'])).toMatchObject({exitCode: 0})
@@ -444,10 +447,10 @@ it('move_messages refuses a quorum queue whose only member is on a drained node'
 })
 
 it('delete_queue refuses a condition for a stream, where the broker ignores it', async () => {
-  await makeVhost(first, 'streams')
+  await createVhost(first, 'streams')
   await declare(first, 'streams', 'log', ids.length, {'x-queue-type': 'stream'})
   for (const condition of ['--if-empty', '--if-unused'])
-    expect(await ours(first, ['delete_queue', '-p', 'streams', 'log', condition])).toMatchObject({
+    expect(await runRmqctl(first, ['delete_queue', '-p', 'streams', 'log', condition])).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining('is not supported by streams'),
     })

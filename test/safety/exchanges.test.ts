@@ -3,26 +3,26 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-import {api} from '../helpers/broker/api.js'
-import {answer, passOn} from '../helpers/front.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {passThrough, respondWith} from '../helpers/front.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours, ownName, spawnOurs} from '../helpers/live/tools.js'
-import {eventually} from './nodes.js'
-import {behindProxy} from './proxy.js'
+import {asRmqctl, createToolLink, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {clusterPollOptions} from './nodes.js'
+import {putBehindProxy} from './proxy.js'
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
-const exists = async () => (await api(broker, 'GET', '/exchanges/effects/events')).status === 200
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
+const exists = async () => (await callApi(broker, 'GET', '/exchanges/effects/events')).status === 200
 
-beforeEach(() => makeVhost(broker, 'effects'))
-afterAll(() => api(broker, 'DELETE', '/vhosts/effects'))
+beforeEach(() => createVhost(broker, 'effects'))
+afterAll(() => callApi(broker, 'DELETE', '/vhosts/effects'))
 
 describe('trace_tail --exchange', () => {
   const tail = ['trace_tail', '-p', 'effects', '--exchange']
 
   it.each(['events', 'events:key'])('refuses the auto-delete exchange %s until it has a binding', async (source) => {
     await send('PUT', '/exchanges/effects/events', {type: 'topic', auto_delete: true})
-    const follow = () => ours(broker, [...tail, source, '--timeout', '1'], ownName)
+    const follow = () => runRmqctl(broker, [...tail, source, '--timeout', '1'], asRmqctl)
     expect(await follow()).toMatchObject({exitCode: 69, stderr: expect.stringContaining("'events' is auto-delete")})
     expect(await exists()).toBe(true)
     await send('PUT', '/queues/effects/jobs', {durable: true})
@@ -36,13 +36,15 @@ describe('trace_tail --exchange', () => {
     await send('POST', '/bindings/effects/e/amq.fanout/q/dead', {})
     const definition = {'max-length': 0, 'dead-letter-exchange': 'amq.fanout'}
     await send('PUT', '/policies/effects/all', {pattern: '^(?!dead)', definition, 'apply-to': 'queues'})
-    const child = spawnOurs(broker, [...tail, 'amq.topic'], ownName)
+    const child = spawnRmqctl(broker, [...tail, 'amq.topic'], asRmqctl)
     const closed = once(child, 'close')
     onTestFinished(async () => {
       child.kill()
       await closed
     })
-    await expect.poll(() => send('GET', '/exchanges/effects/amq.topic/bindings/source'), eventually).toHaveLength(1)
+    await expect
+      .poll(() => send('GET', '/exchanges/effects/amq.topic/bindings/source'), clusterPollOptions)
+      .toHaveLength(1)
     const message = {routing_key: 'a', payload: 'copy', payload_encoding: 'string', properties: {}}
     for (let count = 0; count < 3; count++) await send('POST', '/exchanges/effects/amq.topic/publish', message)
     const get = {count: 3, ackmode: 'ack_requeue_false', encoding: 'auto'}
@@ -65,7 +67,7 @@ describe('an exchange whose deletion was interrupted', () => {
   ])('is created by %s, variant %#', async (tool, args, vhost) => {
     for (const name of ['events', 'other']) await send('PUT', `${marks}/${name}`, {value: true})
     writeFileSync(file, JSON.stringify({exchanges: [{...exchange, ...vhost}]}))
-    expect(await ours(broker, args, {link: linkTo(tool)})).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, args, {link: createToolLink(tool)})).toMatchObject({exitCode: 0})
     expect(await exists()).toBe(true)
     expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
   })
@@ -80,11 +82,11 @@ it.each([
   await send('PUT', '/queues/effects/jobs', {durable: true})
   await send('POST', '/bindings/effects/e/amq.direct/q/jobs', {routing_key: 'a'})
   let isChanged = false
-  const proxy = await behindProxy(broker, (request, response, front) => {
-    const behave = isChanged ? answer(500) : passOn
+  const proxy = await putBehindProxy(broker, (request, response, front) => {
+    const behave = isChanged ? respondWith(500) : passThrough
     isChanged ||= request.method !== 'GET'
     return behave(request, response, front)
   })
-  expect(await ours(proxy, ['-p', 'effects', ...args], ownName)).toMatchObject({exitCode: 0})
+  expect(await runRmqctl(proxy, ['-p', 'effects', ...args], asRmqctl)).toMatchObject({exitCode: 0})
   expect(isChanged).toBe(true)
 })

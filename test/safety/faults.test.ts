@@ -3,13 +3,13 @@ import {readFileSync, rmSync} from 'node:fs'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it, TestRunner, vi} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {Authority} from '../helpers/certificates.js'
-import {Front} from '../helpers/front.js'
+import {callApi} from '../helpers/broker/api.js'
+import {CertificateAuthority} from '../helpers/certificates.js'
+import {InterceptingProxy} from '../helpers/front.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {spawnOurs} from '../helpers/live/tools.js'
-import {searchOutcome} from '../helpers/scan.js'
-import {doubt, type Fault, faults, type Promised} from './faults.js'
+import {spawnRmqctl} from '../helpers/live/tools.js'
+import {scanOutcome} from '../helpers/scan.js'
+import {type Fault, type FaultExpectation, faults, unknownOutcomePattern} from './faults.js'
 
 declare module 'vitest' {
   interface TaskMeta {
@@ -20,7 +20,7 @@ declare module 'vitest' {
 
 type Kind = 'read' | 'change'
 
-const authority = new Authority()
+const authority = new CertificateAuthority()
 const certificates = {
   authority,
   good: authority.sign('good', 'IP:127.0.0.1'),
@@ -31,17 +31,17 @@ const user = {name: 'faulty', password: 'hunter2-s3cret'}
 const parameter = 'faulty'
 const address = /(\w+:\/\/)[\w.]+:\d+/g
 
-let front: Front
+let front: InterceptingProxy
 beforeAll(async () => {
-  await api(broker, 'PUT', `/users/${user.name}`, {password: user.password, tags: 'administrator'})
+  await callApi(broker, 'PUT', `/users/${user.name}`, {password: user.password, tags: 'administrator'})
 })
 afterAll(async () => {
-  await api(broker, 'DELETE', `/users/${user.name}`)
-  rmSync(authority.folder, {recursive: true})
+  await callApi(broker, 'DELETE', `/users/${user.name}`)
+  rmSync(authority.directory, {recursive: true})
 })
 afterEach(async () => {
   await front.close()
-  await api(broker, 'DELETE', `/global-parameters/${parameter}`)
+  await callApi(broker, 'DELETE', `/global-parameters/${parameter}`)
 })
 
 const lines: Record<Kind, string[]> = {
@@ -58,7 +58,7 @@ async function run(args: string[], url: string) {
     RMQCTL_RETRIES: '1',
     RMQCTL_TRACE_HTTP: '1',
   }
-  const child = spawnOurs(broker, args, {env})
+  const child = spawnRmqctl(broker, args, {env})
   const outcome = {stdout: '', stderr: '', megabytes: 0}
   const watch = setInterval(() => {
     outcome.megabytes = Math.max(outcome.megabytes, peak(child.pid))
@@ -71,7 +71,7 @@ async function run(args: string[], url: string) {
   child.stdin.end()
   const [exitCode] = await once(child, 'close')
   clearInterval(watch)
-  return searchOutcome({...outcome, exitCode}, args, env)
+  return scanOutcome({...outcome, exitCode}, args, env)
 }
 
 function peak(pid: number | undefined): number {
@@ -83,17 +83,17 @@ function peak(pid: number | undefined): number {
   }
 }
 
-async function testFault({fault, route}: Fault, kind: Kind, promised: Promised) {
-  front = new Front(broker.url)
+async function testFault({fault, route}: Fault, kind: Kind, promised: FaultExpectation) {
+  front = new InterceptingProxy(broker.url)
   const made = await route(front, certificates)
   const {url, options = []} = typeof made === 'string' ? {url: made} : made
   const {stdout, stderr, exitCode, megabytes} = await run([...lines[kind], ...options], url)
   const [traces, said] = [/^(GET|PUT) \S+ \S+ \d+ ms$/, /./].map((pattern, i, [trace]) =>
     stderr.split('\n').filter((line) => line !== '' && pattern.test(line) && (i === 0 || !trace?.test(line))),
   ) as [string[], string[]]
-  const isThere = async () => (await api(broker, 'GET', `/global-parameters/${parameter}`)).status === 200
+  const isThere = async () => (await callApi(broker, 'GET', `/global-parameters/${parameter}`)).status === 200
   // The broker may still handle a change after rmqctl has given up.
-  if (promised.isDone) await vi.waitUntil(isThere, 10_000).catch(() => {})
+  if (promised.isApplied) await vi.waitUntil(isThere, 10_000).catch(() => {})
   const isDone = await isThere()
   const test = TestRunner.getCurrentTest()
   const message = said
@@ -103,12 +103,17 @@ async function testFault({fault, route}: Fault, kind: Kind, promised: Promised) 
     // The kernel decides whether the end or the reset comes first.
     .replace(/ \((ECONNRESET|EPIPE)\)/, '')
     // If the fault does not wait for the request, it is chance whether the change was sent.
-    .replace(promised.message?.source.includes(doubt.source) ? '' : new RegExp(`${doubt.source}.*$`), '')
+    .replace(
+      promised.message?.source.includes(unknownOutcomePattern.source)
+        ? ''
+        : new RegExp(`${unknownOutcomePattern.source}.*$`),
+      '',
+    )
   if (test) test.meta.fault = {fault, kind, exitCode, message, state: isDone ? 'changed' : 'as before'}
 
   expect({exitCode, isDone, traces: traces.length > 0}).toEqual({
     exitCode: promised.exitCode,
-    isDone: promised.isDone ?? false,
+    isDone: promised.isApplied ?? false,
     traces: true,
   })
   if (promised.message) {
@@ -116,7 +121,7 @@ async function testFault({fault, route}: Fault, kind: Kind, promised: Promised) 
     expect(said[0]).toMatch(promised.message)
     expect(stdout).toBe('')
   } else expect(said).toEqual([])
-  expect([promised.requests ?? 1].flat()).toContain(front.requests)
+  expect([promised.requests ?? 1].flat()).toContain(front.requestCount)
   expect(megabytes).toBeLessThan(700)
 }
 

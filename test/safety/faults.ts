@@ -1,169 +1,172 @@
 import type {ServerOptions} from 'node:https'
 
-import {type Authority, contents, type Pair} from '../helpers/certificates.js'
-import * as front from '../helpers/front.js'
+import {type CertificateAuthority, type CertificatePair, readPair} from '../helpers/certificates.js'
+import * as intercept from '../helpers/front.js'
 
-/** The URL and the options for rmqctl. */
+/** The URL and the flags for rmqctl. */
 interface Route {
   url: string
   options?: string[]
 }
 
 /** The expected result of a read or a change. */
-export interface Promised {
+export interface FaultExpectation {
   exitCode: number
   message?: RegExp
-  /** whether the change exists in the broker afterwards */
-  isDone?: boolean
-  /** how many requests or connections arrive (default: 1) */
+  /** Whether the change exists on the broker afterwards. */
+  isApplied?: boolean
+  /** The number of requests or connections that reach the proxy. Default: 1. */
   requests?: number | number[]
 }
 
 export interface Fault {
   fault: string
-  route: (over: front.Front, certificates: Certificates) => Promise<Route | string>
-  read: Promised
-  change: Promised
+  route: (proxy: intercept.InterceptingProxy, certificates: TestCertificates) => Promise<Route | string>
+  read: FaultExpectation
+  change: FaultExpectation
 }
 
-export interface Certificates {
-  authority: Authority
-  good: Pair
-  misnamed: Pair
-  expired: Pair
+export interface TestCertificates {
+  authority: CertificateAuthority
+  good: CertificatePair
+  misnamed: CertificatePair
+  expired: CertificatePair
 }
 
-export const doubt =
+export const unknownOutcomePattern =
   / PUT \/api\/global-parameters\/\S+ was sent but not answered, so it may have taken effect\. Check list_global_parameters /
-const withDoubt = (message: RegExp) => new RegExp(`${message.source}.*${doubt.source}`)
+const withUnknownOutcome = (message: RegExp) => new RegExp(`${message.source}.*${unknownOutcomePattern.source}`)
 
-/** How often rmqctl sends a change if it never gets an answer. */
-const tries = 6
-/** The results if every answer is lost: a read is repeated once, a change more often. */
-const lost = (message: RegExp, isDone: boolean): Pick<Fault, 'read' | 'change'> => ({
+/** How many times rmqctl sends a change if it never gets a response. */
+const maxAttempts = 6
+/** The results if every response is lost: a read is retried once, a change several times. */
+const whenAllResponsesLost = (message: RegExp, isApplied: boolean): Pick<Fault, 'read' | 'change'> => ({
   read: {exitCode: 69, message, requests: 2},
-  change: {exitCode: 69, message: withDoubt(message), isDone, requests: tries},
+  change: {exitCode: 69, message: withUnknownOutcome(message), isApplied, requests: maxAttempts},
 })
-/** The results if only the first answer is lost. */
-const settled: Pick<Fault, 'read' | 'change'> = {
+/** The results if only the first response is lost. */
+const whenFirstResponseLost: Pick<Fault, 'read' | 'change'> = {
   read: {exitCode: 0, requests: 2},
-  change: {exitCode: 0, isDone: true, requests: 2},
+  change: {exitCode: 0, isApplied: true, requests: 2},
 }
-const same = (promised: Promised): Pick<Fault, 'read' | 'change'> => ({read: promised, change: promised})
-/** The results if the endpoint itself answers with an error status. */
-const status = (exitCode: number, message: RegExp, reads = 1): Pick<Fault, 'read' | 'change'> => ({
-  read: {exitCode, message, requests: reads},
+const forReadAndChange = (expectation: FaultExpectation): Pick<Fault, 'read' | 'change'> => ({
+  read: expectation,
+  change: expectation,
+})
+/** The results if the proxy itself responds with an error status. */
+const whenErrorStatus = (exitCode: number, message: RegExp, readCount = 1): Pick<Fault, 'read' | 'change'> => ({
+  read: {exitCode, message, requests: readCount},
   change: {exitCode, message},
 })
-const upTo = (most: number) => Array.from({length: most}, (_, index) => index + 1)
-const late = /timed out\. Timeout value used: 1/
+const upTo = (max: number) => Array.from({length: max}, (_, index) => index + 1)
+const timeoutPattern = /timed out\. Timeout value used: 1/
 
-const json = {'content-type': 'application/json'}
-const html = {'content-type': 'text/html'}
-const page = '<html><body>Please log in</body></html>'
-const noApi = /is not a management API: check the port .* and the path prefix/
+const jsonHeaders = {'content-type': 'application/json'}
+const htmlHeaders = {'content-type': 'text/html'}
+const loginPage = '<html><body>Please log in</body></html>'
+const notApiPattern = /is not a management API: check the port .* and the path prefix/
 
-const client = (behave: front.Behaviour) => (over: front.Front) => over.client(behave)
-const tls =
-  (options: (certificates: Certificates) => ServerOptions) =>
-  async (over: front.Front, certificates: Certificates) => ({
-    url: await over.https(options(certificates)),
+const httpRoute = (handler: intercept.ProxyHandler) => (proxy: intercept.InterceptingProxy) => proxy.http(handler)
+const tlsRoute =
+  (options: (certificates: TestCertificates) => ServerOptions) =>
+  async (proxy: intercept.InterceptingProxy, certificates: TestCertificates) => ({
+    url: await proxy.https(options(certificates)),
     options: ['--cacert', certificates.authority.cert],
   })
-const hurried = (behave: front.Behaviour) => async (over: front.Front) => ({
-  url: await over.client(behave),
+const shortTimeoutRoute = (handler: intercept.ProxyHandler) => async (proxy: intercept.InterceptingProxy) => ({
+  url: await proxy.http(handler),
   options: ['-t', '1'],
 })
 
-const sockets: Fault[] = [
+const socketFaults: Fault[] = [
   {
     fault: 'no program listens on the port',
-    route: (over) => over.refusing(),
-    ...same({exitCode: 69, message: /refused the connection: is the broker running/, requests: 0}),
+    route: (proxy) => proxy.refuseConnections(),
+    ...forReadAndChange({exitCode: 69, message: /refused the connection: is the broker running/, requests: 0}),
   },
   {
     fault: 'the connection is accepted, but no answer comes (-t 1)',
-    route: async (over) => ({url: await over.tcp(), options: ['-t', '1']}),
-    read: {exitCode: 75, message: late},
-    change: {exitCode: 75, message: withDoubt(late)},
+    route: async (proxy) => ({url: await proxy.tcp(), options: ['-t', '1']}),
+    read: {exitCode: 75, message: timeoutPattern},
+    change: {exitCode: 75, message: withUnknownOutcome(timeoutPattern)},
   },
   {
     fault: 'the connection is closed before the request',
-    route: (over) => over.dropping(),
+    route: (proxy) => proxy.resetConnections(),
     read: {exitCode: 69, message: /closed the connection without an answer/, requests: 2},
-    // It is chance whether the request was sent when the connection closes, so the number of tries varies.
-    change: {exitCode: 69, message: /closed the connection without an answer/, requests: upTo(2 * tries)},
+    // Sending the request races with the close, so the number of attempts varies.
+    change: {exitCode: 69, message: /closed the connection without an answer/, requests: upTo(2 * maxAttempts)},
   },
   {
     fault: 'the connection is closed after the request, which does not reach the broker',
-    route: client(front.drop),
-    ...lost(/closed the connection without an answer/, false),
+    route: httpRoute(intercept.dropRequest),
+    ...whenAllResponsesLost(/closed the connection without an answer/, false),
   },
   {
     fault: 'the connection is closed after the broker has handled the request, before the answer',
-    route: client(front.dropAfterwards),
-    ...lost(/closed the connection without an answer/, true),
+    route: httpRoute(intercept.dropResponse),
+    ...whenAllResponsesLost(/closed the connection without an answer/, true),
   },
   {
     fault: 'the connection is closed after the broker has handled the request, before the answer, but only once',
-    route: client(front.atFirst(front.dropAfterwards)),
-    ...settled,
+    route: httpRoute(intercept.onFirstRequest(intercept.dropResponse)),
+    ...whenFirstResponseLost,
   },
   {
     fault: 'the connection is closed in the headers of the answer',
-    route: (over) => over.tcp(20),
-    ...lost(/closed the connection without an answer/, true),
+    route: (proxy) => proxy.tcp(20),
+    ...whenAllResponsesLost(/closed the connection without an answer/, true),
   },
   {
     fault: 'the connection is closed in the body of the answer',
-    route: client(front.breakOff),
-    ...lost(/broke off its answer/, true),
+    route: httpRoute(intercept.truncateResponse),
+    ...whenAllResponsesLost(/broke off its answer/, true),
   },
   {
     fault: 'the answer is slow, but within the timeout',
-    route: client(front.delay(300)),
+    route: httpRoute(intercept.delayResponse(300)),
     read: {exitCode: 0},
-    change: {exitCode: 0, isDone: true},
+    change: {exitCode: 0, isApplied: true},
   },
   {
     fault: 'the answer comes after the timeout (-t 1)',
-    route: hurried(front.delay(4000)),
-    read: {exitCode: 75, message: late},
-    change: {exitCode: 75, message: withDoubt(late), isDone: true},
+    route: shortTimeoutRoute(intercept.delayResponse(4000)),
+    read: {exitCode: 75, message: timeoutPattern},
+    change: {exitCode: 75, message: withUnknownOutcome(timeoutPattern), isApplied: true},
   },
 ]
 
-const statuses: Fault[] = [
+const statusFaults: Fault[] = [
   {
     fault: '301 to another host',
-    route: client(front.answer(301, {location: 'http://elsewhere.invalid:1/?s3cret=hunter2'})),
-    ...status(69, /redirected \S+ \S+ to http:\/\/elsewhere\.invalid:1 \(301\), which is not followed/),
+    route: httpRoute(intercept.respondWith(301, {location: 'http://elsewhere.invalid:1/?s3cret=hunter2'})),
+    ...whenErrorStatus(69, /redirected \S+ \S+ to http:\/\/elsewhere\.invalid:1 \(301\), which is not followed/),
   },
   {
     fault: '401',
-    route: client(front.answer(401, json, '{"error":"not_authorised","reason":"Login failed"}')),
-    ...status(77, /refused the user "faulty" or its password \(401\)/),
+    route: httpRoute(intercept.respondWith(401, jsonHeaders, '{"error":"not_authorised","reason":"Login failed"}')),
+    ...whenErrorStatus(77, /refused the user "faulty" or its password \(401\)/),
   },
   {
     fault: '403',
-    route: client(front.answer(403, json, '{"error":"forbidden","reason":"no"}')),
-    ...status(77, /does not let the user "faulty" \S+ \S+ \(403\): no/),
+    route: httpRoute(intercept.respondWith(403, jsonHeaders, '{"error":"forbidden","reason":"no"}')),
+    ...whenErrorStatus(77, /does not let the user "faulty" \S+ \S+ \(403\): no/),
   },
   {
     fault: '404 with an HTML page',
-    route: client(front.answer(404, html, page)),
-    // The second request finds out whether anything is the broker's.
-    ...same({exitCode: 69, message: noApi, requests: 2}),
+    route: httpRoute(intercept.respondWith(404, htmlHeaders, loginPage)),
+    // The second request checks whether the endpoint is a broker at all.
+    ...forReadAndChange({exitCode: 69, message: notApiPattern, requests: 2}),
   },
   {
     fault: '429, Retry-After: 1',
-    route: client(front.answer(429, {...json, 'retry-after': '1'}, '{"error":"slow down"}')),
-    ...status(75, /answered 429 to \S+ \S+: slow down/, 2),
+    route: httpRoute(intercept.respondWith(429, {...jsonHeaders, 'retry-after': '1'}, '{"error":"slow down"}')),
+    ...whenErrorStatus(75, /answered 429 to \S+ \S+: slow down/, 2),
   },
   {
     fault: '500',
-    route: client(front.answer(500, json, '{"error":"internal","reason":"boom"}')),
-    ...status(69, /answered 500 to \S+ \S+: boom/),
+    route: httpRoute(intercept.respondWith(500, jsonHeaders, '{"error":"internal","reason":"boom"}')),
+    ...whenErrorStatus(69, /answered 500 to \S+ \S+: boom/),
   },
   ...[502, 503, 504].flatMap((code): Fault[] => {
     const exitCode = code === 504 ? 75 : 69
@@ -172,97 +175,102 @@ const statuses: Fault[] = [
     return [
       {
         fault: `${code} from a gateway`,
-        route: client(front.answer(code, html, page)),
+        route: httpRoute(intercept.respondWith(code, htmlHeaders, loginPage)),
         read,
-        change: {exitCode, message: withDoubt(message), requests: code === 504 ? 1 : tries},
+        change: {exitCode, message: withUnknownOutcome(message), requests: code === 504 ? 1 : maxAttempts},
       },
       {
         fault: `${code} from a gateway after the broker has handled the request`,
-        route: client(front.answerAfterwards(code, html, page)),
+        route: httpRoute(intercept.replaceResponse(code, htmlHeaders, loginPage)),
         read,
-        change: {exitCode, message: withDoubt(message), isDone: true, requests: code === 504 ? 1 : tries},
+        change: {
+          exitCode,
+          message: withUnknownOutcome(message),
+          isApplied: true,
+          requests: code === 504 ? 1 : maxAttempts,
+        },
       },
       ...(code === 504
         ? []
         : [
             {
               fault: `${code} from a gateway after the broker has handled the request, but only once`,
-              route: client(front.atFirst(front.answerAfterwards(code, html, page))),
-              ...settled,
+              route: httpRoute(intercept.onFirstRequest(intercept.replaceResponse(code, htmlHeaders, loginPage))),
+              ...whenFirstResponseLost,
             },
           ]),
     ]
   }),
 ]
 
-const tooLarge = /sent more than 100 MB in one answer/
-const large: Pick<Fault, 'read' | 'change'> = {
-  read: {exitCode: 69, message: tooLarge},
-  change: {exitCode: 69, message: withDoubt(tooLarge), isDone: true},
+const tooLargePattern = /sent more than 100 MB in one answer/
+const whenTooLarge: Pick<Fault, 'read' | 'change'> = {
+  read: {exitCode: 69, message: tooLargePattern},
+  change: {exitCode: 69, message: withUnknownOutcome(tooLargePattern), isApplied: true},
 }
 
-const answers: Fault[] = [
+const responseFaults: Fault[] = [
   {
     fault: 'an HTML page instead of JSON',
-    route: client(front.answer(200, html, page)),
-    ...same({exitCode: 69, message: noApi}),
+    route: httpRoute(intercept.respondWith(200, htmlHeaders, loginPage)),
+    ...forReadAndChange({exitCode: 69, message: notApiPattern}),
   },
   {
     fault: 'JSON that is cut off',
-    route: client(front.answerAfterwards(200, json, '[{"name":"hunter2')),
+    route: httpRoute(intercept.replaceResponse(200, jsonHeaders, '[{"name":"hunter2')),
     read: {exitCode: 69, message: /answered GET \/api\/global-parameters with broken JSON/},
-    change: {exitCode: 0, isDone: true},
+    change: {exitCode: 0, isApplied: true},
   },
   {
     fault: "JSON that is not in RabbitMQ's form",
-    route: client(front.answerAfterwards(200, json, '{"items":[]}')),
+    route: httpRoute(intercept.replaceResponse(200, jsonHeaders, '{"items":[]}')),
     read: {
       exitCode: 69,
       message: /answered GET \/api\/global-parameters with JSON that RabbitMQ would not send: the whole is an object/,
     },
-    change: {exitCode: 0, isDone: true},
+    change: {exitCode: 0, isApplied: true},
   },
   {
     fault: 'a list whose items lack a name',
-    route: client(front.answerAfterwards(200, json, '[{"value":1}]')),
+    route: httpRoute(intercept.replaceResponse(200, jsonHeaders, '[{"value":1}]')),
     read: {exitCode: 69, message: /name of item 1 is missing, not a string/},
-    change: {exitCode: 0, isDone: true},
+    change: {exitCode: 0, isApplied: true},
   },
-  {fault: 'an answer of 200 MB', route: client(front.flood(200e6)), ...large},
-  {fault: 'an answer without an end', route: client(front.flood()), ...large},
+  {fault: 'an answer of 200 MB', route: httpRoute(intercept.sendOversizedResponse(200e6)), ...whenTooLarge},
+  {fault: 'an answer without an end', route: httpRoute(intercept.sendOversizedResponse()), ...whenTooLarge},
   {
     fault: 'a compressed answer of 2 GB',
-    route: client(front.flood(2e9, true)),
-    ...large,
+    route: httpRoute(intercept.sendOversizedResponse(2e9, true)),
+    ...whenTooLarge,
   },
 ]
 
-const untrusted = /The certificate of \S+ is not trusted \(\w+\): give the CA that signed it with --cacert/
+const untrustedPattern = /The certificate of \S+ is not trusted \(\w+\): give the CA that signed it with --cacert/
 const certificates: Fault[] = [
   {
     fault: 'TLS: the certificate has expired',
-    route: tls(({expired}) => contents(expired)),
-    ...same({exitCode: 78, message: /The certificate of \S+ has expired/, requests: 0}),
+    route: tlsRoute(({expired}) => readPair(expired)),
+    ...forReadAndChange({exitCode: 78, message: /The certificate of \S+ has expired/, requests: 0}),
   },
   {
     fault: 'TLS: the certificate is for another name',
-    route: tls(({misnamed}) => contents(misnamed)),
-    ...same({exitCode: 78, message: /is not for 127\.0\.0\.1 but for DNS:other\.example/, requests: 0}),
+    route: tlsRoute(({misnamed}) => readPair(misnamed)),
+    ...forReadAndChange({exitCode: 78, message: /is not for 127\.0\.0\.1 but for DNS:other\.example/, requests: 0}),
   },
   {
     fault: 'TLS: the certificate is self-signed',
-    route: async (over, {authority}) => over.https(contents(authority)),
-    ...same({exitCode: 78, message: untrusted, requests: 0}),
+    route: async (proxy, {authority}) => proxy.https(readPair(authority)),
+    ...forReadAndChange({exitCode: 78, message: untrustedPattern, requests: 0}),
   },
   {
     fault: 'TLS: the server wants a client certificate and closes the connection',
-    route: tls(({good, authority}) => ({
-      ...contents(good),
-      ca: contents(authority).cert,
+    route: tlsRoute(({good, authority}) => ({
+      ...readPair(good),
+      ca: readPair(authority).cert,
       requestCert: true,
       rejectUnauthorized: true,
     })),
-    ...same({
+    ...forReadAndChange({
       exitCode: 78,
       message: /asks for a client certificate that it trusts \(\w+\): give one with --cert/,
       requests: 0,
@@ -270,33 +278,44 @@ const certificates: Fault[] = [
   },
   {
     fault: 'TLS: the endpoint does not use TLS',
-    route: async (over) => (await over.client(front.passOn)).replace('http:', 'https:'),
-    ...same({exitCode: 69, message: /does not speak TLS: try http:/, requests: 0}),
+    route: async (proxy) => (await proxy.http(intercept.passThrough)).replace('http:', 'https:'),
+    ...forReadAndChange({exitCode: 69, message: /does not speak TLS: try http:/, requests: 0}),
   },
 ]
 
-const proxies: Fault[] = [
+const proxyFaults: Fault[] = [
   {
     fault: 'the proxy is down',
-    route: async (over) => ({url: 'http://broker.invalid:15672', options: ['--proxy', await over.refusing()]}),
-    ...same({exitCode: 69, message: /The proxy \S+ of --proxy cannot be used for broker\.invalid:15672/, requests: 0}),
+    route: async (proxy) => ({
+      url: 'http://broker.invalid:15672',
+      options: ['--proxy', await proxy.refuseConnections()],
+    }),
+    ...forReadAndChange({
+      exitCode: 69,
+      message: /The proxy \S+ of --proxy cannot be used for broker\.invalid:15672/,
+      requests: 0,
+    }),
   },
   {
     fault: 'the proxy closes the connection instead of opening a tunnel',
-    route: async (over) => ({
+    route: async (proxy) => ({
       url: 'https://broker.invalid:15671',
-      options: ['--proxy', (await over.client(front.drop)).replace('//', '//u:s3cret@')],
+      options: ['--proxy', (await proxy.http(intercept.dropRequest)).replace('//', '//u:s3cret@')],
     }),
-    ...same({exitCode: 69, message: /The proxy \S+ of --proxy cannot be used for broker\.invalid:15671/, requests: 0}),
+    ...forReadAndChange({
+      exitCode: 69,
+      message: /The proxy \S+ of --proxy cannot be used for broker\.invalid:15671/,
+      requests: 0,
+    }),
   },
   {
     fault: 'the proxy refuses the password',
-    route: async (over) => ({
+    route: async (proxy) => ({
       url: 'http://broker.invalid:15672',
-      options: ['--proxy', (await over.client(front.answer(407))).replace('//', '//u:s3cret@')],
+      options: ['--proxy', (await proxy.http(intercept.respondWith(407))).replace('//', '//u:s3cret@')],
     }),
-    ...same({exitCode: 78, message: /The proxy \S+ of --proxy refused the user or password \(407\)/}),
+    ...forReadAndChange({exitCode: 78, message: /The proxy \S+ of --proxy refused the user or password \(407\)/}),
   },
 ]
 
-export const faults: Fault[] = [...sockets, ...statuses, ...answers, ...certificates, ...proxies]
+export const faults: Fault[] = [...socketFaults, ...statusFaults, ...responseFaults, ...certificates, ...proxyFaults]

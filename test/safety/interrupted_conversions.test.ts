@@ -5,22 +5,22 @@ import {promisify} from 'node:util'
 import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
-import {isRenewal, Tripwire} from './tripwire.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {FaultProxy, isLeaseRenewal} from './tripwire.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'interrupted-'))
 afterAll(async () => {
   rmSync(folder, {recursive: true})
-  await api(broker, 'DELETE', '/vhosts/shop')
+  await callApi(broker, 'DELETE', '/vhosts/shop')
 })
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const words = ['convert_queues', '-p', 'shop']
-const convert = () => ours(broker, words, ownName)
+const convert = () => runRmqctl(broker, words, asRmqctl)
 const numbers = Array.from({length: 50}, (_, at) => `${at}`)
 
 /** All objects by their names, and the bindings. */
@@ -40,10 +40,10 @@ const untilNobodyIsSeen = () =>
 
 /** Makes one classic queue with messages and a binding. */
 async function build(own = {}) {
-  await makeVhost(broker, 'shop')
+  await createVhost(broker, 'shop')
   await send('PUT', '/queues/shop/jobs', {durable: true, arguments: own})
   await send('POST', '/bindings/shop/e/amq.topic/q/jobs', {routing_key: 'job.#'})
-  await fill(broker, 'shop', 'jobs', numbers.length)
+  await fillQueue(broker, 'shop', 'jobs', numbers.length)
   await untilNobodyIsSeen()
   return readState()
 }
@@ -71,17 +71,17 @@ async function listLeases() {
 
 /** Saves the seconds after which the broker would do the same. */
 async function endLeases() {
-  for (const {name} of await listLeases()) await api(broker, 'DELETE', `/queues/shop/${name}`)
+  for (const {name} of await listLeases()) await callApi(broker, 'DELETE', `/queues/shop/${name}`)
 }
 
 describe('convert_queues', {timeout: 1_200_000}, () => {
   it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
-    const wire = new Tripwire()
-    const wired = await wire.before(broker)
+    const wire = new FaultProxy()
+    const wired = await wire.proxy(broker)
     const requests: string[] = []
     for (;;) {
       const before = await build()
-      const request = await wire.killAt(requests.length + 1, spawnOurs(wired, words, ownName))
+      const request = await wire.killAt(requests.length + 1, spawnRmqctl(wired, words, asRmqctl))
       if (request === undefined) break
       requests.push(request)
       await publishLate()
@@ -91,7 +91,7 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
       expect(await readState(), request).toEqual(before)
       expect((await send('GET', '/queues/shop/jobs')).type, request).toBe('quorum')
       // Only what is published while two queues have the binding comes twice.
-      const all = await drain(broker, 'shop', 'jobs')
+      const all = await drainQueue(broker, 'shop', 'jobs')
       expect(all.join(), request).toMatch(new RegExp(`^${numbers}(,late){1,2}$`))
     }
     expect(requests.length).toBeGreaterThan(20)
@@ -103,46 +103,50 @@ describe('convert_queues', {timeout: 1_200_000}, () => {
       'shows that it lives',
       (seen = 0) =>
         (request: string) =>
-          isRenewal(request) && ++seen === 2,
+          isLeaseRenewal(request) && ++seen === 2,
     ],
   ] as const)
     it(`changes nothing more if it was suspended when it ${when}, and another run has done the work`, async () => {
       const before = await build()
-      const wire = new Tripwire()
-      const child = spawnOurs(await wire.before(broker), words, ownName)
-      const {outcome} = await wire.trip(child, 'SIGSTOP', isMeant())
+      const wire = new FaultProxy()
+      const child = spawnRmqctl(await wire.proxy(broker), words, asRmqctl)
+      const {outcome} = await wire.signalOnRequest(child, 'SIGSTOP', isMeant())
       expect(await convert()).toMatchObject({exitCode: 0})
       child.kill('SIGCONT')
       const {stdout, stderr} = await outcome
       await endLeases()
       expect(await readState()).toEqual(before)
-      expect(await drain(broker, 'shop', 'jobs')).toEqual(numbers)
+      expect(await drainQueue(broker, 'shop', 'jobs')).toEqual(numbers)
       expect(stdout + stderr).toContain('another one may have taken over')
     })
 
   it('is found by doctor while it is suspended, and goes on if nobody has taken over', async () => {
     const before = await build()
-    const wire = new Tripwire()
-    const child = spawnOurs(await wire.before(broker), words, ownName)
-    const {outcome} = await wire.trip(child, 'SIGSTOP', (request) => request.startsWith('DELETE /api/queues/shop/jobs'))
+    const wire = new FaultProxy()
+    const child = spawnRmqctl(await wire.proxy(broker), words, asRmqctl)
+    const {outcome} = await wire.signalOnRequest(child, 'SIGSTOP', (request) =>
+      request.startsWith('DELETE /api/queues/shop/jobs'),
+    )
     await expect.poll(listLeases, {interval: 500}).toEqual([])
-    expect(await ours(broker, ['doctor'], ownName)).toMatchObject({
+    expect(await runRmqctl(broker, ['doctor'], asRmqctl)).toMatchObject({
       exitCode: 69,
       stdout: expect.stringMatching(/^stuck +vhost "shop" is half changed, .* replaced "jobs"/m),
     })
     child.kill('SIGCONT')
     expect(await outcome).toMatchObject({exitCode: 0})
     expect(await readState()).toEqual(before)
-    expect(await drain(broker, 'shop', 'jobs')).toEqual(numbers)
+    expect(await drainQueue(broker, 'shop', 'jobs')).toEqual(numbers)
   })
 })
 
 describe('messages that come between two runs', () => {
   /** Kills a command when the temporary queue has the binding. */
   async function interrupt(args: string[]) {
-    const wire = new Tripwire()
-    const child = spawnOurs(await wire.before(broker), args, ownName)
-    const {request, outcome} = await wire.trip(child, 'SIGKILL', (each) => each.startsWith('DELETE /api/bindings/'))
+    const wire = new FaultProxy()
+    const child = spawnRmqctl(await wire.proxy(broker), args, asRmqctl)
+    const {request, outcome} = await wire.signalOnRequest(child, 'SIGKILL', (each) =>
+      each.startsWith('DELETE /api/bindings/'),
+    )
     expect(request, (await outcome).stderr).toBeDefined()
     await endLeases()
   }
@@ -153,12 +157,12 @@ describe('messages that come between two runs', () => {
     writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: {'x-max-length': 55}}]}))
     await interrupt(['apply', '--replace', file])
     await publishLate(10)
-    expect(await ours(broker, ['apply', '--replace', file], ownName)).toMatchObject({
+    expect(await runRmqctl(broker, ['apply', '--replace', file], asRmqctl)).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining("the new 'jobs' keeps at most 55 messages and would drop 5 of 60"),
     })
     expect(await readState()).toEqual(before)
-    expect(await drain(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(10).fill('late')])
+    expect(await drainQueue(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(10).fill('late')])
   })
 
   it('are named by doctor if the new queue refuses them', async () => {
@@ -168,15 +172,15 @@ describe('messages that come between two runs', () => {
     writeFileSync(file, JSON.stringify({queues: [{vhost: 'shop', name: 'jobs', arguments: own}]}))
     await interrupt(['apply', '--replace', file])
     await publishLate(10)
-    expect((await ours(broker, ['apply', '--replace', file], ownName)).stderr).toContain('5 are still in')
-    const examine = async () => (await ours(broker, ['doctor'], ownName)).stdout
+    expect((await runRmqctl(broker, ['apply', '--replace', file], asRmqctl)).stderr).toContain('5 are still in')
+    const examine = async () => (await runRmqctl(broker, ['doctor'], asRmqctl)).stdout
     await expect
       .poll(examine, {timeout: 30_000, interval: 1000})
       .toMatch(/^stuck +queue "jobs" .* still holds 5 messages/m)
     const advice = String(/move_messages .*/.exec(await examine())).split(' ')
-    const first = await drain(broker, 'shop', 'jobs')
-    expect(await ours(broker, advice, ownName)).toMatchObject({exitCode: 0})
-    expect([...first, ...(await drain(broker, 'shop', 'jobs'))]).toEqual([...numbers, ...Array(10).fill('late')])
+    const first = await drainQueue(broker, 'shop', 'jobs')
+    expect(await runRmqctl(broker, advice, asRmqctl)).toMatchObject({exitCode: 0})
+    expect([...first, ...(await drainQueue(broker, 'shop', 'jobs'))]).toEqual([...numbers, ...Array(10).fill('late')])
   })
 
   it('push out no others if the queue would have refused them', async () => {
@@ -187,6 +191,6 @@ describe('messages that come between two runs', () => {
     expect(accepted).toBeLessThan(20)
     await send('DELETE', '/operator-policies/shop/short')
     expect(await convert()).toMatchObject({exitCode: 0})
-    expect(await drain(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(accepted).fill('late')])
+    expect(await drainQueue(broker, 'shop', 'jobs')).toEqual([...numbers, ...Array(accepted).fill('late')])
   })
 })

@@ -1,14 +1,14 @@
 import {describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
-import {ownName, spawnOurs} from '../helpers/live/tools.js'
-import {blue, clusters, green, migrate, useClusters} from './migration_clusters.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {asRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {blue, clusters, green, runMigrate, useClusters} from './migration_clusters.js'
 import {findPid} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
-import {Tripwire} from './tripwire.js'
+import {FaultProxy} from './tripwire.js'
 
 useClusters()
 
@@ -17,39 +17,39 @@ const login = ({url, username, password}: Broker) => url.replace('//', `//${user
 /** Asks a classic queue itself for its count, which includes unacknowledged messages. */
 async function countOn(broker: Broker, vhost: string, name: string): Promise<number | undefined> {
   const path = `/queues/${vhost}?disable_stats=true&enable_queue_totals=true`
-  const queues: {name: string; messages?: number}[] = await sendTo(broker, 'GET', path)
+  const queues: {name: string; messages?: number}[] = await sendRequest(broker, 'GET', path)
   return queues.find((queue) => queue.name === name)?.messages
 }
 
 describe('migrate', {timeout: 600_000}, () => {
   it('loses nothing and leaves nothing behind, at whichever request it is killed', async () => {
-    const wire = new Tripwire()
-    const [from, to] = [await wire.before(blue), await wire.before(green)]
+    const wire = new FaultProxy()
+    const [from, to] = [await wire.proxy(blue), await wire.proxy(green)]
     const numbers = Array.from({length: 20}, (_, at) => `${at}`)
     const requests: string[] = []
     for (let number = 1, known = -1; known < requests.length; number++) {
       known = requests.length
       const runKilled = async (...words: string[]) => {
         const args = ['migrate', ...words, '-p', 'steps', '--from', login(from), '--to', login(to)]
-        const request = await wire.killAt(number, spawnOurs(green, args, ownName))
+        const request = await wire.killAt(number, spawnRmqctl(green, args, asRmqctl))
         if (request === undefined) return
         requests.push(request)
-        const {exitCode, text} = await migrate(...words, '-p', 'steps')
+        const {exitCode, text} = await runMigrate(...words, '-p', 'steps')
         expect(exitCode, `${request}: ${text}`).toBe(0)
       }
-      await api(green, 'DELETE', '/vhosts/steps')
-      await makeVhost(blue, 'steps')
-      await sendTo(blue, 'PUT', '/queues/steps/jobs', {durable: true})
+      await callApi(green, 'DELETE', '/vhosts/steps')
+      await createVhost(blue, 'steps')
+      await sendRequest(blue, 'PUT', '/queues/steps/jobs', {durable: true})
       await runKilled('start', '--make-user')
-      expect(JSON.stringify(await sendTo(green, 'GET', '/parameters/shovel/steps'))).not.toContain(blue.username)
-      await fill(green, 'steps', 'jobs', numbers.length, {userId: green.username})
+      expect(JSON.stringify(await sendRequest(green, 'GET', '/parameters/shovel/steps'))).not.toContain(blue.username)
+      await fillQueue(green, 'steps', 'jobs', numbers.length, {userId: green.username})
       await expect.poll(() => countOn(green, 'steps', 'jobs')).toBe(0)
       await runKilled('switch', 'jobs')
       await expect.poll(() => countOn(blue, 'steps', 'jobs')).toBe(0)
       await runKilled('finish')
-      expect(await drain(green, 'steps', 'jobs')).toEqual(numbers)
+      expect(await drainQueue(green, 'steps', 'jobs')).toEqual(numbers)
       for (const broker of [blue, green])
-        expect(JSON.stringify(await sendTo(broker, 'GET', '/definitions'))).not.toContain('rmqctl-migrate')
+        expect(JSON.stringify(await sendRequest(broker, 'GET', '/definitions'))).not.toContain('rmqctl-migrate')
     }
     expect(requests.length).toBeGreaterThan(15)
   })
@@ -58,20 +58,20 @@ describe('migrate', {timeout: 600_000}, () => {
     const count = 7000
     // Each queue has messages in transit when its namesake is killed.
     const names = ['rmqctl', 'blue', 'green']
-    await makeVhost(blue, 'crash')
-    for (const name of names) await sendTo(blue, 'PUT', `/queues/crash/${name}`, {durable: true})
-    await fill(blue, 'crash', 'rmqctl', count)
+    await createVhost(blue, 'crash')
+    for (const name of names) await sendRequest(blue, 'PUT', `/queues/crash/${name}`, {durable: true})
+    await fillQueue(blue, 'crash', 'rmqctl', count)
     const killer = new RandomKiller()
-    const ends = ['--from', login(await killer.watch(blue)), '--to', login(await killer.watch(green))]
+    const ends = ['--from', login(await killer.proxy(blue)), '--to', login(await killer.proxy(green))]
     /** Kills a command three times, and then lets it finish. Only the first run is sure to have work to do. */
     const runKilled = async (...words: string[]) => {
       for (const changes of [1, 5, 5]) {
-        const child = spawnOurs(green, ['migrate', ...words, '-p', 'crash', ...ends], ownName)
+        const child = spawnRmqctl(green, ['migrate', ...words, '-p', 'crash', ...ends], asRmqctl)
         const {moment, stderr} = await killer.kill(child, changes)
         if (changes === 1) expect(moment, stderr).toBeDefined()
         if (moment) await annotate(`killed ${words[0]} ${moment}`)
       }
-      const {exitCode, text} = await migrate(...words, '-p', 'crash')
+      const {exitCode, text} = await runMigrate(...words, '-p', 'crash')
       expect(exitCode, text).toBe(0)
     }
     await runKilled('start', '--queue-type', 'quorum')
@@ -81,24 +81,24 @@ describe('migrate', {timeout: 600_000}, () => {
       ['green', green, clusters[1]],
     ] as [string, Broker, Cluster][]) {
       const pid = await findPid(broker)
-      await fill(blue, 'crash', name, count)
+      await fillQueue(blue, 'crash', name, count)
       await expect.poll(() => countOn(blue, 'crash', name)).toBeLessThan(count)
       expect(await countOn(blue, 'crash', name)).toBeGreaterThan(0)
       process.kill(pid, 'SIGKILL')
-      await cluster.revive(broker)
+      await cluster.restart(broker)
     }
     for (const name of names)
       await expect.poll(() => countOn(blue, 'crash', name), {timeout: 120_000, interval: 500}).toBe(0)
     await runKilled('finish')
     const ids = Array.from({length: count}, (_, id) => `${id}`)
     for (const name of names) {
-      const arrived = new Set(await drain(green, 'crash', name))
+      const arrived = new Set(await drainQueue(green, 'crash', name))
       expect(
         ids.filter((id) => !arrived.has(id)),
         name,
       ).toEqual([])
     }
     for (const broker of [blue, green])
-      expect(JSON.stringify(await sendTo(broker, 'GET', '/exchanges'))).not.toContain('rmqctl-')
+      expect(JSON.stringify(await sendRequest(broker, 'GET', '/exchanges'))).not.toContain('rmqctl-')
   })
 })

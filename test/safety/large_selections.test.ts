@@ -1,28 +1,28 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {Gate} from '../helpers/gate.js'
-import {sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {TcpProxy} from '../helpers/gate.js'
+import {sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const vhost = 'thousands'
 const all = {configure: '.*', write: '.*', read: '.*'}
 const url = `${broker.amqpUrl}/${vhost}`
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const names = async () =>
   ((await send('GET', `/queues/${vhost}?columns=name&disable_stats=true`)) as {name: string}[])
     .map(({name}) => name)
     .sort()
-const run = (...words: string[]) => ours(broker, words, ownName)
+const run = (...words: string[]) => runRmqctl(broker, words, asRmqctl)
 
 beforeAll(async () => {
   await send('PUT', `/vhosts/${vhost}`, {})
   await send('PUT', `/permissions/${vhost}/${broker.username}`, all)
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${vhost}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${vhost}`))
 
 describe('of thousands of queues', () => {
   const numbers = Array.from({length: 1200}, (_, number) => String(number).padStart(4, '0'))
@@ -51,16 +51,16 @@ describe('of thousands of queues', () => {
     const client = await amqp.connect(url)
     const channel = await client.createChannel()
     await channel.consume(used, () => {})
-    const gate = new Gate(broker.managementPort)
+    const gate = new TcpProxy(broker.managementPort)
     await gate.open()
     onTestFinished(() => gate.close())
     // The responses to the first deletions wait until the last queue has a consumer.
     let subscribed: Promise<unknown> | undefined
-    gate.watch = (request) => {
+    gate.onRequest = (request) => {
       if (request.startsWith('DELETE ')) subscribed ??= channel.consume(late, () => {})
       return subscribed
     }
-    const {exitCode, stdout} = await ours({...broker, url: gate.url}, [...words, '--yes'], ownName)
+    const {exitCode, stdout} = await runRmqctl({...broker, url: gate.url}, [...words, '--yes'], asRmqctl)
     expect(await names()).toEqual([...kept, used, late].sort())
     expect({exitCode, stdout}).toMatchObject({
       exitCode: 0,

@@ -1,26 +1,26 @@
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {Front, passOn} from '../helpers/front.js'
+import {callApi} from '../helpers/broker/api.js'
+import {InterceptingProxy, passThrough} from '../helpers/front.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours} from '../helpers/live/tools.js'
+import {runRmqctl} from '../helpers/live/tools.js'
 
 const queue = '/queues/%2F/lost%20answers'
 const name = 'lost answers'
 
-let front: Front
+let front: InterceptingProxy
 beforeEach(async () => {
-  front = new Front(broker.url)
-  await api(broker, 'PUT', queue, {durable: true})
+  front = new InterceptingProxy(broker.url)
+  await callApi(broker, 'PUT', queue, {durable: true})
 })
 afterEach(async () => {
   await front.close()
   for (const path of [queue, `/users/${encodeURIComponent(name)}`, `/vhosts/${encodeURIComponent(name)}`])
-    await api(broker, 'DELETE', path)
+    await callApi(broker, 'DELETE', path)
 })
 
 const publish = () =>
-  api(broker, 'POST', '/exchanges/%2F/amq.default/publish', {
+  callApi(broker, 'POST', '/exchanges/%2F/amq.default/publish', {
     routing_key: name,
     properties: {},
     payload: 'x',
@@ -34,18 +34,18 @@ const publish = () =>
  */
 async function run(args: string[], meanwhile: () => Promise<unknown> = async () => {}) {
   let isLost = false
-  const url = await front.client(async (request, response, behind) => {
-    if (request.method === 'GET' || isLost) return passOn(request, response, behind)
+  const url = await front.http(async (request, response, behind) => {
+    if (request.method === 'GET' || isLost) return passThrough(request, response, behind)
     isLost = true
-    await behind.pass(request)
+    await behind.forward(request)
     await meanwhile()
     response.destroy()
   })
-  return ours(broker, ['-q', ...args, '--url', url])
+  return runRmqctl(broker, ['-q', ...args, '--url', url])
 }
 
 const messages = async () => {
-  const {body} = await api(
+  const {body} = await callApi(
     broker,
     'GET',
     '/queues/%2F?disable_stats=true&enable_queue_totals=true&columns=name,messages',
@@ -60,7 +60,7 @@ describe('after a lost answer', () => {
   })
 
   it('a queue that was declared anew is deleted only if it is empty', async () => {
-    const declare = () => api(broker, 'PUT', queue, {durable: true})
+    const declare = () => callApi(broker, 'PUT', queue, {durable: true})
     expect(await run(['delete_queue', name], declare)).toMatchObject({exitCode: 0, stderr: ''})
     expect(await messages()).toBeUndefined()
     await declare()
@@ -87,15 +87,15 @@ describe('after a lost answer', () => {
   it('a user with the given password counts as added', async () => {
     expect(await run(['add_user', name, 's3cret'])).toMatchObject({exitCode: 0, stderr: ''})
     const other = {password: 'hunter2', tags: 'monitoring'}
-    await api(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
-    const replace = () => api(broker, 'PUT', `/users/${encodeURIComponent(name)}`, other)
+    await callApi(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
+    const replace = () => callApi(broker, 'PUT', `/users/${encodeURIComponent(name)}`, other)
     expect(await run(['add_user', name, 's3cret'], replace)).toMatchObject({exitCode: 69})
-    const {body} = await api(broker, 'GET', `/users/${encodeURIComponent(name)}`)
+    const {body} = await callApi(broker, 'GET', `/users/${encodeURIComponent(name)}`)
     expect([body.tags].flat()).toEqual(['monitoring'])
   })
 
   it('the creator of a virtual host gets no permissions on it', async () => {
     expect(await run(['add_vhost', name])).toMatchObject({exitCode: 0, stderr: ''})
-    expect((await api(broker, 'GET', `/vhosts/${encodeURIComponent(name)}/permissions`)).body).toEqual([])
+    expect((await callApi(broker, 'GET', `/vhosts/${encodeURIComponent(name)}/permissions`)).body).toEqual([])
   })
 })

@@ -6,32 +6,32 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type ConfirmChannel} from 'amqplib'
 import {describe, expect, it, onTestFinished} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
-import {freePorts} from '../helpers/broker/ports.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
-import {Guide} from '../helpers/live/guide.js'
-import {mqttConnect} from '../helpers/live/mqtt_client.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {findFreePorts} from '../helpers/broker/ports.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
+import {GuideRunner} from '../helpers/live/guide.js'
+import {encodeMqttConnect} from '../helpers/live/mqtt_client.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {pages} from '../helpers/pages.js'
-import {blue, config, green, migrate, useClusters} from './migration_clusters.js'
+import {blue, configPath, green, runMigrate, useClusters} from './migration_clusters.js'
 
 const vhost = 'ä shop'
 const v = encodeURIComponent(vhost)
 const all = {configure: '.*', write: '.*', read: '.*'}
-const [{amqp: mqtt} = {amqp: 0}] = await freePorts(1)
+const [{amqp: mqtt} = {amqp: 0}] = await findFreePorts(1)
 
 useClusters({plugins: ['rabbitmq_mqtt'], config: [`mqtt.listeners.tcp.1 = 127.0.0.1:${mqtt}`]})
 
 /** Three queues behind a topic exchange on the old cluster. */
 async function build() {
-  await sendTo(blue, 'PUT', `/vhosts/${v}`, {})
-  await sendTo(blue, 'PUT', '/users/app', {password: 's3cret', tags: ''})
-  for (const user of ['guest', 'app']) await sendTo(blue, 'PUT', `/permissions/${v}/${user}`, all)
-  await sendTo(blue, 'PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
+  await sendRequest(blue, 'PUT', `/vhosts/${v}`, {})
+  await sendRequest(blue, 'PUT', '/users/app', {password: 's3cret', tags: ''})
+  for (const user of ['guest', 'app']) await sendRequest(blue, 'PUT', `/permissions/${v}/${user}`, all)
+  await sendRequest(blue, 'PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
   for (const name of ['orders', 'invoices', 'ä/b "c"']) {
-    await sendTo(blue, 'PUT', `/queues/${v}/${encodeURIComponent(name)}`, {durable: true})
-    await sendTo(blue, 'POST', `/bindings/${v}/e/events/q/${encodeURIComponent(name)}`, {routing_key: `${name}.#`})
+    await sendRequest(blue, 'PUT', `/queues/${v}/${encodeURIComponent(name)}`, {durable: true})
+    await sendRequest(blue, 'POST', `/bindings/${v}/e/events/q/${encodeURIComponent(name)}`, {routing_key: `${name}.#`})
   }
 }
 
@@ -65,7 +65,7 @@ class App {
   async moveTo(broker: Broker, ...queues: string[]) {
     await this.#stop?.()
     if (queues.length > 0)
-      expect(await migrate('switch', '-p', vhost, ...queues, ...(broker === blue ? ['--back'] : []))).toMatchObject({
+      expect(await runMigrate('switch', '-p', vhost, ...queues, ...(broker === blue ? ['--back'] : []))).toMatchObject({
         exitCode: 0,
       })
     await this.startOn(broker)
@@ -76,13 +76,13 @@ class App {
 
 describe('migrate', {timeout: 600_000}, () => {
   it('is as its page says', async () => {
-    await sendTo(blue, 'PUT', '/vhosts/orders', {})
-    await sendTo(blue, 'PUT', '/permissions/orders/guest', all)
-    await sendTo(blue, 'PUT', '/queues/orders/invoices', {durable: true})
-    const guide = new Guide(green, pages['docs/migrate.md'] ?? '')
-    copyFileSync(config, join(guide.folder, '.config/rmqctl/config.toml'))
+    await sendRequest(blue, 'PUT', '/vhosts/orders', {})
+    await sendRequest(blue, 'PUT', '/permissions/orders/guest', all)
+    await sendRequest(blue, 'PUT', '/queues/orders/invoices', {durable: true})
+    const guide = new GuideRunner(green, pages['docs/migrate.md'] ?? '')
+    copyFileSync(configPath, join(guide.directory, '.config/rmqctl/config.toml'))
     for (const step of guide.steps) {
-      const {exitCode, output} = await guide.follow(step)
+      const {exitCode, output} = await guide.runStep(step)
       expect([step.script, exitCode, exitCode === step.exitCode || output]).toEqual([step.script, step.exitCode, true])
     }
     guide.remove()
@@ -128,7 +128,7 @@ describe('migrate', {timeout: 600_000}, () => {
     }
     for (const app of [office, worker, shop]) await app.startOn(blue)
     await waitForTraffic()
-    expect(await migrate('start', '--queue-type', 'quorum')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('start', '--queue-type', 'quorum')).toMatchObject({exitCode: 0})
     // The publisher may go first, since its messages find the way back.
     await shop.moveTo(green)
     await waitForTraffic()
@@ -136,7 +136,10 @@ describe('migrate', {timeout: 600_000}, () => {
     await waitForTraffic()
     await worker.moveTo(blue, 'orders')
     await waitForTraffic()
-    expect(await migrate('finish')).toMatchObject({exitCode: 2, text: expect.stringContaining('nothing was removed')})
+    expect(await runMigrate('finish')).toMatchObject({
+      exitCode: 2,
+      text: expect.stringContaining('nothing was removed'),
+    })
     await office.moveTo(green, 'invoices')
     await worker.moveTo(green, 'orders')
     await waitForTraffic()
@@ -147,7 +150,7 @@ describe('migrate', {timeout: 600_000}, () => {
       return sent.filter((id) => !ids.has(id))
     }
     await expect.poll(listMissing).toEqual([])
-    const status = await migrate('status', '--formatter', 'json')
+    const status = await runMigrate('status', '--formatter', 'json')
     expect(status.text).toContain('2 of 3 queues have their home on the new cluster.')
     for (const app of [worker, office]) await app.stop()
 
@@ -155,55 +158,56 @@ describe('migrate', {timeout: 600_000}, () => {
     expect(arrived.length - sent.length).toBeLessThan(400)
     expect(arrived.every(({id, key, note}) => key === `invoices.${id}` && note === id)).toBe(true)
 
-    expect(await migrate('switch', '-p', vhost, '--all')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '-p', vhost, '--all')).toMatchObject({exitCode: 0})
     const device = connect(mqtt, '127.0.0.1').on('error', () => {})
     onTestFinished(() => void device.destroy())
-    device.write(mqttConnect('meter'))
+    device.write(encodeMqttConnect('meter'))
     await once(device, 'data')
-    const listProtocols = async () => JSON.stringify(await sendTo(blue, 'GET', '/connections?columns=protocol'))
+    const listProtocols = async () => JSON.stringify(await sendRequest(blue, 'GET', '/connections?columns=protocol'))
     await expect.poll(listProtocols).toContain('MQTT')
-    expect(await migrate('finish')).toMatchObject({
+    expect(await runMigrate('finish')).toMatchObject({
       exitCode: 2,
       text: expect.stringMatching(/meter.* is still connected to blue/),
     })
     device.destroy()
     await expect.poll(listProtocols).not.toContain('MQTT')
-    const end = await migrate('finish')
+    const end = await runMigrate('finish')
     expect([end.exitCode, end.text]).toEqual([0, expect.not.stringMatching(/^ {2}[-+~±]/m)])
     for (const broker of [blue, green])
       for (const path of ['/parameters', '/exchanges', '/policies', '/global-parameters'])
-        expect(JSON.stringify(await sendTo(broker, 'GET', path))).not.toContain('rmqctl-')
-    expect((await sendTo(green, 'GET', `/queues/${v}/orders`)).type).toBe('quorum')
+        expect(JSON.stringify(await sendRequest(broker, 'GET', path))).not.toContain('rmqctl-')
+    expect((await sendRequest(green, 'GET', `/queues/${v}/orders`)).type).toBe('quorum')
   })
 
   it('keeps messages that the other cluster refuses for a while', async () => {
-    await sendTo(blue, 'PUT', '/vhosts/full', {})
-    await sendTo(blue, 'PUT', '/permissions/full/guest', all)
+    await sendRequest(blue, 'PUT', '/vhosts/full', {})
+    await sendRequest(blue, 'PUT', '/permissions/full/guest', all)
     for (const name of ['jobs', 'anew'])
-      await sendTo(blue, 'PUT', `/queues/full/${name}`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
-    const wrong = await migrate('start', '-p', 'full', '--from-amqp', 'amqp://127.0.0.1:1')
+      await sendRequest(blue, 'PUT', `/queues/full/${name}`, {durable: true, arguments: {'x-queue-type': 'quorum'}})
+    const wrong = await runMigrate('start', '-p', 'full', '--from-amqp', 'amqp://127.0.0.1:1')
     expect(wrong).toMatchObject({exitCode: 69, text: expect.stringContaining('cannot carry messages')})
-    const start = () => migrate('start', '-p', 'full', '--from-amqp', `amqp://127.0.0.1:${blue.amqpPort}`)
+    const start = () => runMigrate('start', '-p', 'full', '--from-amqp', `amqp://127.0.0.1:${blue.amqpPort}`)
     expect(await start()).toMatchObject({exitCode: 0})
     /** With more than 20 redeliveries for each message, some are beyond the default delivery limit of 4.x. */
     const waitForRedeliveries = (broker: Broker, name: string) => {
-      const count = async () => (await sendTo(broker, 'GET', `/queues/full/${name}`)).message_stats?.redeliver ?? 0
+      const count = async () => (await sendRequest(broker, 'GET', `/queues/full/${name}`)).message_stats?.redeliver ?? 0
       return expect.poll(count, {timeout: 120_000, interval: 1000, message: name}).toBeGreaterThan(20 * 50)
     }
     // An application deletes its queue, and declares it again.
-    await sendTo(blue, 'DELETE', '/queues/full/anew')
-    await sendTo(blue, 'PUT', '/queues/full/anew', {durable: true})
-    await fill(green, 'full', 'anew', 50)
+    await sendRequest(blue, 'DELETE', '/queues/full/anew')
+    await sendRequest(blue, 'PUT', '/queues/full/anew', {durable: true})
+    await fillQueue(green, 'full', 'anew', 50)
 
-    expect(await migrate('switch', '-p', 'full', 'jobs')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '-p', 'full', 'jobs')).toMatchObject({exitCode: 0})
     // A quorum queue accepts all messages that are in flight when it becomes full, so it has to be full beforehand.
     const filler = {routing_key: 'jobs', payload: 'filler', payload_encoding: 'string', properties: {}}
-    for (let count = 0; count < 2; count++) await sendTo(green, 'POST', '/exchanges/full/amq.default/publish', filler)
+    for (let count = 0; count < 2; count++)
+      await sendRequest(green, 'POST', '/exchanges/full/amq.default/publish', filler)
     const limit = {pattern: '^jobs$', definition: {'max-length': 1, overflow: 'reject-publish'}}
-    await sendTo(green, 'PUT', '/policies/full/narrow', limit)
-    await fill(blue, 'full', 'jobs', 50)
+    await sendRequest(green, 'PUT', '/policies/full/narrow', limit)
+    await fillQueue(blue, 'full', 'jobs', 50)
     await waitForRedeliveries(blue, 'jobs')
-    await sendTo(green, 'DELETE', '/policies/full/narrow')
+    await sendRequest(green, 'DELETE', '/policies/full/narrow')
 
     await waitForRedeliveries(green, 'anew')
     expect(await start()).toMatchObject({exitCode: 0})
@@ -214,35 +218,35 @@ describe('migrate', {timeout: 600_000}, () => {
     ] as [Broker, string][]) {
       const arrived = new Set<string>()
       const listMissing = async () => {
-        for (const each of await drain(broker, 'full', name)) arrived.add(each)
+        for (const each of await drainQueue(broker, 'full', name)) arrived.add(each)
         return numbers.filter((each) => !arrived.has(each))
       }
       await expect.poll(listMissing, {interval: 500, message: name}).toEqual([])
     }
-    expect(await migrate('switch', '-p', 'full', '--all')).toMatchObject({exitCode: 0})
-    expect(await migrate('finish', '-p', 'full')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '-p', 'full', '--all')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('finish', '-p', 'full')).toMatchObject({exitCode: 0})
     for (const broker of [blue, green])
-      expect(JSON.stringify(await sendTo(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
+      expect(JSON.stringify(await sendRequest(broker, 'GET', '/operator-policies'))).not.toContain('rmqctl-')
   })
 
   it('connects no queue that a shovel would harm, and copies no user of another virtual host', async () => {
-    await makeVhost(blue, 'special')
-    await sendTo(blue, 'PUT', '/users/stranger', {password: 's3cret', tags: 'administrator'})
+    await createVhost(blue, 'special')
+    await sendRequest(blue, 'PUT', '/users/stranger', {password: 's3cret', tags: 'administrator'})
     const letters = {'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work'}
     for (const [name, own] of Object.entries({
       work: {},
       delay: {...letters, 'x-message-ttl': 100, 'x-expires': 600_000},
       full: {...letters, 'x-max-length': 1, 'x-overflow': 'reject-publish-dlx'},
     }))
-      await sendTo(blue, 'PUT', `/queues/special/${name}`, {durable: true, arguments: own})
-    const {exitCode, text} = await migrate('start', '-p', 'special')
+      await sendRequest(blue, 'PUT', `/queues/special/${name}`, {durable: true, arguments: own})
+    const {exitCode, text} = await runMigrate('start', '-p', 'special')
     expect(text).toContain("'delay' in vhost 'special' is not connected, since it only delays messages")
     expect(text).toContain("'full' in vhost 'special' was not connected: it has overflow reject-publish-dlx")
     expect(text).toContain('user "guest" is on the new cluster already: it keeps its password there')
     expect(exitCode).toBe(3)
-    expect(await sendTo(green, 'GET', '/parameters/shovel/special')).toMatchObject([{name: 'rmqctl-migrate-work'}])
-    expect((await api(green, 'GET', '/users/stranger')).status).toBe(404)
-    await fill(green, 'special', 'delay', 1)
-    await expect.poll(() => drain(blue, 'special', 'work'), {timeout: 60_000, interval: 500}).toEqual(['0'])
+    expect(await sendRequest(green, 'GET', '/parameters/shovel/special')).toMatchObject([{name: 'rmqctl-migrate-work'}])
+    expect((await callApi(green, 'GET', '/users/stranger')).status).toBe(404)
+    await fillQueue(green, 'special', 'delay', 1)
+    await expect.poll(() => drainQueue(blue, 'special', 'work'), {timeout: 60_000, interval: 500}).toEqual(['0'])
   })
 })

@@ -1,10 +1,10 @@
 import {once} from 'node:events'
 import {describe, expect} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
+import {callApi} from '../helpers/broker/api.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {it} from './own_vhost.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
@@ -15,15 +15,15 @@ describe.concurrent('move_messages', () => {
       const {vhost, rmqctl, declare, shovels} = own
       const [from, to] = [`${type} ä/b "c"`, `${type} to`]
       await Promise.all([declare(from, '--type', type), declare(to, '--type', type)])
-      await fill(broker, vhost, from, 2500)
+      await fillQueue(broker, vhost, from, 2500)
       expect(await rmqctl('move_messages', '--count', '10', from, to)).toMatchObject({stdout: '10 messages moved\n'})
       expect(await rmqctl('move_messages', from, to)).toEqual({
         exitCode: 0,
         stdout: '2490 messages moved\n',
         stderr: '',
       })
-      expect(await drain(broker, vhost, to)).toEqual(numbers(2500))
-      expect(await drain(broker, vhost, from)).toEqual([])
+      expect(await drainQueue(broker, vhost, to)).toEqual(numbers(2500))
+      expect(await drainQueue(broker, vhost, from)).toEqual([])
       expect(await shovels()).toEqual([])
       expect((await rmqctl('move_messages', from, to)).stdout).toBe('0 messages moved\n')
     })
@@ -57,7 +57,7 @@ describe.concurrent('move_messages', () => {
   it('moves nothing and creates nothing if a name is wrong', async ({own}) => {
     const {vhost, rmqctl, declare, namesOf} = own
     await declare('right')
-    await fill(broker, vhost, 'right', 3)
+    await fillQueue(broker, vhost, 'right', 3)
     const before = [await namesOf('queues'), await namesOf('exchanges')]
     for (const [args, message] of [
       [['right', 'wrnog'], `there is no queue 'wrnog' in vhost '${vhost}'`],
@@ -68,26 +68,26 @@ describe.concurrent('move_messages', () => {
     expect((await rmqctl('move_messages', '--to-vhost', 'wrnog', 'right', 'right')).exitCode).toBe(65)
     expect((await rmqctl('move_messages', 'right', 'right')).exitCode).toBe(64)
     expect([await namesOf('queues'), await namesOf('exchanges')]).toEqual(before)
-    expect(await drain(broker, vhost, 'right')).toHaveLength(3)
+    expect(await drainQueue(broker, vhost, 'right')).toHaveLength(3)
   })
 
   it('exits with 69 for a stream, and for an exchange that would drop everything', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await Promise.all([declare('streamed', '--type', 'stream'), declare('kept'), rmqctl('declare_exchange', 'unbound')])
-    await fill(broker, vhost, 'kept', 3)
+    await fillQueue(broker, vhost, 'kept', 3)
     expect((await rmqctl('move_messages', 'streamed', 'kept')).exitCode).toBe(69)
     expect((await rmqctl('move_messages', '--to-exchange', 'kept', 'unbound')).exitCode).toBe(69)
-    expect(await drain(broker, vhost, 'kept')).toHaveLength(3)
+    expect(await drainQueue(broker, vhost, 'kept')).toHaveLength(3)
   })
 
   it('exits with 3 if the destination is full, and says how many messages were moved', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await declare('many')
     await declare('full', '--argument', 'x-max-length=10', '--argument', 'x-overflow=reject-publish')
-    await fill(broker, vhost, 'many', 30)
+    await fillQueue(broker, vhost, 'many', 30)
     const {exitCode, stderr} = await rmqctl('move_messages', 'many', 'full')
-    const arrived = await drain(broker, vhost, 'full')
-    const others = await drain(broker, vhost, 'many')
+    const arrived = await drainQueue(broker, vhost, 'full')
+    const others = await drainQueue(broker, vhost, 'many')
     expect({exitCode, stderr}).toEqual({
       exitCode: 3,
       stderr: `Error: only ${arrived.length} of 30 messages could be moved, because 'full' takes no more. The others are still in 'many'.\n`,
@@ -100,7 +100,10 @@ describe.concurrent('move_messages', () => {
     await Promise.all([declare('carbon'), declare('copy'), declare('carbon to')])
     await rmqctl('publish_message', '--routing-key', 'carbon', '--header', 'CC=["copy"]', 'one')
     expect((await rmqctl('move_messages', 'carbon', 'carbon to')).stdout).toBe('1 message moved\n')
-    expect([await drain(broker, vhost, 'carbon to'), await drain(broker, vhost, 'copy')]).toEqual([['one'], ['one']])
+    expect([await drainQueue(broker, vhost, 'carbon to'), await drainQueue(broker, vhost, 'copy')]).toEqual([
+      ['one'],
+      ['one'],
+    ])
   })
 
   for (const [reason, settings, limits] of [
@@ -123,15 +126,15 @@ describe.concurrent('move_messages', () => {
     it(`moves nothing if ${reason} (${limits ? 'policy' : settings.join(', ')})`, async ({own}) => {
       const {vhost, segment, rmqctl, declare} = own
       const policy = `/policies/${segment}/small`
-      if (limits) await api(broker, 'PUT', policy, {pattern: '^small$', 'apply-to': 'queues', definition: limits})
+      if (limits) await callApi(broker, 'PUT', policy, {pattern: '^small$', 'apply-to': 'queues', definition: limits})
       await Promise.all([declare('large'), declare('small', ...settings.flatMap((each) => ['--argument', each]))])
-      await fill(broker, vhost, 'large', 30)
+      await fillQueue(broker, vhost, 'large', 30)
       expect(await rmqctl('move_messages', 'large', 'small')).toEqual({
         exitCode: 2,
         stdout: '',
         stderr: `Error: nothing was moved: ${reason}. To move them all the same, add --allow-data-loss.\n`,
       })
-      expect(await drain(broker, vhost, 'large')).toHaveLength(30)
+      expect(await drainQueue(broker, vhost, 'large')).toHaveLength(30)
     })
 
   it('moves nothing to an exchange behind which messages would be lost', async ({own}) => {
@@ -143,13 +146,13 @@ describe.concurrent('move_messages', () => {
     await rmqctl('declare_exchange', ...caught)
     await rmqctl('declare_binding', '--to-exchange', 'before', 'behind')
     await rmqctl('declare_binding', 'lossy', 'short', '--routing-key', 'whole')
-    await fill(broker, vhost, 'whole', 30)
+    await fillQueue(broker, vhost, 'whole', 30)
     const codes = []
     for (const name of ['caught', 'before', 'lossy'])
       codes.push((await rmqctl('move_messages', '--to-exchange', 'whole', name)).exitCode)
     // From the first one all messages come back.
     expect(codes).toEqual([3, 2, 2])
-    expect(await drain(broker, vhost, 'whole')).toHaveLength(30)
+    expect(await drainQueue(broker, vhost, 'whole')).toHaveLength(30)
   })
 
   it('gives a quorum queue no messages back that it would drop', async ({own}) => {
@@ -157,11 +160,11 @@ describe.concurrent('move_messages', () => {
     const limit = ['--type', 'quorum', '--argument', 'x-delivery-limit=0']
     const small = ['--argument', 'x-max-length-bytes=20', '--argument', 'x-overflow=reject-publish']
     await Promise.all([declare('strict', ...limit), declare('refusing', ...small)])
-    await fill(broker, vhost, 'strict', 30)
+    await fillQueue(broker, vhost, 'strict', 30)
     expect((await rmqctl('move_messages', 'strict', 'refusing')).exitCode).toBe(2)
     await rmqctl('declare_binding', 'amq.direct', 'refusing', '--routing-key', 'no match')
     expect((await rmqctl('move_messages', '--to-exchange', 'strict', 'amq.direct')).exitCode).toBe(2)
-    expect((await drain(broker, vhost, 'strict')).length).toBe(30)
+    expect((await drainQueue(broker, vhost, 'strict')).length).toBe(30)
   })
 
   it('leaves messages in the source that no binding of an exchange matches', async ({own}) => {
@@ -177,25 +180,25 @@ describe.concurrent('move_messages', () => {
       stderr:
         "Error: only 2 of 3 messages could be moved, because no binding of 'logs' matches the others, or a queue takes no more. The others are still in 'mixed'.\n",
     })
-    expect(await drain(broker, vhost, 'errors')).toEqual(['a.error', 'b.error'])
-    expect(await drain(broker, vhost, 'mixed')).toEqual(['a.info'])
+    expect(await drainQueue(broker, vhost, 'errors')).toEqual(['a.error', 'b.error'])
+    expect(await drainQueue(broker, vhost, 'mixed')).toEqual(['a.info'])
   })
 
   it('takes no part of a quorum queue that would drop the messages behind it', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await Promise.all([declare('once', '--type', 'quorum', '--argument', 'x-delivery-limit=0'), declare('once to')])
-    await fill(broker, vhost, 'once', 50)
+    await fillQueue(broker, vhost, 'once', 50)
     expect((await rmqctl('move_messages', '--count', '5', 'once', 'once to')).exitCode).toBe(2)
     expect((await rmqctl('move_messages', 'once', 'once to')).stdout).toBe('50 messages moved\n')
-    expect(await drain(broker, vhost, 'once to')).toEqual(numbers(50))
+    expect(await drainQueue(broker, vhost, 'once to')).toEqual(numbers(50))
   })
 
   it('takes nothing out of a queue that would end with the move', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     await Promise.all([declare('ending', '--auto-delete'), declare('ending to')])
-    await fill(broker, vhost, 'ending', 3)
+    await fillQueue(broker, vhost, 'ending', 3)
     expect((await rmqctl('move_messages', '--count', '1', 'ending', 'ending to')).exitCode).toBe(69)
-    expect(await drain(broker, vhost, 'ending')).toEqual(numbers(3))
+    expect(await drainQueue(broker, vhost, 'ending')).toEqual(numbers(3))
   })
 })
 
@@ -204,20 +207,20 @@ describe('move_messages', () => {
   it('moves through an exchange to another virtual host', async ({own}) => {
     const {vhost, rmqctl, declare} = own
     const other = encodeURIComponent('moves 2')
-    await api(broker, 'PUT', `/vhosts/${other}`, {})
+    await callApi(broker, 'PUT', `/vhosts/${other}`, {})
     await declare('abroad')
-    await fill(broker, vhost, 'abroad', 3)
-    await ours(broker, ['declare_queue', '-p', 'moves 2', 'there'], ownName)
+    await fillQueue(broker, vhost, 'abroad', 3)
+    await runRmqctl(broker, ['declare_queue', '-p', 'moves 2', 'there'], asRmqctl)
     for (const words of [
       ['get_messages', 'there'],
       ['move_messages', 'there', 'abroad'],
     ] as const)
       expect((await rmqctl(...words)).stderr).toContain("but there is one in vhost 'moves 2'.")
-    await ours(broker, ['declare_binding', '-p', 'moves 2', 'amq.fanout', 'there'], ownName)
+    await runRmqctl(broker, ['declare_binding', '-p', 'moves 2', 'amq.fanout', 'there'], asRmqctl)
     const line = ['move_messages', '--to-vhost', 'moves 2', '--to-exchange', 'abroad', 'amq.fanout']
     expect((await rmqctl(...line)).stdout).toBe('3 messages moved\n')
-    expect(await drain(broker, 'moves 2', 'there')).toEqual(numbers(3))
-    await api(broker, 'DELETE', `/vhosts/${other}`)
+    expect(await drainQueue(broker, 'moves 2', 'there')).toEqual(numbers(3))
+    await callApi(broker, 'DELETE', `/vhosts/${other}`)
   })
 
   // Without care, the broker would forget some of the last acknowledgements in about every tenth move.
@@ -227,7 +230,7 @@ describe('move_messages', () => {
     const wal = 'whereis(ra_log_wal)'
     const stall = `Loop = fun(Loop, P) -> erlang:suspend_process(P), timer:sleep(10), erlang:resume_process(P), timer:sleep(2), Loop(Loop, P) end`
     for (const {from, to} of each) await Promise.all([declare(from, '--type', 'quorum'), declare(to)])
-    for (const {from} of each) await fill(broker, vhost, from, 1000)
+    for (const {from} of each) await fillQueue(broker, vhost, from, 1000)
     await broker.rabbitmqctl('eval', `register(slow_disk, spawn(fun() -> ${stall}, Loop(Loop, ${wal}) end)).`)
     try {
       await Promise.all(each.map(({from, to}) => rmqctl('move_messages', from, to)))
@@ -235,7 +238,7 @@ describe('move_messages', () => {
       await broker.rabbitmqctl('eval', 'exit(whereis(slow_disk), kill).')
     }
     for (const {from, to} of each)
-      expect([await drain(broker, vhost, from), await drain(broker, vhost, to)]).toEqual([[], numbers(1000)])
+      expect([await drainQueue(broker, vhost, from), await drainQueue(broker, vhost, to)]).toEqual([[], numbers(1000)])
   })
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
@@ -243,8 +246,8 @@ describe('move_messages', () => {
       const {vhost, declare, shovels} = own
       const [from, to] = [`from ${signal}`, `to ${signal}`]
       await Promise.all([declare(from), declare(to)])
-      await fill(broker, vhost, from, 20_000)
-      const child = spawnOurs(broker, ['move_messages', '-p', vhost, from, to], ownName)
+      await fillQueue(broker, vhost, from, 20_000)
+      const child = spawnRmqctl(broker, ['move_messages', '-p', vhost, from, to], asRmqctl)
       let stderr = ''
       child.stderr.setEncoding('utf8').on('data', (text) => {
         stderr += text
@@ -252,7 +255,7 @@ describe('move_messages', () => {
       await expect.poll(shovels, {interval: 20}).not.toEqual([])
       child.kill(signal)
       expect(await once(child, 'close')).toEqual([null, signal])
-      const [there, here] = [await drain(broker, vhost, to), await drain(broker, vhost, from)]
+      const [there, here] = [await drainQueue(broker, vhost, to), await drainQueue(broker, vhost, from)]
       expect(stderr).toContain(
         `Interrupted: ${there.length} of 20000 messages were moved to '${to}', and ${here.length} are still in '${from}'.`,
       )

@@ -6,10 +6,10 @@ import amqp, {type ChannelModel, type ConfirmChannel} from 'amqplib'
 import fc from 'fast-check'
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {Gate} from '../helpers/gate.js'
+import {callApi} from '../helpers/broker/api.js'
+import {TcpProxy} from '../helpers/gate.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'policy-losses-'))
 afterAll(() => rmSync(folder, {recursive: true}))
@@ -17,7 +17,7 @@ afterAll(() => rmSync(folder, {recursive: true}))
 const vhost = 'policy losses'
 const v = encodeURIComponent(vhost)
 const put = async (path: string, body: object) => {
-  const {status, body: answer} = await api(broker, 'PUT', path, body)
+  const {status, body: answer} = await callApi(broker, 'PUT', path, body)
   expect(`${path} ${status} ${status < 300 ? '' : JSON.stringify(answer)}`).toMatch(/ 20\d $/)
 }
 
@@ -43,7 +43,7 @@ async function begin() {
 
 async function end() {
   await client.close()
-  await api(broker, 'DELETE', `/vhosts/${v}`)
+  await callApi(broker, 'DELETE', `/vhosts/${v}`)
 }
 
 const size = 20
@@ -97,7 +97,7 @@ function applyTo(url: string, policies: readonly Policy[], ...options: string[])
   const parameters = listOf(true).map(({name, ...value}) => ({component: 'operator_policy', name, value}))
   writeFileSync(file, JSON.stringify({rmqctl: {vhost}, policies: listOf(false), parameters}))
   const env = {RMQCTL_URL: url, RMQCTL_RETRIES: '0'}
-  return ours(broker, ['apply', ...options, '--formatter', 'json', file], {...ownName, env})
+  return runRmqctl(broker, ['apply', ...options, '--formatter', 'json', file], {...asRmqctl, env})
 }
 
 const quorum = {'x-queue-type': 'quorum'}
@@ -213,7 +213,7 @@ describe('apply, when', () => {
       expect(await countAll(['one', 'two'])).toEqual({one: size, two: size})
       if (lost) expect(await apply(after, '--allow-data-loss')).toMatchObject({exitCode: 0})
       expect([await takeAll('one'), await takeAll('two')]).toEqual([left, left])
-      const {body: policies} = await api(broker, 'GET', `/policies/${v}`)
+      const {body: policies} = await callApi(broker, 'GET', `/policies/${v}`)
       expect(policies.map(({name}: Policy) => name).sort()).toEqual(after.map(({name}) => name).sort())
     })
   }
@@ -224,7 +224,7 @@ describe('apply, when', () => {
     const queues = [{name: 'one', type: 'classic', arguments: {'x-max-length': 5}}]
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues}))
     const run = (...options: string[]) =>
-      ours(broker, ['apply', '--replace', '--disconnect', ...options, '--formatter', 'json', file], ownName)
+      runRmqctl(broker, ['apply', '--replace', '--disconnect', ...options, '--formatter', 'json', file], asRmqctl)
     const {stdout, exitCode} = await run()
     const fields = [{path: 'max-length', from: 100, to: 5}]
     expect({exitCode, ...JSON.parse(stdout)}).toMatchObject({exitCode: 2, losses: [{messages: 15, fields}]})
@@ -249,11 +249,11 @@ describe('apply, when', () => {
     await fill(before, {one: {}, two: {}})
     let cuts = 0
     for (let isCut = true; isCut; cuts++) {
-      const gate = new Gate(broker.managementPort)
+      const gate = new TcpProxy(broker.managementPort)
       await gate.open()
       let changes = 0
       isCut = false
-      gate.watch = (request) => {
+      gate.onRequest = (request) => {
         if (/^(PUT|DELETE) /.test(request) && ++changes > cuts) {
           isCut = true
           gate.close()
@@ -264,7 +264,7 @@ describe('apply, when', () => {
       expect({cuts, isComplete: exitCode === 0}).toEqual({cuts, isComplete: !isCut})
       expect(await applyTo(broker.url, cuts % 2 === 0 ? after : before, '--prune')).toMatchObject({exitCode: 0})
       expect(await countAll(['one', 'two'])).toEqual({one: size, two: size})
-      expect((await api(broker, 'GET', `/policies/${v}`)).body).toHaveLength(3)
+      expect((await callApi(broker, 'GET', `/policies/${v}`)).body).toHaveLength(3)
     }
     // Two copies, two new policies, and the copies deleted.
     expect(cuts).toBe(7)
@@ -280,7 +280,7 @@ describe('apply, when', () => {
       {one: {}},
     )
     expect(await applyAlone([{name: 'p', definition}])).toMatchObject({exitCode: 0, changes: [{action: 'delete'}]})
-    expect((await api(broker, 'GET', `/policies/${v}`)).body).toHaveLength(1)
+    expect((await callApi(broker, 'GET', `/policies/${v}`)).body).toHaveLength(1)
   })
 })
 
@@ -302,7 +302,7 @@ describe('a batch', () => {
       Object.fromEntries(names.map((name) => [name, {}])),
     )
     const stdin = lines.flat().join('\n')
-    expect(await ours(broker, ['batch', '-q', '-'], {...ownName, stdin})).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['batch', '-q', '-'], {...asRmqctl, stdin})).toMatchObject({exitCode: 0})
     expect(await countAll(names)).toEqual(Object.fromEntries(names.map((name) => [name, size])))
   })
 })

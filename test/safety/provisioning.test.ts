@@ -4,11 +4,11 @@ import {join} from 'node:path'
 import amqp from 'amqplib'
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {Gate} from '../helpers/gate.js'
-import {sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {TcpProxy} from '../helpers/gate.js'
+import {sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {exportedByTheirs, ours, ownName, startedOurs} from '../helpers/live/tools.js'
+import {asRmqctl, exportWithRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'provisioning-'))
 afterAll(() => rmSync(folder, {recursive: true}))
@@ -17,7 +17,7 @@ const vhost = 'shop/ä "1"'
 const v = encodeURIComponent(vhost)
 const user = 'clerk ü'
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 
 /** One of everything. */
 async function populate() {
@@ -61,11 +61,12 @@ async function populate() {
 }
 
 afterEach(async () => {
-  const {body: vhosts} = await api(broker, 'GET', '/vhosts?columns=name')
-  for (const {name} of vhosts) if (name !== '/') await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
-  const {body: users} = await api(broker, 'GET', '/users?columns=name')
-  for (const {name} of users) if (name !== 'guest') await api(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
-  await api(broker, 'DELETE', '/global-parameters/shop_map')
+  const {body: vhosts} = await callApi(broker, 'GET', '/vhosts?columns=name')
+  for (const {name} of vhosts) if (name !== '/') await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  const {body: users} = await callApi(broker, 'GET', '/users?columns=name')
+  for (const {name} of users)
+    if (name !== 'guest') await callApi(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
+  await callApi(broker, 'DELETE', '/global-parameters/shop_map')
 })
 
 let files = 0
@@ -76,7 +77,7 @@ function fileOf(content: unknown, extension = typeof content === 'string' ? 'yam
   return path
 }
 
-const rmqctl = (...args: string[]) => ours(broker, args, ownName)
+const rmqctl = (...args: string[]) => runRmqctl(broker, args, asRmqctl)
 
 /** What `diff` or `apply` says as JSON. */
 async function planOf(...args: string[]) {
@@ -114,7 +115,7 @@ const inFile = (queues: unknown[], more = {}) => fileOf({rmqctl: {vhost}, queues
 describe('an export of the broker', () => {
   it('has no differences, whether the API or rabbitmqctl wrote it', async () => {
     await populate()
-    const exports = {api: await send('GET', '/definitions'), theirs: await exportedByTheirs(broker)}
+    const exports = {api: await send('GET', '/definitions'), theirs: await exportWithRabbitmqctl(broker)}
     for (const [name, definitions] of Object.entries(exports)) {
       const plan = await planOf('diff', '--prune', '--prune-users', '--prune-vhosts', fileOf(definitions))
       expect({name, changes: plan.changes, exitCode: plan.exitCode}).toEqual({name, changes: [], exitCode: 0})
@@ -125,7 +126,7 @@ describe('an export of the broker', () => {
     await send('PUT', `/vhosts/${v}`, {})
     const odd = {vhost, name: 'odd', type: 'direct', durable: true, internal: false, arguments: {}}
     // What other releases make of it does not matter here.
-    await api(broker, 'POST', '/definitions', {exchanges: [odd]})
+    await callApi(broker, 'POST', '/definitions', {exchanges: [odd]})
     const definitions = await send('GET', '/definitions')
     expect(await planOf('diff', '--prune', fileOf(definitions))).toMatchObject({changes: [], exitCode: 0, stderr: ''})
   })
@@ -138,7 +139,7 @@ describe('an export of the broker', () => {
       const {queue} = await channel.assertQueue(name, {exclusive: true})
       await channel.bindQueue(queue, 'events', 'reply')
     }
-    const file = fileOf(await exportedByTheirs(broker))
+    const file = fileOf(await exportWithRabbitmqctl(broker))
     expect(await planOf('diff', file)).toMatchObject({changes: [], exitCode: 0})
     await client.close()
     const {changes, stderr, exitCode} = await planOf('apply', file)
@@ -152,7 +153,7 @@ describe('an export of the broker', () => {
     const channel = await client.createChannel()
     await channel.assertExchange('..', 'fanout')
     await channel.bindExchange('events', '..', 'a')
-    const plan = await planOf('diff', '--prune', fileOf(await exportedByTheirs(broker)))
+    const plan = await planOf('diff', '--prune', fileOf(await exportWithRabbitmqctl(broker)))
     await channel.deleteExchange('..')
     await client.close()
     expect(plan).toMatchObject({changes: [], exitCode: 0})
@@ -259,9 +260,9 @@ parameters: [{component: federation-upstream, name: up, value: {uri: [amqp://h]}
       await populate()
       const file = inFile([], {rmqctl: {vhost, absent: {queues: [{name: type}]}}})
       expect((await planOf('apply', '--prune', '--replace', file)).exitCode).toBe(2)
-      expect((await api(broker, 'GET', `/queues/${v}/${type}`)).status).toBe(200)
+      expect((await callApi(broker, 'GET', `/queues/${v}/${type}`)).status).toBe(200)
       expect((await planOf('apply', '--allow-data-loss', file)).exitCode).toBe(0)
-      expect((await api(broker, 'GET', `/queues/${v}/${type}`)).status).toBe(404)
+      expect((await callApi(broker, 'GET', `/queues/${v}/${type}`)).status).toBe(404)
     })
   }
 
@@ -344,7 +345,7 @@ policies: [{name: ttl, pattern: '^c', definition: {max-length: 1}}]
     const policies = [{name: 'p', pattern: 'x', definition: {'max-length': 1}}]
     const refused = await planOf('apply', ...as, inFile([...queues, {name: 'more'}], {policies}))
     expect(refused.exitCode).toBe(77)
-    expect((await api(broker, 'GET', `/queues/${v}/more`)).status).toBe(404)
+    expect((await callApi(broker, 'GET', `/queues/${v}/more`)).status).toBe(404)
   })
 })
 
@@ -362,13 +363,13 @@ describe('apply that is disturbed', () => {
 
   it('says what was done when the broker goes away in the middle, and goes on from there', async () => {
     const file = big()
-    const gate = new Gate(broker.managementPort)
+    const gate = new TcpProxy(broker.managementPort)
     await gate.open()
-    gate.watch = (request) => {
+    gate.onRequest = (request) => {
       if (request.startsWith('PUT /api/policies')) gate.close()
     }
     const env = {RMQCTL_URL: gate.url, RMQCTL_RETRIES: '0'}
-    const {stdout, exitCode} = await ours(broker, ['apply', '--formatter', 'json', file], {...ownName, env})
+    const {stdout, exitCode} = await runRmqctl(broker, ['apply', '--formatter', 'json', file], {...asRmqctl, env})
     gate.close()
     const results = JSON.parse(stdout).changes.map(({kind, result}: Record<string, string>) => `${kind} ${result}`)
     expect([...new Set(results)].sort()).toEqual([
@@ -387,7 +388,7 @@ describe('apply that is disturbed', () => {
 
   it('comes to the same when two of them run at once', async () => {
     const file = big()
-    const both = await Promise.all([1, 2].map(() => startedOurs(broker, ['apply', file], ownName)))
+    const both = await Promise.all([1, 2].map(() => runRmqctlInNewProcess(broker, ['apply', file], asRmqctl)))
     for (const {exitCode, stderr} of both) expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
     expect((await planOf('diff', '--prune', file)).changes).toEqual([])
   })
@@ -406,12 +407,15 @@ queues: [{name: plain, type: classic, arguments: {x-max-length: '\${env:RMQCTL_T
 `)
     const env = {RMQCTL_TEST_PW: 'geheim-in-env', RMQCTL_TEST_MAX: '271828'}
     for (const formatter of ['string', 'json', 'yaml', 'erlang', 'csv', 'table']) {
-      const {stdout, stderr, exitCode} = await ours(broker, ['diff', '--formatter', formatter, file], {...ownName, env})
+      const {stdout, stderr, exitCode} = await runRmqctl(broker, ['diff', '--formatter', formatter, file], {
+        ...asRmqctl,
+        env,
+      })
       expect(exitCode).toBe(0)
       expect(stdout).toContain('up')
       expect(stdout + stderr).not.toMatch(/geheim|271828|pw-of-upstream/)
     }
-    const {exitCode, stdout} = await ours(broker, ['apply', '--replace', file], {...ownName, env})
+    const {exitCode, stdout} = await runRmqctl(broker, ['apply', '--replace', file], {...asRmqctl, env})
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: expect.not.stringMatching(/geheim|271828/)})
     expect((await send('GET', `/queues/${v}/plain`)).arguments['x-max-length']).toBe(271828)
     expect((await send('GET', `/parameters/federation-upstream/${v}/up`)).value.uri).toBe(
@@ -456,12 +460,12 @@ describe('dump', () => {
     const text = readFileSync(file, 'utf8')
     expect(text).not.toMatch(/pw-of-upstream|s3cret|amq\.direct|auto_delete/)
     const env = {CLERK_PASSWORD: 's3cret', GUEST_PASSWORD: broker.password, UP_URI_PASSWORD: 'pw-of-upstream'}
-    const same = await ours(broker, ['diff', '--exit-code', '--prune', file], {...ownName, env})
+    const same = await runRmqctl(broker, ['diff', '--exit-code', '--prune', file], {...asRmqctl, env})
     expect(same).toMatchObject({stdout: expect.stringMatching(/^There is nothing to change/), exitCode: 0})
     const own = join(folder, 'own.yaml')
     await rmqctl('dump', '-p', vhost, own)
     await send('PUT', '/vhosts/copy', {})
-    expect(await ours(broker, ['apply', '-p', 'copy', own], {...ownName, env})).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['apply', '-p', 'copy', own], {...asRmqctl, env})).toMatchObject({exitCode: 0})
     const names = async (of: string) =>
       (await send('GET', `/queues/${of}?columns=name`)).map(({name}: {name: string}) => name).sort()
     expect(await names('copy')).toEqual(await names(v))

@@ -1,34 +1,34 @@
 import {afterAll, beforeAll, expect, it} from 'vitest'
 import {parse} from 'yaml'
 
-import {api} from '../helpers/broker/api.js'
-import {Guide} from '../helpers/live/guide.js'
+import {callApi} from '../helpers/broker/api.js'
+import {GuideRunner} from '../helpers/live/guide.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {blocksOf, pages} from '../helpers/pages.js'
+import {pages, parseCodeBlocks} from '../helpers/pages.js'
 
 const page = pages['docs/provisioning.md'] ?? ''
-const guide = new Guide(broker, page)
+const guide = new GuideRunner(broker, page)
 
 beforeAll(async () => {
   for (const path of ['/vhosts/orders', '/permissions/orders/guest'])
-    await api(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'})
+    await callApi(broker, 'PUT', path, {configure: '.*', write: '.*', read: '.*'})
 })
 afterAll(async () => {
-  await api(broker, 'DELETE', '/vhosts/orders')
+  await callApi(broker, 'DELETE', '/vhosts/orders')
   guide.remove()
 })
 
 it('docs/provisioning.md has settings for GitHub and GitLab whose steps show the plan, apply it and agree', async () => {
-  const settings = blocksOf(page).flatMap(({language, text}) => (language === 'yaml' ? [parse(text)] : []))
+  const settings = parseCodeBlocks(page).flatMap(({language, text}) => (language === 'yaml' ? [parse(text)] : []))
   const {jobs} = settings.find((each) => each.jobs)
   const github = jobs.rabbitmq.steps.flatMap(({run}: {run?: string}) => run ?? [])
   const {before_script: first, plan, apply} = settings.find((each) => each.plan)
   await guide.run('mkdir definitions')
   const file = guide.steps.find(({script}) => script.startsWith('cat > orders.yaml'))
   await guide.run(`${file?.script}mv orders.yaml definitions`)
-  await api(broker, 'DELETE', '/queues/orders/invoices')
+  await callApi(broker, 'DELETE', '/queues/orders/invoices')
   for (const step of github) expect({step, ...(await guide.run(step))}).toMatchObject({step, exitCode: 0})
-  await api(broker, 'DELETE', '/policies/orders/ttl')
+  await callApi(broker, 'DELETE', '/policies/orders/ttl')
   const gitlab = [...first, ...plan.script, ...apply.script]
   for (const step of gitlab) expect({step, ...(await guide.run(step))}).toMatchObject({step, exitCode: 0})
   expect((await guide.run('rmqctl diff --prune --exit-code definitions')).exitCode).toBe(0)

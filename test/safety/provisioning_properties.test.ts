@@ -4,16 +4,16 @@ import {join} from 'node:path'
 import fc from 'fast-check'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'topologies-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 
 const vhosts = ['one', 'two/ä']
 afterAll(async () => {
-  for (const name of vhosts) await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  for (const name of vhosts) await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
 })
 
 const vhost = fc.constantFrom(...vhosts)
@@ -116,7 +116,7 @@ const topology = fc
 
 /** What the API has of the two virtual hosts, apart from what every new one has. */
 async function state() {
-  const {body} = await api(broker, 'GET', '/definitions')
+  const {body} = await callApi(broker, 'GET', '/definitions')
   const lists = ['exchanges', 'queues', 'policies', 'parameters', 'bindings'].map((category) => [
     category,
     body[category]
@@ -138,7 +138,7 @@ const queuesIn = (topology: {queues: readonly Named[]}) =>
 const everything = ['--prune', '--replace', '--allow-data-loss']
 
 async function run(...words: string[]) {
-  const {stdout, stderr, exitCode} = await ours(broker, [...words, '--formatter', 'json'], ownName)
+  const {stdout, stderr, exitCode} = await runRmqctl(broker, [...words, '--formatter', 'json'], asRmqctl)
   return {exitCode, stderr, changes: JSON.parse(stdout || '{}').changes}
 }
 
@@ -176,7 +176,7 @@ describe('any two topologies', () => {
         const before = await state()
         expect(await run('apply', ...everything, '--undo-file', undo, second)).toMatchObject({exitCode: 0, stderr: ''})
         expect(await run('diff', '--prune', second)).toEqual(unchanged)
-        const {body} = await api(broker, 'GET', '/definitions')
+        const {body} = await callApi(broker, 'GET', '/definitions')
         const inScope = {queues: body.queues.filter((item: Named) => vhosts.includes(item.vhost))}
         expect(queuesIn(inScope)).toEqual(queuesIn(other))
         expect(await run('apply', '--replace', '--allow-data-loss', undo)).toMatchObject({exitCode: 0, stderr: ''})

@@ -3,16 +3,16 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {Gate} from '../helpers/gate.js'
-import {sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {TcpProxy} from '../helpers/gate.js'
+import {sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'pruning-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 
 const all = {configure: '.*', write: '.*', read: '.*'}
 const queue = {durable: true, arguments: {}}
@@ -30,8 +30,8 @@ beforeEach(async () => {
   await send('PUT', '/permissions/prune-a/prune-user', all)
 })
 afterEach(async () => {
-  for (const vhost of [...vhosts, 'prune-c']) await api(broker, 'DELETE', `/vhosts/${vhost}`)
-  await api(broker, 'DELETE', '/users/prune-user')
+  for (const vhost of [...vhosts, 'prune-c']) await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
+  await callApi(broker, 'DELETE', '/users/prune-user')
 })
 
 /** Writes files into an empty folder. */
@@ -46,7 +46,7 @@ function filesOf(files: Record<string, string>): string {
 
 async function prune(path: string, ...options: string[]) {
   const words = ['apply', '--prune', ...options, '--formatter', 'json', path]
-  const {stdout, stderr, exitCode} = await ours(broker, words, ownName)
+  const {stdout, stderr, exitCode} = await runRmqctl(broker, words, asRmqctl)
   const {changes = []} = JSON.parse(stdout || '{}')
   const deleted = changes.map((change: Record<string, string>) =>
     [change.action, change.kind, change.vhost, change.name ?? change.user].join(' '),
@@ -81,7 +81,7 @@ policies: [{vhost: prune-b, name: p, pattern: '^x', definition: {max-length: 9}}
 
   it('nothing that an export of one virtual host does not have', async () => {
     const file = join(folder, 'export.json')
-    await ours(broker, ['export_definitions', '-q', '-p', 'prune-a', file], ownName)
+    await runRmqctl(broker, ['export_definitions', '-q', '-p', 'prune-a', file], asRmqctl)
     expect(await prune(file, '--prune-users', '--vhost', 'prune-a')).toEqual(nothing)
   })
 
@@ -127,16 +127,16 @@ policies: [{vhost: prune-b, name: p, pattern: '^x', definition: {max-length: 9}}
 describe('apply looks again right before a change:', () => {
   /** Runs apply, and does something at the first request whose method and path begin like this. */
   async function applyWhile(text: string, start: string, act: () => Promise<unknown>, ...options: string[]) {
-    const gate = new Gate(broker.managementPort)
+    const gate = new TcpProxy(broker.managementPort)
     await gate.open()
     let done: Promise<unknown> | undefined
-    gate.watch = (request) => {
+    gate.onRequest = (request) => {
       if (!request.startsWith(start)) return undefined
       done ??= act()
       return done
     }
     const words = ['apply', ...options, '--formatter', 'json', filesOf({'a.yaml': text})]
-    const {stdout, exitCode} = await ours(broker, words, {...ownName, env: {RMQCTL_URL: gate.url}})
+    const {stdout, exitCode} = await runRmqctl(broker, words, {...asRmqctl, env: {RMQCTL_URL: gate.url}})
     await done
     gate.close()
     expect(done).toBeDefined()
@@ -153,7 +153,7 @@ describe('apply looks again right before a change:', () => {
     })
     const login = {url: broker.url, username: 'prune-user', password: 's3cret-3'}
     // It has no tag for the management API, which is not a wrong password.
-    expect((await api(login, 'GET', '/whoami')).body.reason).toMatch(/Not.*management user|not management/i)
+    expect((await callApi(login, 'GET', '/whoami')).body.reason).toMatch(/Not.*management user|not management/i)
   })
 
   it('a virtual host that was filled meanwhile stays', async () => {
@@ -166,7 +166,7 @@ describe('apply looks again right before a change:', () => {
       exitCode: 3,
       errors: ['it holds the queue "new" since the plan was made. Run apply again.'],
     })
-    expect((await api(broker, 'GET', '/queues/prune-b/new')).status).toBe(200)
+    expect((await callApi(broker, 'GET', '/queues/prune-b/new')).status).toBe(200)
   })
 
   it('messages that have come meanwhile stay', async () => {

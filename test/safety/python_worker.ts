@@ -5,18 +5,18 @@ import {fileURLToPath} from 'node:url'
 
 import {expect, onTestFinished} from 'vitest'
 
-/** Other installations of Python do not see Debian's packages. */
+/** Other Python installations do not see Debian's packages. */
 const python = '/usr/bin/python3'
 const script = fileURLToPath(new URL('../data/clients/worker.py', import.meta.url))
 
-export const libraries = ['pika', 'kombu']
+export const pythonLibraries = ['pika', 'kombu']
 
 function assertInstalled(library: string): void {
   if (spawnSync(python, ['-c', `import ${library}`]).status !== 0)
     throw new Error(`${python} cannot import ${library}: run \`npm run test:setup\`.`)
 }
 
-/** Like Worker, in Python. Its queue has the name of its library. */
+/** Like `Worker`, in Python. Its queue is named after its client library. */
 export class PythonWorker {
   readonly confirmed: string[] = []
   readonly done: string[] = []
@@ -37,8 +37,8 @@ export class PythonWorker {
     onTestFinished(() => void child.kill())
     child.stderr.resume()
     createInterface(child.stdout).on('line', (line) => {
-      const [event, number = ''] = line.split(' ')
-      if (event === 'confirmed' || event === 'done') this[event].push(number)
+      const [event, id = ''] = line.split(' ')
+      if (event === 'confirmed' || event === 'done') this[event].push(id)
       else this.reconnects++
     })
     await expect.poll(() => this.confirmed).not.toEqual([])

@@ -2,26 +2,26 @@ import {closeSync, existsSync, openSync, readFileSync} from 'node:fs'
 import {dirname} from 'node:path'
 
 import {afterAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
-import {drain, fill} from '../helpers/live/filled_queue.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {runProcess} from '../helpers/process.js'
-import {temporaryFile} from '../helpers/stub_broker.js'
+import {writeTemporaryFile} from '../helpers/stub_broker.js'
 
 const vhost = 'removed-messages'
 const ids = Array.from({length: 200}, (_, id) => `${id}`)
 
 beforeEach(async () => {
-  await makeVhost(broker, vhost)
-  await sendTo(broker, 'PUT', `/queues/${vhost}/q`, {durable: true})
-  await fill(broker, vhost, 'q', ids.length)
+  await createVhost(broker, vhost)
+  await sendRequest(broker, 'PUT', `/queues/${vhost}/q`, {durable: true})
+  await fillQueue(broker, vhost, 'q', ids.length)
 })
-afterAll(() => sendTo(broker, 'DELETE', `/vhosts/${vhost}`))
+afterAll(() => sendRequest(broker, 'DELETE', `/vhosts/${vhost}`))
 
 /** Runs rmqctl with its stdout redirected to a file. The profiles `default`, `eu` and `us` all name the broker. */
 function runInto(file: string, args: string[], stdin = '') {
   const profiles = ['default', 'eu', 'us'].map((name) => `[${name}]\nurl = "${broker.url}"\nvhost = "${vhost}"\n`)
-  const config = temporaryFile('config.toml', profiles.join(''))
+  const config = writeTemporaryFile('config.toml', profiles.join(''))
   const stdout = openSync(file, 'w')
   onTestFinished(() => closeSync(stdout))
   return runProcess(args, {env: {RMQCTL_CONFIG: config, TMPDIR: dirname(config)}, stdin, stdout})
@@ -38,12 +38,12 @@ const remove = ['get_messages', 'q', '--remove', '--count', '100', '--formatter'
 describe.runIf(existsSync('/dev/full'))('no message is lost to a full disk', () => {
   it('with several profiles', async () => {
     const {exitCode} = await runInto('/dev/full', ['--profile', 'eu', '--profile', 'us', '--yes', ...remove])
-    expect({exitCode, left: await drain(broker, vhost, 'q')}).toEqual({exitCode: 64, left: ids})
+    expect({exitCode, left: await drainQueue(broker, vhost, 'q')}).toEqual({exitCode: 64, left: ids})
   })
 
   it('in a batch', async () => {
     const {exitCode} = await runInto('/dev/full', ['batch', '-'], remove.join(' '))
-    expect({exitCode, left: await drain(broker, vhost, 'q')}).toEqual({exitCode: 64, left: ids})
+    expect({exitCode, left: await drainQueue(broker, vhost, 'q')}).toEqual({exitCode: 64, left: ids})
   })
 
   it('as rabbitmqadmin', async () => {
@@ -51,13 +51,15 @@ describe.runIf(existsSync('/dev/full'))('no message is lost to a full disk', () 
     const {exitCode, stderr} = await runInto('/dev/full', ['--script-name', 'rabbitmqadmin', ...get])
     expect({exitCode, stderr}).toEqual({exitCode: 74, stderr: expect.stringContaining('lack 100 messages')})
     const [, copy = ''] = /A copy is in (\S+),/.exec(stderr) ?? []
-    expect(await runInto(temporaryFile('out', ''), ['publish_message', '--from', copy])).toMatchObject({exitCode: 0})
-    expect(await drain(broker, vhost, 'q')).toEqual([...ids.slice(100), ...ids.slice(0, 100)])
+    expect(await runInto(writeTemporaryFile('out', ''), ['publish_message', '--from', copy])).toMatchObject({
+      exitCode: 0,
+    })
+    expect(await drainQueue(broker, vhost, 'q')).toEqual([...ids.slice(100), ...ids.slice(0, 100)])
   })
 })
 
 it('with one profile, each message is in the file or in the queue', async () => {
-  const file = temporaryFile('backup.jsonl', '')
+  const file = writeTemporaryFile('backup.jsonl', '')
   expect(await runInto(file, ['--profile', 'eu', ...remove])).toMatchObject({exitCode: 0})
-  expect([idsIn(file), await drain(broker, vhost, 'q')]).toEqual([ids.slice(0, 100), ids.slice(100)])
+  expect([idsIn(file), await drainQueue(broker, vhost, 'q')]).toEqual([ids.slice(0, 100), ids.slice(100)])
 })

@@ -10,15 +10,15 @@ import {HttpClient} from '../../src/client/http/client.js'
 import {consumeConcurrently} from '../../src/lib/parallel.js'
 import {ReplacementRun} from '../../src/operations/recreate/journal.js'
 import {removeOrphanedQueue} from '../../src/operations/recreate/orphaned_queue.js'
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
-import {testContext} from '../helpers/context.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
+import {createTestContext} from '../helpers/context.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
 import {startNodes} from '../helpers/live/own_brokers.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
-import {ownName, spawnOurs, startedOurs} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
-import {settings} from '../helpers/settings.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
+import {createSettings} from '../helpers/settings.js'
 import {findPid} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForConsumers} from './statistics.js'
@@ -42,7 +42,7 @@ const [count, kills] = process.env.RMQCTL_TEST_FULL ? [1000, 20] : [300, 3]
 const minChanges = 300
 const numbers = Array.from({length: count}, (_, at) => `${at}`)
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 
 const queues = {
   plain: {},
@@ -63,7 +63,7 @@ const full = names.filter((name) => name !== 'empty')
 /** Ten queues that are bound in all ways, with messages, a policy that would empty any other queue, and a shovel. */
 async function build(vhost: string) {
   const v = e(vhost)
-  await makeVhost(broker, vhost)
+  await createVhost(broker, vhost)
   await send('PUT', '/users/clerk', {password: 's3cret', tags: 'management'})
   await send('PUT', `/permissions/${v}/clerk`, {configure: '', write: '.*', read: ''})
   await send('PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
@@ -82,7 +82,7 @@ async function build(vhost: string) {
   const definition = (length: number) => ({'apply-to': 'queues', definition: {'max-length': length}})
   await send('PUT', `/policies/${v}/own`, {pattern: `^(${names.join('|')})$`, priority: 5, ...definition(100_000)})
   await send('PUT', `/policies/${v}/others`, {pattern: '.*', priority: 1, ...definition(1)})
-  for (const name of full) await fill(broker, vhost, name, count)
+  for (const name of full) await fillQueue(broker, vhost, name, count)
   const uri = `amqp:///${v}`
   await send('PUT', `/parameters/shovel/${v}/incoming`, {
     value: {'src-uri': uri, 'src-queue': 'empty', 'dest-uri': uri, 'dest-queue': 'plain'},
@@ -139,7 +139,7 @@ async function expectAllThere(vhost: string, before: Awaited<ReturnType<typeof s
   }
   const counts: Record<string, number> = {}
   for (const name of full) {
-    const all = await drain(broker, vhost, name)
+    const all = await drainQueue(broker, vhost, name)
     expect([name, numbers.filter((each) => !all.includes(each))]).toEqual([name, []])
     counts[name] = all.length - count
   }
@@ -153,7 +153,11 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const vhost = 'all at once'
     await build(vhost)
     const before = await surroundings(vhost)
-    const outcome = await startedOurs(broker, ['apply', '--replace', '--allow-data-loss', writeFile(vhost)], ownName)
+    const outcome = await runRmqctlInNewProcess(
+      broker,
+      ['apply', '--replace', '--allow-data-loss', writeFile(vhost)],
+      asRmqctl,
+    )
     expect([outcome.exitCode, outcome.stderr]).toEqual([0, ''])
     expect(await expectAllThere(vhost, before)).toEqual(none)
   })
@@ -164,14 +168,14 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const before = await surroundings(vhost)
     const file = writeFile(vhost)
     const killer = new RandomKiller()
-    const watched = await killer.watch(broker)
+    const watched = await killer.proxy(broker)
     for (let kill = 0; kill < kills; kill++) {
-      const child = spawnOurs(watched, ['apply', '--replace', '--allow-data-loss', file], ownName)
+      const child = spawnRmqctl(watched, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
       const {moment, stderr} = await killer.kill(child, minChanges / kills)
       expect(moment, stderr).toBeDefined()
       await annotate(`killed ${moment}`)
     }
-    const outcome = await startedOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
+    const outcome = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
     expect(outcome.exitCode, outcome.stderr).toBe(0)
     // A message that was published while two queues had the binding is there twice, and here nobody publishes.
     expect(await expectAllThere(vhost, before)).toEqual(none)
@@ -193,20 +197,20 @@ describe('apply --replace', {timeout: 600_000}, () => {
     }
     for (const listWork of [listHolders, listMoves]) {
       const pid = await findPid(broker)
-      const run = startedOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
+      const run = runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
       await expect.poll(listWork, {timeout: 120_000, interval: 20}).not.toEqual([])
       process.kill(pid, 'SIGKILL')
-      await cluster.revive(broker)
+      await cluster.restart(broker)
       await run
     }
-    const outcome = await startedOurs(broker, ['apply', '--replace', '--allow-data-loss', file], ownName)
+    const outcome = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
     expect(outcome.exitCode, outcome.stderr).toBe(0)
     // RabbitMQ may deliver messages twice after a crash.
     await expectAllThere(vhost, before)
   })
 
   it('replaces an exchange that somebody publishes to, or with a binding that it cannot copy, only if that is allowed', async () => {
-    await makeVhost(broker, 'risky')
+    await createVhost(broker, 'risky')
     for (const name of ['busy', 'matched'])
       await send('PUT', `/exchanges/risky/${name}`, {type: 'headers', durable: true})
     await send('PUT', '/queues/risky/q', {durable: true, arguments: {}})
@@ -225,7 +229,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
       const file = join(folder, 'risky.json')
       const exchanges = [{name, type: 'headers', arguments: {'alternate-exchange': 'amq.fanout'}}]
       writeFileSync(file, JSON.stringify({rmqctl: {vhost: 'risky'}, exchanges}))
-      const {exitCode, stdout} = await startedOurs(broker, ['apply', '--replace', file], ownName)
+      const {exitCode, stdout} = await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)
       expect({exitCode, stdout}).toEqual({exitCode: 2, stdout: expect.stringContaining(`${risk}`)})
     }
   })
@@ -233,7 +237,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
   it('touches no other object if a name cannot be addressed', async () => {
     const vhost = 'line feeds'
     const v = e(vhost)
-    await makeVhost(broker, vhost)
+    await createVhost(broker, vhost)
     const named = ['a\nb', 'ab', '..'].map((name) => ({vhost, name, type: 'topic', durable: true, auto_delete: false}))
     await send('POST', '/definitions', {exchanges: named.map((each) => ({...each, internal: false, arguments: {}}))})
     await send('PUT', `/queues/${v}/q`, {durable: true, arguments: {}})
@@ -242,14 +246,16 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const file = join(folder, 'names.json')
     const exchanges = ['a\nb', '..'].map((name) => ({name, type: 'topic', arguments: {'alternate-exchange': 'ab'}}))
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, exchanges}))
-    expect((await startedOurs(broker, ['apply', '--replace', file], ownName)).exitCode).not.toBe(0)
-    expect((await startedOurs(broker, ['delete_exchange', '-p', vhost, 'a\nb'], ownName)).exitCode).toBe(65)
-    expect((await startedOurs(broker, ['delete_binding', '-p', vhost, 'a\nb', 'q'], ownName)).exitCode).toBe(65)
+    expect((await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)).exitCode).not.toBe(0)
+    expect((await runRmqctlInNewProcess(broker, ['delete_exchange', '-p', vhost, 'a\nb'], asRmqctl)).exitCode).toBe(65)
+    expect((await runRmqctlInNewProcess(broker, ['delete_binding', '-p', vhost, 'a\nb', 'q'], asRmqctl)).exitCode).toBe(
+      65,
+    )
     expect(await surroundings(vhost)).toEqual(before)
   })
 
   it('deletes queues that the broker has declared by half, and no others', async () => {
-    await makeVhost(broker, 'halves')
+    await createVhost(broker, 'halves')
     const body = JSON.stringify({durable: true, arguments: {'x-queue-type': 'quorum'}})
     const login = Buffer.from(`${broker.username}:${broker.password}`).toString('base64')
     const halves = Array.from({length: 20}, (_, at) => `half ${at}`)
@@ -268,20 +274,20 @@ describe('apply --replace', {timeout: 600_000}, () => {
     }
     const young = ['young', 'full']
     for (const name of young) await send('PUT', `/queues/halves/${name}`, JSON.parse(body))
-    await fill(broker, 'halves', 'full', 3)
-    const client = HttpClient.connect(settings(broker.url, {password: broker.password}))
+    await fillQueue(broker, 'halves', 'full', 3)
+    const client = HttpClient.connect(createSettings(broker.url, {password: broker.password}))
     await consumeConcurrently([...young, ...halves], (queue) =>
       removeOrphanedQueue(client, 'halves', {action: 'create', queue}),
     )
     await client.close()
     // rmqctl has read the first message, which 3.13 requeues at the tail of a queue without a delivery limit.
-    const isRotated = since('3.13') && !since('4.0')
-    expect(await drain(broker, 'halves', 'full')).toEqual(isRotated ? ['1', '2', '0'] : ['0', '1', '2'])
+    const isRotated = isVersionAtLeast('3.13') && !isVersionAtLeast('4.0')
+    expect(await drainQueue(broker, 'halves', 'full')).toEqual(isRotated ? ['1', '2', '0'] : ['0', '1', '2'])
     // All that are left answer.
     const left: {name: string}[] = await send('GET', '/queues/halves?columns=name')
     expect(left.map(({name}) => name)).toEqual(expect.arrayContaining(young))
     expect(left.length).toBeLessThan(halves.length)
-    for (const {name} of left) expect(await drain(broker, 'halves', name)).toEqual([])
+    for (const {name} of left) expect(await drainQueue(broker, 'halves', name)).toEqual([])
   })
 
   it('lets only one of two runs finish what another one has left', async () => {
@@ -292,9 +298,11 @@ describe('apply --replace', {timeout: 600_000}, () => {
       finished++
       await sleep(1000)
     }
-    const clients = [1, 2].map(() => HttpClient.connect(settings(broker.url, {password: broker.password})))
+    const clients = [1, 2].map(() => HttpClient.connect(createSettings(broker.url, {password: broker.password})))
     expect(
-      await Promise.all(clients.map((client) => ReplacementRun.recoverInterrupted(client, testContext().io, finish))),
+      await Promise.all(
+        clients.map((client) => ReplacementRun.recoverInterrupted(client, createTestContext().io, finish)),
+      ),
     ).toEqual([true, true])
     await Promise.all(clients.map((client) => client.close()))
     expect(finished).toBe(1)
@@ -304,7 +312,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
   it('keeps what somebody has changed since a run was interrupted', async () => {
     const vhost = 'since'
     const v = e(vhost)
-    await makeVhost(broker, vhost)
+    await createVhost(broker, vhost)
     await send('PUT', '/users/patient', {password: 's3cret', tags: ''})
     await send('PUT', `/queues/${v}/q`, {durable: true, arguments: {'x-max-length': 9}})
     const shovel = (to: string) => ({
@@ -329,7 +337,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     await send('PUT', '/user-limits/patient/max-connections', {value: 3})
     const file = join(folder, 'since.json')
     writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues: [{name: 'q', arguments: {'x-max-length': 9}}]}))
-    expect((await startedOurs(broker, ['apply', file], ownName)).exitCode).toBe(0)
+    expect((await runRmqctlInNewProcess(broker, ['apply', file], asRmqctl)).exitCode).toBe(0)
     expect((await send('GET', `/parameters/shovel/${v}/moved`)).value).toEqual(shovel('new'))
     expect((await send('GET', '/user-limits/patient'))[0].value).toEqual({'max-connections': 3})
     expect(JSON.stringify(await send('GET', '/global-parameters'))).not.toContain('rmqctl-')
@@ -340,7 +348,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     const v = e(vhost)
     await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
-    await makeVhost(broker, vhost, ['guest', 'worker'])
+    await createVhost(broker, vhost, ['guest', 'worker'])
     await send('PUT', `/queues/${v}/jobs`, {durable: true, arguments: {}})
     const client = new Worker(broker.amqpPort, vhost)
     await client.start()
@@ -350,16 +358,16 @@ describe('apply --replace', {timeout: 600_000}, () => {
       file,
       JSON.stringify({rmqctl: {vhost}, queues: [{name: 'jobs', arguments: {'x-max-length': 99_999}}]}),
     )
-    const refused = await startedOurs(broker, ['apply', '--replace', file], ownName)
+    const refused = await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)
     expect([refused.exitCode, refused.stderr]).toEqual([2, 'Error: nothing was changed: it needs --disconnect.\n'])
-    const done = await startedOurs(broker, ['apply', '--replace', '--disconnect', file], ownName)
+    const done = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--disconnect', file], asRmqctl)
     expect([done.exitCode, done.stderr]).toEqual([0, ''])
     const wanted = client.confirmed.length + 100
     await expect.poll(() => client.confirmed.length, {timeout: 60_000}).toBeGreaterThan(wanted)
     await client.stop()
     expect((await send('GET', '/user-limits/worker'))[0].value).toEqual({'max-connections': 7})
     expect(client.reconnects).toBeGreaterThan(0)
-    const arrived = new Set([...client.done, ...(await drain(broker, vhost, 'jobs'))])
+    const arrived = new Set([...client.done, ...(await drainQueue(broker, vhost, 'jobs'))])
     expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
   })
 })
@@ -368,14 +376,14 @@ describe('convert_queues', {timeout: 120_000}, () => {
   it('lets clients in again if their virtual host is deleted in the middle', async () => {
     await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
     await send('PUT', '/user-limits/worker/max-connections', {value: 7})
-    await makeVhost(broker, 'short', ['guest', 'worker'])
+    await createVhost(broker, 'short', ['guest', 'worker'])
     await send('PUT', '/queues/short/jobs', {durable: true, arguments: {}})
-    await fill(broker, 'short', 'jobs', 20_000)
+    await fillQueue(broker, 'short', 'jobs', 20_000)
     const client = new Worker(broker.amqpPort, 'short')
     await client.start()
     await waitForConsumers(broker, 'short', ['jobs'])
     const convert = () =>
-      startedOurs(broker, ['convert_queues', '-p', 'short', '--disconnect', '--ignore-clients'], ownName)
+      runRmqctlInNewProcess(broker, ['convert_queues', '-p', 'short', '--disconnect', '--ignore-clients'], asRmqctl)
     const first = convert()
     const limit = async () => (await send('GET', '/user-limits/worker'))[0].value['max-connections']
     await expect.poll(limit, {interval: 20}).toBe(0)
@@ -393,21 +401,21 @@ describe('move_messages', {timeout: 120_000}, () => {
   it('loses nothing if the destination is deleted in the middle', async () => {
     const vhost = 'moving'
     const v = e(vhost)
-    await makeVhost(broker, vhost)
+    await createVhost(broker, vhost)
     for (const name of ['steady', 'leaving']) await send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: {}})
-    await fill(broker, vhost, 'steady', 20_000)
+    await fillQueue(broker, vhost, 'steady', 20_000)
     const consuming = await amqp.connect(`${broker.amqpUrl}/${v}`)
     const arrived: string[] = []
     await (await consuming.createChannel()).consume('leaving', (message) => arrived.push(`${message?.content}`), {
       noAck: true,
     })
-    const moving = startedOurs(broker, ['move_messages', '-p', vhost, 'steady', 'leaving'], ownName)
+    const moving = runRmqctlInNewProcess(broker, ['move_messages', '-p', vhost, 'steady', 'leaving'], asRmqctl)
     await expect.poll(() => arrived.length, {interval: 5}).toBeGreaterThanOrEqual(2000)
-    const isGone = async () => (await api(broker, 'DELETE', `/queues/${v}/leaving?if-empty=true`)).status === 204
+    const isGone = async () => (await callApi(broker, 'DELETE', `/queues/${v}/leaving?if-empty=true`)).status === 204
     while (!(await isGone()));
     const {exitCode, stderr} = await moving
     await consuming.close()
-    const left = await drain(broker, vhost, 'steady')
+    const left = await drainQueue(broker, vhost, 'steady')
     const all = new Set([...arrived, ...left])
     expect({
       exitCode,

@@ -1,7 +1,7 @@
 import {describe, expect} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {drain, fill, rejectAll} from '../helpers/live/filled_queue.js'
+import {callApi} from '../helpers/broker/api.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/filled_queue.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {it} from './own_vhost.js'
 import {waitForMessages} from './statistics.js'
@@ -13,7 +13,7 @@ describe.concurrent('requeue_messages', () => {
     const {vhost, rmqctl, declare} = own
     await declare('dead')
     await declare('many', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=dead')
-    await fill(broker, vhost, 'many', 1010)
+    await fillQueue(broker, vhost, 'many', 1010)
     await rejectAll(broker, vhost, 'many', 1010)
     await waitForMessages(broker, vhost, 'dead', 1010)
     expect((await rmqctl('requeue_messages', 'dead')).stdout).toContain("1010 messages went back to 'many'")
@@ -28,11 +28,11 @@ describe.concurrent('requeue_messages', () => {
       const letters = ['x-dead-letter-exchange=', `x-dead-letter-routing-key=${dead}`]
       for (const [at, name] of origins.entries()) {
         await declare(name, '--type', type, ...letters.flatMap((word) => ['--argument', word]))
-        await fill(broker, vhost, name, 20 + at)
+        await fillQueue(broker, vhost, name, 20 + at)
         await rejectAll(broker, vhost, name, 20 + at)
       }
       await waitForMessages(broker, vhost, dead, 41)
-      await fill(broker, vhost, dead, 3)
+      await fillQueue(broker, vhost, dead, 3)
       const before = [await namesOf('queues'), await namesOf('exchanges')]
       const {stdout, exitCode} = await rmqctl('requeue_messages', '--formatter', 'json', dead)
       expect({exitCode, ...JSON.parse(stdout)}).toEqual({
@@ -41,9 +41,9 @@ describe.concurrent('requeue_messages', () => {
         stayed: 3,
       })
       expect([await namesOf('queues'), await namesOf('exchanges')]).toEqual(before)
-      expect(await drain(broker, vhost, origins[0])).toHaveLength(20)
-      expect(await drain(broker, vhost, origins[1])).toHaveLength(21)
-      expect(await drain(broker, vhost, dead)).toEqual(numbers(3))
+      expect(await drainQueue(broker, vhost, origins[0])).toHaveLength(20)
+      expect(await drainQueue(broker, vhost, origins[1])).toHaveLength(21)
+      expect(await drainQueue(broker, vhost, dead)).toEqual(numbers(3))
     })
 
   for (const type of ['classic', 'quorum'])
@@ -61,13 +61,13 @@ describe.concurrent('requeue_messages', () => {
       await declare(dead)
       await declare(work, ...options(...to(dead)))
       await declare(delay, ...options(...to(work), 'x-message-ttl=50'))
-      await fill(broker, vhost, delay, 3)
+      await fillQueue(broker, vhost, delay, 3)
       await rejectAll(broker, vhost, work, 3)
       await waitForMessages(broker, vhost, dead, 3)
       expect((await rmqctl('requeue_messages', dead)).stdout).toBe(
         `3 messages went back to '${work}'\n0 messages stayed in '${dead}'\n`,
       )
-      expect((await drain(broker, vhost, work)).sort()).toEqual(numbers(3))
+      expect((await drainQueue(broker, vhost, work)).sort()).toEqual(numbers(3))
     })
 
   it('doubles nothing if a policy gives every queue a dead-letter exchange', async ({own}) => {
@@ -80,20 +80,20 @@ describe.concurrent('requeue_messages', () => {
     ])
     await rmqctl('declare_binding', 'dlx', 'usual failed')
     const definition = {'dead-letter-exchange': 'dlx', 'max-length': 100_000}
-    await api(broker, 'PUT', policy, {pattern: '.*', 'apply-to': 'queues', definition})
-    await fill(broker, vhost, 'usual', 10)
+    await callApi(broker, 'PUT', policy, {pattern: '.*', 'apply-to': 'queues', definition})
+    await fillQueue(broker, vhost, 'usual', 10)
     await rejectAll(broker, vhost, 'usual', 10)
     await waitForMessages(broker, vhost, 'usual failed', 10)
     await rmqctl('requeue_messages', 'usual failed')
-    expect((await drain(broker, vhost, 'usual')).sort()).toEqual(numbers(10))
-    expect(await drain(broker, vhost, 'usual failed')).toEqual([])
+    expect((await drainQueue(broker, vhost, 'usual')).sort()).toEqual(numbers(10))
+    expect(await drainQueue(broker, vhost, 'usual failed')).toEqual([])
   })
 
   it('removes what an earlier command has left, because it was killed', async ({own}) => {
     const {vhost, rmqctl, declare, namesOf} = own
     const left = `rmqctl-move-${(Date.now() - 2 * 86_400_000).toString(36)}-00000000`
     await Promise.all([declare('again dead'), declare('again', '--argument', 'x-dead-letter-exchange=amq.fanout')])
-    await fill(broker, vhost, 'again dead', 1)
+    await fillQueue(broker, vhost, 'again dead', 1)
     for (const name of [left, `${left}-rest`]) await rmqctl('declare_exchange', name)
     const {stdout, stderr} = await rmqctl('requeue_messages', 'again dead')
     expect(stdout).toBe("1 message stayed in 'again dead'\n")
@@ -105,7 +105,7 @@ describe.concurrent('requeue_messages', () => {
     const {vhost, rmqctl, declare} = own
     await declare('lone', '--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=lone dead')
     await declare('lone dead')
-    await fill(broker, vhost, 'lone', 1)
+    await fillQueue(broker, vhost, 'lone', 1)
     await rejectAll(broker, vhost, 'lone', 1)
     await waitForMessages(broker, vhost, 'lone dead', 1)
     expect((await rmqctl('requeue_messages', 'lone dead')).stdout).toBe(
@@ -119,12 +119,12 @@ describe.concurrent('requeue_messages', () => {
     await declare('part dead')
     const letters = ['--argument', 'x-dead-letter-exchange=', '--argument', 'x-dead-letter-routing-key=part dead']
     await declare('part', ...letters)
-    await fill(broker, vhost, 'part', 20)
+    await fillQueue(broker, vhost, 'part', 20)
     await rejectAll(broker, vhost, 'part', 20)
     await waitForMessages(broker, vhost, 'part dead', 20)
     expect((await rmqctl('requeue_messages', '--count', '5', 'part dead')).stdout).toBe(
       "5 messages went back to 'part'\n0 of the 5 messages taken stayed in 'part dead'\n",
     )
-    expect(await drain(broker, vhost, 'part dead')).toHaveLength(15)
+    expect(await drainQueue(broker, vhost, 'part dead')).toHaveLength(15)
   })
 })

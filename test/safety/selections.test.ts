@@ -1,16 +1,16 @@
 import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const vhost = 'selected'
 const all = {configure: '.*', write: '.*', read: '.*'}
 const url = `${broker.amqpUrl}/${vhost}`
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const segment = encodeURIComponent
 const names = async (kind = 'queues') =>
   ((await send('GET', `/${kind}/${vhost}?columns=name&disable_stats=true`)) as {name: string}[])
@@ -20,13 +20,13 @@ const publish = (queue: string) =>
   send('POST', `/exchanges/${vhost}/amq.default/publish`, {
     ...{properties: {delivery_mode: 2}, routing_key: queue, payload: 'x', payload_encoding: 'string'},
   })
-const run = (...words: string[]) => ours(broker, words, ownName)
+const run = (...words: string[]) => runRmqctl(broker, words, asRmqctl)
 
 beforeAll(async () => {
   await send('PUT', `/vhosts/${vhost}`, {})
   await send('PUT', `/permissions/${vhost}/${broker.username}`, all)
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${vhost}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${vhost}`))
 
 describe('a condition on messages', () => {
   beforeAll(async () => {
@@ -72,7 +72,7 @@ it('finds a tag among the others of a user', async () => {
   await send('PUT', '/users/tagged-boss', {password: 's3cret', tags: 'monitoring,administrator'})
   await send('PUT', '/users/tagged-clerk', {password: 's3cret', tags: 'monitoring'})
   const remove = (where: string) =>
-    ours(broker, ['delete_user', '--match', '^tagged-', '--where', where, '--yes'], ownName)
+    runRmqctl(broker, ['delete_user', '--match', '^tagged-', '--where', where, '--yes'], asRmqctl)
   const left = async () => JSON.stringify(await send('GET', '/users')).match(/tagged-\w+/g)
   await remove('tags!=administrator')
   expect(await left()).toEqual(['tagged-boss'])
@@ -93,7 +93,7 @@ it('sees the consumers of others, also with few rights', async () => {
   const consumers = async () => (await send('GET', `/queues/${vhost}/busy`)).consumers
   await expect.poll(consumers, {timeout: 20_000}).toBe(1)
   const words = ['purge_queue', '-p', vhost, '--match', '^busy$', '--where', 'consumers=0', '--yes']
-  const {stdout} = await ours(broker, words, {...ownName, env: lesser})
+  const {stdout} = await runRmqctl(broker, words, {...asRmqctl, env: lesser})
   expect(stdout).toContain('No queues match.')
   expect(await run('check_queue', '-p', vhost, 'busy', 'messages=2')).toMatchObject({exitCode: 0})
   await client.close()
@@ -132,7 +132,7 @@ describe('a pattern that matches everything', () => {
       expect(await run(command, '--match', '^selected-', '--yes')).toMatchObject({exitCode: 0})
     for (const path of ['users', 'vhosts'])
       for (const name of ['selected-1', 'selected-2'])
-        expect(await api(broker, 'GET', `/${path}/${name}`)).toMatchObject({status: 404})
+        expect(await callApi(broker, 'GET', `/${path}/${name}`)).toMatchObject({status: 404})
   })
 })
 

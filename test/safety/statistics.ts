@@ -2,10 +2,10 @@ import amqp from 'amqplib'
 import {expect, vi} from 'vitest'
 
 import type {Broker} from '../helpers/broker/index.js'
-import {sendTo} from '../helpers/live/send.js'
-import {eventually} from './nodes.js'
+import {sendRequest} from '../helpers/live/send.js'
+import {clusterPollOptions} from './nodes.js'
 
-/** Asks a queue itself, over AMQP, how many messages are ready. */
+/** Queries a queue directly, over AMQP, for its number of ready messages. */
 async function countReady(broker: Broker, vhost: string, queue: string): Promise<number> {
   const connection = await amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`)
   try {
@@ -18,23 +18,26 @@ async function countReady(broker: Broker, vhost: string, queue: string): Promise
   }
 }
 
-/** Waits for messages that the broker routes by itself, such as dead letters. The statistics may not have them yet. */
+/**
+ * Waits for messages that the broker routes on its own, such as dead-lettered ones. The statistics may not include them
+ * yet.
+ */
 export const waitForMessages = (broker: Broker, vhost: string, queue: string, count: number): Promise<void> =>
   // Unlike expect.poll, this works in concurrent tests too.
-  vi.waitFor(async () => expect(await countReady(broker, vhost, queue)).toBe(count), eventually)
+  vi.waitFor(async () => expect(await countReady(broker, vhost, queue)).toBe(count), clusterPollOptions)
 
 interface Consumer {
   queue: {name: string}
   channel_details: {user?: string; connection_name?: string}
 }
 
-/** Waits until the statistics have a consumer of each queue, with its channel and its connection. */
+/** Waits until the statistics include a consumer of each queue, with its channel and its connection. */
 export async function waitForConsumers(broker: Broker, vhost: string, queues: readonly string[]): Promise<void> {
   const segment = encodeURIComponent(vhost)
   const listConsumedQueues = async () => {
-    const consumers: Consumer[] = await sendTo(broker, 'GET', `/consumers/${segment}`)
-    const connections: {name: string}[] = await sendTo(broker, 'GET', `/vhosts/${segment}/connections`)
-    const channels: {connection_details?: {name: string}; consumer_count?: number}[] = await sendTo(
+    const consumers: Consumer[] = await sendRequest(broker, 'GET', `/consumers/${segment}`)
+    const connections: {name: string}[] = await sendRequest(broker, 'GET', `/vhosts/${segment}/connections`)
+    const channels: {connection_details?: {name: string}; consumer_count?: number}[] = await sendRequest(
       broker,
       'GET',
       `/vhosts/${segment}/channels`,

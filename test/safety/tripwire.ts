@@ -4,63 +4,73 @@ import {text} from 'node:stream/consumers'
 
 import {onTestFinished} from 'vitest'
 
-import type {Broker, Outcome} from '../helpers/broker/index.js'
-import {Front} from '../helpers/front.js'
+import type {Broker, CommandOutcome} from '../helpers/broker/index.js'
+import {InterceptingProxy} from '../helpers/front.js'
 
-/** Stands before brokers, and sends a signal to rmqctl when a broker has done a certain request, before the answer arrives. */
-export class Tripwire {
-  #onDone = (_request: string) => {}
+/** A proxy that signals rmqctl after the broker has handled a given request, but before the response reaches rmqctl. */
+export class FaultProxy {
+  #onHandled = (_request: string) => {}
 
-  /** The same broker, with a URL that leads over the wire until the test ends. */
-  async before(broker: Broker): Promise<Broker> {
-    const front = new Front(broker.url)
-    onTestFinished(front.close)
-    const url = await front.client(async (request, response) => {
-      const passed = await front.pass(request).catch(() => undefined)
-      if (!passed) return response.destroy()
-      this.#onDone(`${request.method} ${request.url}`)
-      return response.writeHead(passed.status, passed.headers).end(passed.body)
+  /** Returns a copy of the broker with the URL of the proxy, which runs until the test ends. */
+  async proxy(broker: Broker): Promise<Broker> {
+    const proxy = new InterceptingProxy(broker.url)
+    onTestFinished(proxy.close)
+    const url = await proxy.http(async (request, response) => {
+      const upstreamResponse = await proxy.forward(request).catch(() => undefined)
+      if (!upstreamResponse) return response.destroy()
+      this.#onHandled(`${request.method} ${request.url}`)
+      return response.writeHead(upstreamResponse.status, upstreamResponse.headers).end(upstreamResponse.body)
     })
     return {...broker, url}
   }
 
   /**
-   * Waits until a process gets the signal, or ends.
-   * @param isMeant gets each request, such as `PUT /api/vhosts/orders`
-   * @returns the request, if there was such a one, and how the process will end
+   * Waits until a process is signalled or exits.
+   *
+   * @param isTarget called with each request, such as `PUT /api/vhosts/orders`
+   * @returns the matching request, or `undefined` if there was none, and a promise of the process's outcome
    */
-  async trip(child: ChildProcessWithoutNullStreams, signal: NodeJS.Signals, isMeant: (request: string) => boolean) {
+  async signalOnRequest(
+    child: ChildProcessWithoutNullStreams,
+    signal: NodeJS.Signals,
+    isTarget: (request: string) => boolean,
+  ) {
     onTestFinished(() => void child.kill('SIGKILL'))
-    const outcome = outcomeOf(child)
+    const outcome = collectOutcome(child)
     const request = await new Promise<string | undefined>((resolve) => {
-      this.#onDone = (each) => {
-        if (isMeant(each) && child.kill(signal)) resolve(each)
+      this.#onHandled = (handledRequest) => {
+        if (isTarget(handledRequest) && child.kill(signal)) resolve(handledRequest)
       }
       child.once('exit', () => resolve(undefined))
     })
-    this.#onDone = () => {}
+    this.#onHandled = () => {}
     return {request, outcome}
   }
 
   /**
-   * Kills a process at one of its changes, counted from 1.
-   * @returns the request; nothing if the process has ended with fewer changes
+   * Kills a process at its nth write request, counted from 1.
+   *
+   * @returns the request, or `undefined` if the process exited after fewer writes
    */
-  async killAt(number: number, child: ChildProcessWithoutNullStreams): Promise<string | undefined> {
-    let changes = 0
-    const {request, outcome} = await this.trip(child, 'SIGKILL', (each) => isChange(each) && ++changes === number)
+  async killAt(writeNumber: number, child: ChildProcessWithoutNullStreams): Promise<string | undefined> {
+    let writeCount = 0
+    const {request, outcome} = await this.signalOnRequest(
+      child,
+      'SIGKILL',
+      (handledRequest) => isWriteRequest(handledRequest) && ++writeCount === writeNumber,
+    )
     const {exitCode, stdout, stderr} = await outcome
     if (request === undefined && exitCode !== 0) throw new Error(`rmqctl has failed by itself: ${stderr}${stdout}`)
     return request
   }
 }
 
-/** Whether a request shows that a run lives. How many of them there are depends on the time. */
-export const isRenewal = (request: string) => /^PUT \/api\/queues\/.*\/rmqctl-replacing-/.test(request)
+/** Whether a request renews a run's lease. The number of renewals depends on timing. */
+export const isLeaseRenewal = (request: string) => /^PUT \/api\/queues\/.*\/rmqctl-replacing-/.test(request)
 
-export const isChange = (request: string) => !request.startsWith('GET ') && !isRenewal(request)
+export const isWriteRequest = (request: string) => !request.startsWith('GET ') && !isLeaseRenewal(request)
 
-export async function outcomeOf(child: ChildProcessWithoutNullStreams): Promise<Outcome> {
+export async function collectOutcome(child: ChildProcessWithoutNullStreams): Promise<CommandOutcome> {
   const [stdout, stderr, [exitCode]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
   return {exitCode, stdout, stderr}
 }

@@ -1,10 +1,10 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
-import {drain, fill} from '../helpers/live/filled_queue.js'
+import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
 import {startNodes} from '../helpers/live/own_brokers.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
-import {ours, ownName, words} from '../helpers/live/tools.js'
-import {eventually, takeDown} from './nodes.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {asRmqctl, normalizeStderr, runRmqctl} from '../helpers/live/tools.js'
+import {clusterPollOptions, takeDown} from './nodes.js'
 import {runUpgradeScript} from './upgrade_script.js'
 
 const ids = Array.from({length: 1000}, (_, id) => `${id}`)
@@ -17,43 +17,45 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
   let mq3: Broker
 
   beforeAll(async () => {
-    cluster = await startNodes(3, {release: '3.13.7'})
+    cluster = await startNodes(3, {version: '3.13.7'})
     ;[mq1, mq2, mq3] = cluster.nodes as [Broker, Broker, Broker]
-    await makeVhost(mq1, 'orders')
-    await sendTo(mq1, 'PUT', '/queues/orders/quorum', {durable: true, arguments: {'x-queue-type': 'quorum'}})
-    await fill(mq1, 'orders', 'quorum', ids.length)
+    await createVhost(mq1, 'orders')
+    await sendRequest(mq1, 'PUT', '/queues/orders/quorum', {durable: true, arguments: {'x-queue-type': 'quorum'}})
+    await fillQueue(mq1, 'orders', 'quorum', ids.length)
   })
   afterAll(() => cluster?.stop())
 
   async function listPendingFlags(node: Broker): Promise<string[]> {
-    const flags: {name: string; state: string}[] = await sendTo(node, 'GET', '/feature-flags')
+    const flags: {name: string; state: string}[] = await sendRequest(node, 'GET', '/feature-flags')
     return flags.filter(({state}) => state !== 'enabled').map(({name}) => name)
   }
 
   async function checkUpgrade() {
-    const {exitCode, stdout} = await ours(mq1, ['check_upgrade', '4.2', '--formatter', 'json'], ownName)
+    const {exitCode, stdout} = await runRmqctl(mq1, ['check_upgrade', '4.2', '--formatter', 'json'], asRmqctl)
     const findings: {level: string; objects: object[]; command: string}[] = JSON.parse(stdout).findings
     return {exitCode, blockers: findings.filter(({level}) => level === 'stops')}
   }
 
   it('keeps the messages of a manually synchronised queue while the script restarts every node', async () => {
     const definition = {'ha-mode': 'all', 'ha-sync-mode': 'manual', 'ha-promote-on-shutdown': 'always'}
-    await sendTo(mq1, 'PUT', '/policies/orders/ha', {pattern: '^-old invoices$', definition})
+    await sendRequest(mq1, 'PUT', '/policies/orders/ha', {pattern: '^-old invoices$', definition})
     const path = '/queues/orders/-old%20invoices'
-    await sendTo(mq1, 'PUT', path, {durable: true})
-    await fill(mq1, 'orders', '-old invoices', ids.length)
-    await expect.poll(async () => (await sendTo(mq1, 'GET', path)).synchronised_slave_nodes, eventually).toHaveLength(2)
+    await sendRequest(mq1, 'PUT', path, {durable: true})
+    await fillQueue(mq1, 'orders', '-old invoices', ids.length)
+    await expect
+      .poll(async () => (await sendRequest(mq1, 'GET', path)).synchronised_slave_nodes, clusterPollOptions)
+      .toHaveLength(2)
 
     const {exitCode, output, remoteCommands} = await runUpgradeScript(cluster, '3.13.7', ['mq1', 'mq2', 'mq3'])
 
     expect(exitCode, output).toBe(0)
     expect(remoteCommands.filter((line) => line.includes('systemctl start'))).toHaveLength(3)
-    expect(await drain(mq1, 'orders', '-old invoices')).toEqual(ids)
-    await sendTo(mq1, 'DELETE', path)
+    expect(await drainQueue(mq1, 'orders', '-old invoices')).toEqual(ids)
+    await sendRequest(mq1, 'DELETE', path)
   })
 
   it('is blocked by policies with ha-mode that match no queue, until the printed command has run', async () => {
-    await sendTo(mq1, 'PUT', '/operator-policies/%2F/ha', {pattern: '^unused$', definition: {'ha-mode': 'all'}})
+    await sendRequest(mq1, 'PUT', '/operator-policies/%2F/ha', {pattern: '^unused$', definition: {'ha-mode': 'all'}})
     const {exitCode, blockers} = await checkUpgrade()
     expect(exitCode).toBe(69)
     expect(blockers.flatMap(({objects}) => objects)).toEqual([
@@ -63,7 +65,7 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
     expect(await runUpgradeScript(cluster, '4.2.5', ['mq1'])).toMatchObject({exitCode: 69, remoteCommands: []})
 
     const args = blockers[0]?.command.split(' ').slice(1) ?? []
-    expect(await ours(mq1, args, ownName)).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(mq1, args, asRmqctl)).toMatchObject({exitCode: 0})
     expect(await checkUpgrade()).toEqual({exitCode: 0, blockers: []})
   })
 
@@ -74,7 +76,7 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
       'mq1 systemctl start rabbitmq-server',
       'mq2 rabbitmq-upgrade drain --node rabbit@mq2',
     ])
-    expect(await sendTo(mq1, 'GET', '/overview')).toMatchObject({rabbitmq_version: '4.2.5'})
+    expect(await sendRequest(mq1, 'GET', '/overview')).toMatchObject({rabbitmq_version: '4.2.5'})
   })
 
   it('enables no flag with `all` while versions are mixed, and exits as rabbitmqctl does', async () => {
@@ -84,14 +86,17 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
     for (const [node, exitCode] of [[mq2, 0] as const, [mq1, 64] as const]) {
       const expected = await node.rabbitmqctl('enable_feature_flag', 'all')
       expect(expected.exitCode).toBe(exitCode)
-      expect(await ours(node, ['enable_feature_flag', 'all'])).toEqual({...expected, stderr: words(expected.stderr)})
+      expect(await runRmqctl(node, ['enable_feature_flag', 'all'])).toEqual({
+        ...expected,
+        stderr: normalizeStderr(expected.stderr),
+      })
     }
     expect(await listPendingFlags(mq1)).toEqual(pending)
   })
 
   it('refuses khepri_db by name through an old and a new node', async () => {
     for (const node of [mq2, mq1]) {
-      expect(await ours(node, ['enable_feature_flag', '--opt-in', 'khepri_db'])).toMatchObject({
+      expect(await runRmqctl(node, ['enable_feature_flag', '--opt-in', 'khepri_db'])).toMatchObject({
         exitCode: 69,
         stderr: expect.stringContaining('versions are mixed'),
       })
@@ -105,7 +110,7 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
     const pending = await listPendingFlags(mq1)
     await takeDown(mq3, 'shutdown', mq1)
     for (const name of ['all', 'khepri_db'])
-      expect(await ours(mq1, ['enable_feature_flag', name])).toMatchObject({
+      expect(await runRmqctl(mq1, ['enable_feature_flag', name])).toMatchObject({
         exitCode: 69,
         stderr: expect.stringContaining(`node ${mq3.node} is down`),
       })
@@ -113,11 +118,11 @@ describe('a rolling upgrade from 3.13.7 to 4.2.5', {timeout: 900_000}, () => {
   })
 
   it('enables all flags right after the last node has started, and has kept the quorum queue', async () => {
-    cluster.startAs(mq3, '4.2.5')
-    await cluster.revive()
-    expect(await ours(mq1, ['enable_feature_flag', 'all'])).toMatchObject({exitCode: 0, stderr: ''})
+    cluster.startWithVersion(mq3, '4.2.5')
+    await cluster.restart()
+    expect(await runRmqctl(mq1, ['enable_feature_flag', 'all'])).toMatchObject({exitCode: 0, stderr: ''})
     expect(await listPendingFlags(mq3)).toEqual([])
-    expect(await drain(mq3, 'orders', 'quorum')).toEqual(ids)
+    expect(await drainQueue(mq3, 'orders', 'quorum')).toEqual(ids)
   })
 
   it('runs the script on 4.2.5, which has no mirrors', async () => {

@@ -5,39 +5,39 @@ import {delimiter, join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
 import type {Broker, Cluster} from '../helpers/broker/index.js'
-import type {Release} from '../helpers/broker/releases.js'
+import type {BrokerVersion} from '../helpers/broker/releases.js'
 import {program} from '../helpers/built.js'
-import {blocksOf, pages} from '../helpers/pages.js'
+import {pages, parseCodeBlocks} from '../helpers/pages.js'
 import {Servers} from '../helpers/servers.js'
-import {ctl} from './nodes.js'
+import {runCtl} from './nodes.js'
 
 export interface ScriptRun {
   exitCode: number
-  /** stdout and stderr */
+  /** stdout, followed by stderr. */
   output: string
-  /** What the script ran with ssh, such as `mq1 systemctl stop rabbitmq-server`. */
+  /** The commands that the script ran over ssh, such as `mq1 systemctl stop rabbitmq-server`. */
   remoteCommands: string[]
 }
 
 /**
- * Runs the script of docs/upgrade.md unchanged. The hosts `mq1` to `mq3` are the nodes of `cluster`: a wrapper of rmqctl
- * replaces their URLs, and a fake ssh has this process drain, stop and start them.
+ * Runs the script of docs/upgrade.md unchanged. The hosts `mq1` to `mq3` are the nodes of `cluster`: a wrapper around
+ * rmqctl rewrites their URLs, and a fake ssh asks this process to drain, stop and start them.
  *
- * @param failing a remote command that fails instead of running, such as `mq1 apt-get`
+ * @param failingCommand a remote command that fails instead of running, such as `mq1 apt-get`
  */
 export async function runUpgradeScript(
   cluster: Cluster,
-  version: Release,
+  version: BrokerVersion,
   hosts: string[],
-  failing?: string,
+  failingCommand?: string,
 ): Promise<ScriptRun> {
   const remoteCommands: string[] = []
   const servers = new Servers()
-  const port = await servers.client(async (request, response) => {
+  const port = await servers.http(async (request, response) => {
     const line = await text(request)
     remoteCommands.push(line)
     try {
-      if (failing && line.startsWith(failing)) throw new Error(`${line} failed`)
+      if (failingCommand && line.startsWith(failingCommand)) throw new Error(`${line} failed`)
       await runRemotely(cluster, version, line)
       response.end()
     } catch (error) {
@@ -61,7 +61,7 @@ export async function runUpgradeScript(
 
 function writePrograms(directory: string, cluster: Cluster, sshPort: number): void {
   const write = (name: string, content: string) => writeFileSync(join(directory, name), content, {mode: 0o755})
-  const script = blocksOf(pages['docs/upgrade.md'] ?? '').find(({language}) => language === 'bash')
+  const script = parseCodeBlocks(pages['docs/upgrade.md'] ?? '').find(({language}) => language === 'bash')
   if (!script) throw new Error('docs/upgrade.md has no bash script')
   write('upgrade.sh', script.text)
   const replacements = cluster.nodes.map(({url}, index) => `set -- "\${@/#http:??mq${index + 1}:15672/${url}}"`)
@@ -76,18 +76,18 @@ fetch('http://127.0.0.1:${sshPort}', {method: 'POST', body: process.argv.slice(2
   )
 }
 
-async function runRemotely(cluster: Cluster, version: Release, line: string): Promise<void> {
+async function runRemotely(cluster: Cluster, version: BrokerVersion, line: string): Promise<void> {
   const [host = '', ...args] = line.split(' ')
   const node = cluster.nodes[Number(host.replace('mq', '')) - 1] as Broker
   switch (args.join(' ')) {
     case `rabbitmq-upgrade drain --node rabbit@${host}`:
       return drainNode(node)
     case 'systemctl stop rabbitmq-server':
-      return void (await ctl(node, 'shutdown'))
+      return void (await runCtl(node, 'shutdown'))
     case `apt-get install --yes rabbitmq-server=${version}-1`:
       return
     case 'systemctl start rabbitmq-server':
-      return cluster.startAs(node, version)
+      return cluster.startWithVersion(node, version)
     default:
       throw new Error(`unexpected command: ${line}`)
   }

@@ -6,23 +6,23 @@ import {HttpClient} from '../../src/client/http/client.js'
 import {resolveSettings} from '../../src/config/resolve.js'
 import {fetchMigrationTarget} from '../../src/operations/migrate/clusters.js'
 import {translateDefinitions} from '../../src/operations/migrate/definitions.js'
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
-import {testContext} from '../helpers/context.js'
-import {passOn} from '../helpers/front.js'
-import {sendTo} from '../helpers/live/send.js'
+import {createTestContext} from '../helpers/context.js'
+import {passThrough} from '../helpers/front.js'
+import {sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
-import {behindProxy} from './proxy.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {putBehindProxy} from './proxy.js'
 
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const getAlice = () => send('GET', '/users/alice')
 const asAlice = {env: {RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret'}}
 const apply = (on: Broker, users: object[], options = {}, ...args: string[]) =>
-  ours(on, ['apply', '-', ...args], {...ownName, ...options, stdin: JSON.stringify({users})})
+  runRmqctl(on, ['apply', '-', ...args], {...asRmqctl, ...options, stdin: JSON.stringify({users})})
 
 async function removeUsers() {
-  for (const name of ['alice', 'certificate']) await api(broker, 'DELETE', `/users/${name}`)
+  for (const name of ['alice', 'certificate']) await callApi(broker, 'DELETE', `/users/${name}`)
 }
 
 beforeEach(async () => {
@@ -39,12 +39,12 @@ const omitHash: Redact = ({password_hash: hash, ...user}) => ({...user, has_pass
 
 /** Redacts the users in the responses of `/api/users`, and optionally those in exports. */
 const redacting = (redact: Redact, inExports = false) =>
-  behindProxy(broker, async (request, response, front) => {
+  putBehindProxy(broker, async (request, response, front) => {
     const isOfUsers = /^\/api\/users(\/[^/]+)?(\?|$)/.test(request.url ?? '')
     const isExport = inExports && request.url === '/api/definitions'
-    if (request.method !== 'GET' || !(isOfUsers || isExport)) return passOn(request, response, front)
+    if (request.method !== 'GET' || !(isOfUsers || isExport)) return passThrough(request, response, front)
     delete request.headers['accept-encoding']
-    const {status, headers, body} = await front.pass(request)
+    const {status, headers, body} = await front.forward(request)
     const isUser = (value: object | null) => typeof value === 'object' && value !== null && 'password_hash' in value
     const redacted = JSON.parse(String(body), (_, value) => (isUser(value) ? redact(value) : value))
     delete headers['content-length']
@@ -54,10 +54,10 @@ const redacting = (redact: Redact, inExports = false) =>
 /** Runs `change` after the broker has handled the first request that matches, before rmqctl sees a response. */
 function changingAfter(pattern: RegExp, change: () => Promise<unknown>, isResponseLost = false) {
   let isDone = false
-  return behindProxy(broker, async (request, response, front) => {
-    if (isDone || !pattern.test(`${request.method} ${request.url}`)) return passOn(request, response, front)
+  return putBehindProxy(broker, async (request, response, front) => {
+    if (isDone || !pattern.test(`${request.method} ${request.url}`)) return passThrough(request, response, front)
     isDone = true
-    const {status, headers, body} = await front.pass(request)
+    const {status, headers, body} = await front.forward(request)
     await change()
     return isResponseLost ? response.destroy() : response.writeHead(status, headers).end(body)
   })
@@ -71,13 +71,13 @@ describe('if the API does not list password hashes', () => {
     ['empty', (user) => ({...user, password_hash: '', has_password: true})],
   ])('set_user_tags keeps the password whose hash is %s', async (_, redact) => {
     const before = await getAlice()
-    expect(await ours(await redacting(redact), ['set_user_tags', 'alice', 'a'])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(await redacting(redact), ['set_user_tags', 'alice', 'a'])).toMatchObject({exitCode: 0})
     expect(await getAlice()).toEqual({...before, tags: ['a']})
   })
 
   it('set_user_tags refuses if the export has no hash either', async () => {
     const before = await getAlice()
-    expect(await ours(await redacting(omitHash, true), ['set_user_tags', 'alice', 'a'])).toMatchObject({
+    expect(await runRmqctl(await redacting(omitHash, true), ['set_user_tags', 'alice', 'a'])).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining("does not return the password hash of user 'alice'"),
     })
@@ -97,20 +97,22 @@ describe('if the API does not list password hashes', () => {
 
   it('diff finds no drift in a password', async () => {
     const stdin = JSON.stringify({users: [{name: 'alice', password: 's3cret'}]})
-    expect(await ours(await redacting(omitHash), ['diff', '-'], {...ownName, stdin})).toEqual(
-      await ours(broker, ['diff', '-'], {...ownName, stdin}),
+    expect(await runRmqctl(await redacting(omitHash), ['diff', '-'], {...asRmqctl, stdin})).toEqual(
+      await runRmqctl(broker, ['diff', '-'], {...asRmqctl, stdin}),
     )
   })
 
   it('dump knows who has a password', async () => {
-    expect(await ours(await redacting(omitHash), ['dump'], ownName)).toEqual(await ours(broker, ['dump'], ownName))
+    expect(await runRmqctl(await redacting(omitHash), ['dump'], asRmqctl)).toEqual(
+      await runRmqctl(broker, ['dump'], asRmqctl),
+    )
   })
 
   it('migrate copies the hashes', async () => {
     const client = HttpClient.connect(
       await resolveSettings(
         {},
-        testContext({RMQCTL_URL: (await redacting(omitHash)).url, XDG_CONFIG_HOME: '/nonexistent'}),
+        createTestContext({RMQCTL_URL: (await redacting(omitHash)).url, XDG_CONFIG_HOME: '/nonexistent'}),
       ),
     )
     onTestFinished(client.close)
@@ -132,16 +134,16 @@ describe('a concurrent change', () => {
       await send('PUT', '/users/alice', {password: 'hunter2', tags: 'other'})
       changed = await getAlice()
     }
-    const outcome = await ours(await changingAfter(/^PUT /, change, true), args)
+    const outcome = await runRmqctl(await changingAfter(/^PUT /, change, true), args)
     expect(await getAlice()).toEqual(changed)
     expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining('may have taken effect')})
   })
 
   it('of the password is not overwritten by an apply of limits', async () => {
     const requests: string[] = []
-    const proxy = await behindProxy(broker, (request, response, front) => {
+    const proxy = await putBehindProxy(broker, (request, response, front) => {
       if (request.method !== 'GET') requests.push(`${request.method} ${request.url}`)
-      return passOn(request, response, front)
+      return passThrough(request, response, front)
     })
     const users = [{name: 'alice', password: 's3cret', limits: {'max-channels': 3}}]
     expect(await apply(proxy, users)).toMatchObject({exitCode: 0})
@@ -150,7 +152,7 @@ describe('a concurrent change', () => {
 
   it('that deletes the user is reported', async () => {
     const proxy = await changingAfter(/^GET \/api\/users\/alice/, () => send('DELETE', '/users/alice'))
-    expect(await ours(proxy, ['set_user_tags', 'alice', 'a'])).toMatchObject({
+    expect(await runRmqctl(proxy, ['set_user_tags', 'alice', 'a'])).toMatchObject({
       exitCode: 70,
       stderr: expect.stringContaining("somebody else deleted user 'alice'"),
     })
@@ -164,7 +166,7 @@ describe('a change of the caller', () => {
     [['set_user_tags', 'alice']],
     [['delete_user', 'alice']],
   ])('is reported as a success: %j --formatter json', async (args) => {
-    expect(await ours(broker, [...args, '--formatter', 'json'], asAlice)).toEqual({
+    expect(await runRmqctl(broker, [...args, '--formatter', 'json'], asAlice)).toEqual({
       exitCode: 0,
       stdout: `{"node":"${broker.node}","result":"ok"}\n`,
       stderr: '',
@@ -173,7 +175,7 @@ describe('a change of the caller', () => {
 
   it('is not reported as refused if its response is lost', async () => {
     const proxy = await changingAfter(/^PUT /, async () => {}, true)
-    expect(await ours(proxy, ['change_password', 'alice', 'hunter2'], asAlice)).toMatchObject({
+    expect(await runRmqctl(proxy, ['change_password', 'alice', 'hunter2'], asAlice)).toMatchObject({
       exitCode: 69,
       stderr: expect.stringContaining('may have taken effect'),
     })

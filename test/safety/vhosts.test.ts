@@ -1,23 +1,23 @@
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'
-import {answer, passOn} from '../helpers/front.js'
-import {Gate} from '../helpers/gate.js'
+import {passThrough, respondWith} from '../helpers/front.js'
+import {TcpProxy} from '../helpers/gate.js'
 import {startNode} from '../helpers/live/own_brokers.js'
-import {sendTo} from '../helpers/live/send.js'
-import {ours, ownName} from '../helpers/live/tools.js'
-import {since} from '../helpers/live/version.js'
-import {eventually} from './nodes.js'
-import {behindProxy} from './proxy.js'
+import {sendRequest} from '../helpers/live/send.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
+import {clusterPollOptions} from './nodes.js'
+import {putBehindProxy} from './proxy.js'
 
 let broker: StartedBroker
-const send = (method: string, path: string, body?: unknown) => sendTo(broker, method, path, body)
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
 const permissionsIn = (vhost: string) => send('GET', `/vhosts/${vhost}/permissions`)
 const asOps = {env: {RMQCTL_USERNAME: 'ops', RMQCTL_PASSWORD: 's3cret'}}
 const defaults = {user: 'ops', vhost: 'team-a', configure: '^ops\\.', write: '.*', read: '^r'}
 
 /** 3.10.8 has neither `vhost_max` nor `default_users`. */
-const hasSettings = since('3.13')
+const hasSettings = isVersionAtLeast('3.13')
 
 beforeAll(async () => {
   const config = [
@@ -33,17 +33,17 @@ afterAll(() => broker?.stop())
 
 beforeEach(async () => {
   for (const {name} of await send('GET', '/vhosts')) if (name !== '/') await send('DELETE', `/vhosts/${name}`)
-  await api(broker, 'DELETE', '/users/ops')
+  await callApi(broker, 'DELETE', '/users/ops')
   await send('PUT', '/users/ops', {password: 's3cret', tags: 'administrator'})
 })
 
 const importAsOps = (definitions: object, ...args: string[]) =>
-  ours(broker, ['import_definitions', ...args], {...asOps, stdin: JSON.stringify(definitions)})
+  runRmqctl(broker, ['import_definitions', ...args], {...asOps, stdin: JSON.stringify(definitions)})
 
 describe.runIf(hasSettings)('the permissions from default_users', () => {
   it('stay after add_vhost, where their pattern matches', async () => {
     for (const vhost of ['team-a', 'other'])
-      expect(await ours(broker, ['add_vhost', vhost], asOps)).toMatchObject({exitCode: 0, stderr: ''})
+      expect(await runRmqctl(broker, ['add_vhost', vhost], asOps)).toMatchObject({exitCode: 0, stderr: ''})
     expect(await permissionsIn('team-a')).toEqual([defaults])
     expect(await permissionsIn('other')).toEqual([])
   })
@@ -56,16 +56,16 @@ describe.runIf(hasSettings)('the permissions from default_users', () => {
   it('stay after apply, unless the file has others', async () => {
     const own = {user: 'ops', vhost: 'team-b', configure: 'a', write: 'b', read: 'c'}
     const stdin = JSON.stringify({vhosts: [{name: 'team-a'}, {name: 'team-b'}], permissions: [own]})
-    expect(await ours(broker, ['apply', '-'], {...ownName, ...asOps, stdin})).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['apply', '-'], {...asRmqctl, ...asOps, stdin})).toMatchObject({exitCode: 0})
     expect(await permissionsIn('team-a')).toEqual([defaults])
     expect(await permissionsIn('team-b')).toEqual([own])
   })
 
   it('are removed with a warning if a proxy hides the configuration', async () => {
-    const proxy = await behindProxy(broker, (request, response, front) =>
-      (request.url === '/api/config/effective' ? answer(403) : passOn)(request, response, front),
+    const proxy = await putBehindProxy(broker, (request, response, front) =>
+      (request.url === '/api/config/effective' ? respondWith(403) : passThrough)(request, response, front),
     )
-    expect(await ours(proxy, ['add_vhost', 'team-a'], {...ownName, ...asOps})).toMatchObject({
+    expect(await runRmqctl(proxy, ['add_vhost', 'team-a'], {...asRmqctl, ...asOps})).toMatchObject({
       exitCode: 0,
       stderr: expect.stringMatching(/^Warning: .* default_users gives user 'ops' .* were removed\.\n$/),
     })
@@ -76,24 +76,24 @@ describe.runIf(hasSettings)('the permissions from default_users', () => {
 describe('add_vhost', () => {
   /** Closes the connection shortly after the first change was sent, as the death of the client does. */
   async function addAndDisconnect(delayMs: number, ...args: string[]) {
-    const gate = new Gate(broker.managementPort)
+    const gate = new TcpProxy(broker.managementPort)
     await gate.open()
     let isCut = false
-    gate.watch = (request, cut) => {
+    gate.onRequest = (request, cut) => {
       if (isCut || request.startsWith('GET ')) return
       isCut = true
       cut()
       setTimeout(() => gate.close(), delayMs)
     }
-    return ours({...broker, url: gate.url}, ['add_vhost', ...args])
+    return runRmqctl({...broker, url: gate.url}, ['add_vhost', ...args])
   }
 
   it('leaves a whole virtual host or none if it is killed', async () => {
     for (const delayMs of [1, 2, 4, 8, 16]) {
       await addAndDisconnect(delayMs, 'cut', '--retries', '0')
-      expect(await ours(broker, ['add_vhost', 'cut'])).toMatchObject({exitCode: 0})
+      expect(await runRmqctl(broker, ['add_vhost', 'cut'])).toMatchObject({exitCode: 0})
       await expect
-        .poll(() => send('GET', '/vhosts/cut'), {...eventually, timeout: 20_000})
+        .poll(() => send('GET', '/vhosts/cut'), {...clusterPollOptions, timeout: 20_000})
         .toMatchObject({cluster_state: {[broker.node]: 'running'}})
       expect(await send('GET', '/exchanges/cut')).toHaveLength(7)
       await send('DELETE', '/vhosts/cut')
@@ -102,7 +102,7 @@ describe('add_vhost', () => {
 
   it.runIf(hasSettings)('gives the reason if the broker has reached vhost_max', async () => {
     for (const vhost of ['a', 'b']) await send('PUT', `/vhosts/${vhost}`, {})
-    expect(await ours(broker, ['add_vhost', 'c'])).toMatchObject({
+    expect(await runRmqctl(broker, ['add_vhost', 'c'])).toMatchObject({
       exitCode: 65,
       stderr: expect.stringContaining("cannot create vhost 'c': vhost limit of 3 is reached."),
     })
@@ -111,11 +111,11 @@ describe('add_vhost', () => {
 
 it('set_vhost_tags refuses if the API does not return the description', async () => {
   await send('PUT', '/vhosts/a', {description: 'kept'})
-  const proxy = await behindProxy(broker, (request, response, front) => {
+  const proxy = await putBehindProxy(broker, (request, response, front) => {
     request.url = request.url?.replace(/columns=metadata[^&]*/, 'columns=name')
-    return passOn(request, response, front)
+    return passThrough(request, response, front)
   })
-  expect(await ours(proxy, ['set_vhost_tags', 'a', 'x'])).toMatchObject({exitCode: 69})
+  expect(await runRmqctl(proxy, ['set_vhost_tags', 'a', 'x'])).toMatchObject({exitCode: 69})
   expect(await send('GET', '/vhosts/a')).toMatchObject({description: 'kept', tags: []})
 })
 
@@ -127,7 +127,7 @@ describe('import_definitions', () => {
     const outcome = await importAsOps({users, vhosts: [{name: 'new'}], permissions: [reader]}, ...args)
     expect(outcome).toMatchObject({exitCode: 0, stderr: ''})
     expect(await permissionsIn('new')).toEqual([reader])
-    expect(await ours(broker, ['authenticate_user', 'ops', 'hunter2'])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['authenticate_user', 'ops', 'hunter2'])).toMatchObject({exitCode: 0})
   })
 
   it('leaves the caller no permissions if it fails before those of the file', async () => {
@@ -139,7 +139,7 @@ describe('import_definitions', () => {
   describe('--skip-if-unchanged', () => {
     const isSkipped = async (definitions: object) => {
       const stdin = JSON.stringify(definitions)
-      const outcome = await ours(broker, ['import_definitions', '--skip-if-unchanged'], {...ownName, stdin})
+      const outcome = await runRmqctl(broker, ['import_definitions', '--skip-if-unchanged'], {...asRmqctl, stdin})
       expect(outcome).toMatchObject({exitCode: 0})
       return outcome.stderr.includes('nothing was imported')
     }

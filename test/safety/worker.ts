@@ -2,21 +2,21 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import amqp from 'amqplib'
 import {expect, onTestFinished} from 'vitest'
 
-/** A client that publishes straight to its queue, consumes from it slowly, and connects again when it is disconnected. */
+/** A client that publishes directly to its queue, consumes from it slowly, and reconnects when it is disconnected. */
 export class Worker {
   readonly queue = 'jobs'
   readonly confirmed: string[] = []
   readonly done: string[] = []
   reconnects = -1
-  #isOver = false
+  #isStopped = false
   #running: Promise<void> | undefined
-  #next = 0
+  #nextId = 0
 
-  /** @param declares whether it declares its queue each time, without a type */
+  /** @param shouldDeclare whether it declares its queue, without a type, on every connection */
   constructor(
     private readonly port: number,
     private readonly vhost: string,
-    private readonly declares = false,
+    private readonly shouldDeclare = false,
   ) {}
 
   async start() {
@@ -26,12 +26,12 @@ export class Worker {
   }
 
   async stop() {
-    this.#isOver = true
+    this.#isStopped = true
     await this.#running
   }
 
   async #run() {
-    while (!this.#isOver) {
+    while (!this.#isStopped) {
       try {
         await this.#work()
       } catch {
@@ -51,7 +51,7 @@ export class Worker {
     connection.on('error', () => {})
     const channel = await connection.createConfirmChannel()
     channel.on('error', () => {})
-    if (this.declares) await channel.assertQueue(this.queue)
+    if (this.shouldDeclare) await channel.assertQueue(this.queue)
     await channel.prefetch(20)
     await channel.consume(this.queue, (message) => {
       if (!message) return
@@ -60,7 +60,7 @@ export class Worker {
           channel.ack(message)
           this.done.push(message.content.toString())
         } catch {
-          // The message goes back to the queue.
+          // The message is requeued.
         }
       }, 20)
     })
@@ -68,8 +68,8 @@ export class Worker {
     connection.on('close', () => {
       isClosed = true
     })
-    while (!isClosed && !this.#isOver) {
-      const id = `${this.#next++}`
+    while (!isClosed && !this.#isStopped) {
+      const id = `${this.#nextId++}`
       await new Promise<void>((resolve) => {
         connection.once('close', resolve)
         channel.sendToQueue(this.queue, Buffer.from(id), {persistent: true}, (error) => {

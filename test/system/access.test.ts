@@ -4,25 +4,25 @@ import type {AddressInfo} from 'node:net'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {clear, own} from '../helpers/live/state.js'
-import {ours, ownName, spawnOurs} from '../helpers/live/tools.js'
+import {clearState, namePrefix} from '../helpers/live/state.js'
+import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 
-const vhost = `${own}_hidden`
+const vhost = `${namePrefix}_hidden`
 const secret = 'hunter2-ä'
 
 const as = (username: string, ...args: string[]) =>
-  ours(broker, args, {env: {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: secret}, ...ownName})
+  runRmqctl(broker, args, {env: {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: secret}, ...asRmqctl})
 
 beforeAll(async () => {
-  await clear(broker)
-  await api(broker, 'PUT', `/vhosts/${vhost}`, {})
+  await clearState(broker)
+  await callApi(broker, 'PUT', `/vhosts/${vhost}`, {})
   for (const tag of ['', 'management', 'monitoring', 'administrator']) {
-    await api(broker, 'PUT', `/users/${own}_${tag}`, {password: secret, tags: tag})
+    await callApi(broker, 'PUT', `/users/${namePrefix}_${tag}`, {password: secret, tags: tag})
   }
 })
-afterAll(() => clear(broker))
+afterAll(() => clearState(broker))
 
 describe('a user of the broker', () => {
   it('refuses a wrong password', async () => {
@@ -35,7 +35,7 @@ describe('a user of the broker', () => {
   })
 
   it('names the missing tag to a user without tags', async () => {
-    const {exitCode, stderr} = await as(`${own}_`, 'list_vhosts')
+    const {exitCode, stderr} = await as(`${namePrefix}_`, 'list_vhosts')
     expect(exitCode).toBe(77)
     expect(stderr).toMatch(/has no tag.*set_user_tags/)
   })
@@ -43,41 +43,47 @@ describe('a user of the broker', () => {
   for (const tag of ['management', 'monitoring']) {
     for (const args of [
       ['list_users'],
-      ['add_user', `${own}_new`, 's3cret'],
-      ['add_vhost', `${own}_new`],
+      ['add_user', `${namePrefix}_new`, 's3cret'],
+      ['add_vhost', `${namePrefix}_new`],
       ['delete_vhost', vhost],
     ]) {
       it(`refuses ${args[0]} to a user with the tag ${tag}`, async () => {
-        const {exitCode, stderr} = await as(`${own}_${tag}`, ...args)
+        const {exitCode, stderr} = await as(`${namePrefix}_${tag}`, ...args)
         expect(exitCode).toBe(77)
-        expect(stderr).toMatch(new RegExp(`^Error: .* does not let the user "${own}_${tag}" .* \\(401\\)`))
+        expect(stderr).toMatch(new RegExp(`^Error: .* does not let the user "${namePrefix}_${tag}" .* \\(401\\)`))
       })
     }
   }
 
   it('does not tell a user without permissions whether a virtual host exists', async () => {
-    for (const name of [vhost, `${own}_missing`]) {
-      expect((await as(`${own}_management`, 'list_queues', '-p', name)).exitCode, name).toBe(77)
+    for (const name of [vhost, `${namePrefix}_missing`]) {
+      expect((await as(`${namePrefix}_management`, 'list_queues', '-p', name)).exitCode, name).toBe(77)
     }
   })
 
   it('says that the list is filtered to a user who sees little', async () => {
-    const {exitCode, stdout, stderr} = await as(`${own}_management`, '-q', 'list_vhosts')
+    const {exitCode, stdout, stderr} = await as(`${namePrefix}_management`, '-q', 'list_vhosts')
     expect({exitCode, stdout}).toEqual({exitCode: 0, stdout: '\n'})
-    expect(stderr).toBe(`Note: the list holds only what user '${own}_management' may see.\n`)
+    expect(stderr).toBe(`Note: the list holds only what user '${namePrefix}_management' may see.\n`)
   })
 
   it('says that a virtual host is missing to a user who sees all', async () => {
-    const {exitCode, stdout, stderr} = await as(`${own}_monitoring`, '-q', 'list_queues', '-p', `${own}_missing`)
+    const {exitCode, stdout, stderr} = await as(
+      `${namePrefix}_monitoring`,
+      '-q',
+      'list_queues',
+      '-p',
+      `${namePrefix}_missing`,
+    )
     expect({exitCode, stdout, stderr}).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   it('removes the permissions that the API gives the creator of a virtual host', async () => {
-    expect(await as(`${own}_administrator`, '-q', 'add_vhost', `${own}_created`)).toMatchObject({
+    expect(await as(`${namePrefix}_administrator`, '-q', 'add_vhost', `${namePrefix}_created`)).toMatchObject({
       exitCode: 0,
       stderr: '',
     })
-    const {body} = await api(broker, 'GET', `/vhosts/${own}_created/permissions`)
+    const {body} = await callApi(broker, 'GET', `/vhosts/${namePrefix}_created/permissions`)
     expect(body).toEqual([])
   })
 })
@@ -97,7 +103,7 @@ describe('a secret', () => {
   })
 
   it('does not appear among the arguments of the process', async () => {
-    const child = spawnOurs(broker, ['--password', secret, '--username', 'u', '--url', url, 'add_user', 'x', secret])
+    const child = spawnRmqctl(broker, ['--password', secret, '--username', 'u', '--url', url, 'add_user', 'x', secret])
     await new Promise((resolve) => server.once('request', resolve))
     expect(readFileSync(`/proc/${child.pid}/cmdline`, 'utf8')).not.toContain(secret)
     child.kill()
@@ -109,12 +115,12 @@ describe('a secret', () => {
       '--password',
       secret,
       '--username',
-      `${own}_administrator`,
+      `${namePrefix}_administrator`,
       'change_password',
-      `${own}_`,
+      `${namePrefix}_`,
       secret,
     ]
-    const {exitCode, stdout, stderr} = await ours(broker, args)
+    const {exitCode, stdout, stderr} = await runRmqctl(broker, args)
     expect(exitCode).toBe(0)
     expect(stderr).toMatch(
       /^GET http:\/\/[^/]+\/api\/users\/chg_ 200 \d+ ms\nPUT http:\/\/[^/]+\/api\/users\/chg_ 204 \d+ ms\n$/,

@@ -5,10 +5,10 @@ import {fileURLToPath} from 'node:url'
 
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {type Outcomes, play} from '../helpers/ansible.js'
+import {runPlaybooks, type TaskOutcomes} from '../helpers/ansible.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {askResidents, serveResidents} from '../helpers/broker/resident_server.js'
-import {asSet, linkTo} from '../helpers/live/tools.js'
+import {runOnCliServer, startCliServer} from '../helpers/broker/resident_server.js'
+import {createToolLink, toSortedRows} from '../helpers/live/tools.js'
 
 const tools = ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-upgrade']
 const residentTool = fileURLToPath(new URL('../helpers/broker/resident_tool.js', import.meta.url))
@@ -21,8 +21,8 @@ interface Side {
 }
 
 async function start(): Promise<Side> {
-  const broker = await startBroker({release: inject('release')})
-  const {url, close} = await serveResidents(broker)
+  const broker = await startBroker({version: inject('release')})
+  const {url, close} = await startCliServer(broker)
   // A new node has all flags enabled, so the module would have nothing to change.
   await broker.rabbitmqctl('eval', 'rabbit_feature_flags:mark_as_enabled_locally(drop_unroutable_metric, false).')
   return {broker, residents: url, close}
@@ -56,8 +56,8 @@ async function stateOf({residents}: Side) {
   const told: Record<string, string[]> = {}
   for (const line of lists) {
     const [tool = '', ...args] = line.split(' ')
-    const {stdout} = await askResidents(residents, tool, args)
-    told[line] = asSet(stdout).filter((row) => !row.startsWith('internal_cluster_id'))
+    const {stdout} = await runOnCliServer(residents, tool, args)
+    told[line] = toSortedRows(stdout).filter((row) => !row.startsWith('internal_cluster_id'))
   }
   return told
 }
@@ -65,13 +65,13 @@ async function stateOf({residents}: Side) {
 describe("Ansible's modules, with the original tools and with links to rmqctl", () => {
   const folder = mkdtempSync(join(tmpdir(), 'rmqctl-ansible-'))
   const sides: Side[] = []
-  let plays: Record<string, Outcomes>[] = []
+  let plays: Record<string, TaskOutcomes>[] = []
 
   beforeAll(async () => {
     const [original, rmqctl] = await Promise.all([start(), start()])
     sides.push(original, rmqctl)
     for (const tool of tools) symlinkSync(residentTool, join(folder, tool))
-    const [links = ''] = tools.map((tool) => dirname(linkTo(tool)))
+    const [links = ''] = tools.map((tool) => dirname(createToolLink(tool)))
     const pathFrom = (first: string) => `${first}:${process.env.PATH}`
     const own = ({broker, residents}: Side) => ({RESIDENTS: residents, RESIDENTS_NODE: broker.node})
     const environments = {
@@ -84,7 +84,7 @@ describe("Ansible's modules, with the original tools and with links to rmqctl", 
         RMQCTL_VIA: `env 'PATH=${pathFrom(folder)}'`,
       },
     }
-    plays = await play(['settings', 'settings', 'maintenance'], environments, folder)
+    plays = await runPlaybooks(['settings', 'settings', 'maintenance'], environments, folder)
   }, 1_500_000)
 
   afterAll(async () => {

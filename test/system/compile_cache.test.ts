@@ -8,14 +8,14 @@ import {text} from 'node:stream/consumers'
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {program} from '../helpers/built.js'
-import {nodeOf} from '../helpers/nodes.js'
+import {locateNodejs} from '../helpers/nodes.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-compiled-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 
 let node = ''
 beforeAll(() => {
-  node = nodeOf(24)
+  node = locateNodejs(24)
 }, 300_000)
 
 let home = ''

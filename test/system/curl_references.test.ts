@@ -2,18 +2,18 @@ import {execFileSync} from 'node:child_process'
 
 import {afterAll, beforeAll, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {definitionsFile} from '../helpers/definitions_file.js'
-import {makeVhost, sendTo} from '../helpers/live/send.js'
+import {callApi} from '../helpers/broker/api.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {createVhost, sendRequest} from '../helpers/live/send.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const send = (method: string, path: string) => sendTo(broker, method, path)
+const send = (method: string, path: string) => sendRequest(broker, method, path)
 
-beforeAll(() => makeVhost(broker, 'secrets'))
+beforeAll(() => createVhost(broker, 'secrets'))
 afterAll(async () => {
-  await api(broker, 'DELETE', '/vhosts/secrets')
-  await api(broker, 'DELETE', '/global-parameters/secret_map')
+  await callApi(broker, 'DELETE', '/vhosts/secrets')
+  await callApi(broker, 'DELETE', '/global-parameters/secret_map')
 })
 
 const env = {RMQCTL_TEST_QUOTE: 's3cret"x\'y', RMQCTL_TEST_KEY: 's3cret-key'}
@@ -26,7 +26,10 @@ bindings: [{source: 'e-\${env:RMQCTL_TEST_KEY}', destination: 'q \${env:RMQCTL_T
 global_parameters: [{name: secret_map, value: {key: '\${env:RMQCTL_TEST_QUOTE}'}}]`
 
 it('apply --print-curl shows a reference as a variable, and its command lines work', async () => {
-  const {exitCode, stdout} = await ours(broker, ['apply', '--print-curl', definitionsFile(named)], {...ownName, env})
+  const {exitCode, stdout} = await runRmqctl(broker, ['apply', '--print-curl', writeDefinitionsFile(named)], {
+    ...asRmqctl,
+    env,
+  })
   expect(exitCode).toBe(0)
   const values = {
     RMQCTL_TEST_KEY: env.RMQCTL_TEST_KEY,

@@ -1,25 +1,25 @@
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
-import {ours} from '../helpers/live/tools.js'
+import {runRmqctl} from '../helpers/live/tools.js'
 
 // Doctor looks at the whole broker, and one test ends its statistics.
-const broker = await startBroker({release: inject('release')})
+const broker = await startBroker({version: inject('release')})
 const own = 'doctor'
 const secret = 'hunter2-ä'
 const [lesser, tagless] = [`${own}_management`, `${own}_`]
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${own}`, {})
-  await api(broker, 'PUT', `/users/${lesser}`, {password: secret, tags: 'management'})
-  await api(broker, 'PUT', `/users/${tagless}`, {password: secret, tags: ''})
-  await api(broker, 'PUT', `/permissions/${own}/${lesser}`, {configure: '', write: '', read: ''})
+  await callApi(broker, 'PUT', `/vhosts/${own}`, {})
+  await callApi(broker, 'PUT', `/users/${lesser}`, {password: secret, tags: 'management'})
+  await callApi(broker, 'PUT', `/users/${tagless}`, {password: secret, tags: ''})
+  await callApi(broker, 'PUT', `/permissions/${own}/${lesser}`, {configure: '', write: '', read: ''})
 })
 afterAll(broker.stop)
 
 async function doctor(env: Record<string, string>, ...args: string[]) {
-  const {exitCode, stdout, stderr} = await ours(broker, ['doctor', '--formatter', 'json', ...args], {
+  const {exitCode, stdout, stderr} = await runRmqctl(broker, ['doctor', '--formatter', 'json', ...args], {
     link: 'rmqctl',
     env,
   })
@@ -61,7 +61,7 @@ describe('doctor', () => {
         ['list_queues'],
         ['dump'],
       ])
-        expect([args, (await ours(broker, args, {link: 'rmqctl'})).exitCode]).toEqual([args, 0])
+        expect([args, (await runRmqctl(broker, args, {link: 'rmqctl'})).exitCode]).toEqual([args, 0])
     } finally {
       await broker.rabbitmqctl('eval', 'rabbit_mgmt_agent_sup_sup:start_child().')
     }

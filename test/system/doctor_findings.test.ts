@@ -1,11 +1,11 @@
 import {type ChannelModel, connect as connectClient} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {makeTroubles, raiseAlarm, troubles} from '../../scripts/demo/troubles.js'
-import {api} from '../helpers/broker/api.js'
-import {until} from '../helpers/live/clients.js'
+import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from '../../scripts/demo/troubles.js'
+import {callApi} from '../helpers/broker/api.js'
+import {waitForBroker} from '../helpers/live/clients.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const [troubled, healthy] = ['troubled ä/b "c"', 'healthy ä/b "c"']
 
@@ -21,22 +21,22 @@ interface Found {
 async function doctor(vhost?: string, username?: string) {
   const words = ['doctor', ...(vhost === undefined ? [] : ['-p', vhost]), '--formatter', 'json']
   const env: Record<string, string> = username ? {RMQCTL_USERNAME: username, RMQCTL_PASSWORD: 's3cret'} : {}
-  const {exitCode, stdout, stderr} = await ours(broker, words, {link: ownName.link, env})
+  const {exitCode, stdout, stderr} = await runRmqctl(broker, words, {link: asRmqctl.link, env})
   const {findings, hidden} = JSON.parse(stdout) as {findings: Found[]; hidden: string[]}
   return {exitCode, stderr, findings, hidden}
 }
 
 const put = async (kind: string, name: string, body: object) => {
   const path = `/${kind}/${encodeURIComponent(healthy)}/${encodeURIComponent(name)}`
-  expect((await api(broker, 'PUT', path, body)).status, path).toBeLessThan(300)
+  expect((await callApi(broker, 'PUT', path, body)).status, path).toBeLessThan(300)
 }
 
 /** Clients that work as they should, each in a way that could be taken for a fault. */
 async function work(): Promise<() => Promise<void>> {
   const at = encodeURIComponent(healthy)
-  await api(broker, 'DELETE', `/vhosts/${at}`)
-  await api(broker, 'PUT', `/vhosts/${at}`, {})
-  await api(broker, 'PUT', `/permissions/${at}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'DELETE', `/vhosts/${at}`)
+  await callApi(broker, 'PUT', `/vhosts/${at}`, {})
+  await callApi(broker, 'PUT', `/permissions/${at}/guest`, {configure: '.*', write: '.*', read: '.*'})
   const clients: ChannelModel[] = []
   const timers: NodeJS.Timeout[] = []
   const often = (ms: number, act: () => void) => timers.push(setInterval(act, ms))
@@ -107,19 +107,22 @@ async function work(): Promise<() => Promise<void>> {
     },
   })
   // The broker lists new consumers after some seconds.
-  await until('list all consumers', async () => (await api(broker, 'GET', `/consumers/${at}`)).body.length >= 9)
+  await waitForBroker(
+    'list all consumers',
+    async () => (await callApi(broker, 'GET', `/consumers/${at}`)).body.length >= 9,
+  )
   await put('policies', 'all', {pattern: '', definition: {'max-length': 1_000_000}, 'apply-to': 'queues'})
   return async () => {
     for (const timer of timers) clearInterval(timer)
     await Promise.all(clients.map((client) => client.close()))
-    await api(broker, 'DELETE', `/vhosts/${at}`)
+    await callApi(broker, 'DELETE', `/vhosts/${at}`)
   }
 }
 
 describe('doctor', () => {
   const ends: (() => Promise<void>)[] = []
   beforeAll(async () => {
-    ends.push(await makeTroubles(broker, troubled), await work())
+    ends.push(await setUpFailureScenarios(broker, troubled), await work())
   })
   afterAll(async () => {
     for (const end of ends) await end()
@@ -130,7 +133,7 @@ describe('doctor', () => {
       (await doctor(troubled)).findings
         .map(({rule, objects: [object], clients}) => [rule, object?.name, clients[0]?.name])
         .sort()
-    const expected = troubles.map(({rule, object = troubled, client}) => [rule, object, client])
+    const expected = failureScenarios.map(({rule, object = troubled, client}) => [rule, object, client])
     // Some need samples of more than a minute.
     await expect.poll(readFindings, {timeout: 180_000, interval: 1000}).toEqual(expected.sort())
 
@@ -141,7 +144,7 @@ describe('doctor', () => {
 
   it('has its findings about one queue in describe_queue', async () => {
     const words = ['--username', 'guest', 'describe_queue', '-p', troubled, 'invoices', '--formatter', 'json']
-    const {exitCode, stdout} = await ours(broker, words, ownName)
+    const {exitCode, stdout} = await runRmqctl(broker, words, asRmqctl)
     const {name, type, messages, leader, consumers, findings} = JSON.parse(stdout)
     expect({exitCode, name, type, messages, leader}).toEqual({
       ...{exitCode: 0, name: 'invoices', type: 'quorum', messages: 200, leader: broker.node},
@@ -177,9 +180,9 @@ describe('doctor', () => {
       ['monitoring', false, undefined, ['virtual hosts without permissions'], ofConnections],
     ] as const) {
       const user = `doctor_${tag}`
-      await api(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: tag})
+      await callApi(broker, 'PUT', `/users/${user}`, {password: 's3cret', tags: tag})
       const grant = {configure: '', write: '', read: ''}
-      if (hasAccess) await api(broker, 'PUT', `/permissions/${encodeURIComponent(troubled)}/${user}`, grant)
+      if (hasAccess) await callApi(broker, 'PUT', `/permissions/${encodeURIComponent(troubled)}/${user}`, grant)
       const found = await doctor(vhost, user)
       const own = found.findings.filter(({objects: [object]}) => [object?.vhost, object?.name].includes(troubled))
       expect({tag, vhost, hidden: found.hidden}).toEqual({tag, vhost, hidden})
@@ -187,15 +190,15 @@ describe('doctor', () => {
       expect(own.length).toBeGreaterThan(1)
       expect(rules).toEqual(expect.arrayContaining(own.map(({rule}) => rule)))
       expect(found.stderr).toContain(`Not looked at, since the user may not see them: ${hidden.join(', ')}.\n`)
-      await api(broker, 'DELETE', `/users/${user}`)
+      await callApi(broker, 'DELETE', `/users/${user}`)
     }
   })
 
   it('names the clients that an alarm blocks', async () => {
-    const end = await raiseAlarm(broker)
+    const end = await raiseMemoryAlarm(broker)
     try {
       let alarm: Found | undefined
-      await until('block publishers', async () => {
+      await waitForBroker('block publishers', async () => {
         alarm = (await doctor(troubled)).findings.find(({rule}) => rule === 'alarm')
         return Number(alarm?.clients.length) >= 2
       })

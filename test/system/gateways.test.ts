@@ -1,16 +1,16 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {Gateways} from '../helpers/gateways.js'
+import {callApi} from '../helpers/broker/api.js'
+import {ReverseProxies} from '../helpers/gateways.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours} from '../helpers/live/tools.js'
-import {blocksOf, pages} from '../helpers/pages.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {pages, parseCodeBlocks} from '../helpers/pages.js'
 
-const gateways = new Gateways()
+const gateways = new ReverseProxies()
 
 /** Reads the settings from docs/gateways.md, with the port of the test's broker. */
 const documented = (wanted: string) =>
-  blocksOf(pages['docs/gateways.md'] ?? '')
+  parseCodeBlocks(pages['docs/gateways.md'] ?? '')
     .filter(({language}) => language === wanted)
     .map(({text}) => text.replaceAll(':15672', `:${broker.managementPort}`))
 
@@ -38,26 +38,27 @@ const vhost = 'gwa'
 const names = ['gwa/b', 'gwa%2Fb']
 
 const path = (...parts: string[]) => `/queues/${parts.map(encodeURIComponent).join('/')}`
-const isThere = async (...parts: string[]) => (await api(broker, 'GET', path(...parts))).status === 200
+const isThere = async (...parts: string[]) => (await callApi(broker, 'GET', path(...parts))).status === 200
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${vhost}`, {})
-  await api(broker, 'PUT', `/permissions/${vhost}/guest`, {configure: '.*', write: '.*', read: '.*'})
-  await api(broker, 'PUT', path(vhost, 'b'), {})
+  await callApi(broker, 'PUT', `/vhosts/${vhost}`, {})
+  await callApi(broker, 'PUT', `/permissions/${vhost}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', path(vhost, 'b'), {})
 })
 afterAll(async () => {
   await gateways.close()
-  await api(broker, 'DELETE', `/vhosts/${vhost}`)
-  for (const name of names) await api(broker, 'DELETE', path('/', name))
+  await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
+  for (const name of names) await callApi(broker, 'DELETE', path('/', name))
 })
 
-const through = (url: string, ...args: string[]) => ours(broker, args, {link: linkTo('rmqctl'), env: {RMQCTL_URL: url}})
+const through = (url: string, ...args: string[]) =>
+  runRmqctl(broker, args, {link: createToolLink('rmqctl'), env: {RMQCTL_URL: url}})
 
 describe.each(faithful)('behind %s, as documented', (_, software, lines, prefix) => {
   let url = ''
   beforeAll(async () => {
     url = `${await gateways.start(software, lines)}${prefix}`
-    for (const name of names) await api(broker, 'PUT', path('/', name), {})
+    for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   })
 
   it('reaches the object that the command names', async () => {
@@ -95,7 +96,7 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
   let url = ''
   beforeAll(async () => {
     url = `${await gateways.start(software, lines)}${prefix}`
-    for (const name of names) await api(broker, 'PUT', path('/', name), {})
+    for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   })
 
   for (const args of [
@@ -113,7 +114,7 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
     ['set_policy', '--print-curl', 'gwx', 'b', '{"max-length":1}'],
   ])
     it(`refuses ${args.join(' ')}`, async () => {
-      const before = (await api(broker, 'GET', '/definitions')).body
+      const before = (await callApi(broker, 'GET', '/definitions')).body
       const {exitCode, stdout, stderr} = await through(url, ...args)
       expect({exitCode, stderr}).toEqual({
         exitCode: 78,
@@ -122,13 +123,13 @@ describe.each(altering)('behind %s', (_, software, lines, prefix) => {
         ),
       })
       expect(stdout).not.toContain(`${vhost}\tb`)
-      expect((await api(broker, 'GET', '/definitions')).body).toEqual(before)
+      expect((await callApi(broker, 'GET', '/definitions')).body).toEqual(before)
     })
 
   it('refuses such a line in a batch, and runs the others', async () => {
     const stdin = `delete_queue gwa/b\nlist_queues -p ${vhost} -q name\n`
-    const outcome = await ours(broker, ['batch', '--keep-going', '-'], {
-      link: linkTo('rmqctl'),
+    const outcome = await runRmqctl(broker, ['batch', '--keep-going', '-'], {
+      link: createToolLink('rmqctl'),
       env: {RMQCTL_URL: url},
       stdin,
     })
@@ -163,7 +164,7 @@ describe('behind an API gateway that lets only some paths through', () => {
   const letThrough = (paths: string, refusal: string) =>
     `location ~ ^/api/(${paths}) { proxy_pass ${behind}; } location / { default_type application/json; ${refusal}; }`
 
-  beforeAll(() => api(broker, 'PUT', path('/', 'gwa/b'), {}))
+  beforeAll(() => callApi(broker, 'PUT', path('/', 'gwa/b'), {}))
 
   for (const [words, refusal] of refusals) {
     it(`never takes ${words} for an empty list`, async () => {
@@ -190,7 +191,7 @@ describe('behind an API gateway that lets only some paths through', () => {
 it('refuses a name that contains %2F if Apache decodes it', async () => {
   const lines = `AllowEncodedSlashes NoDecode\nProxyPass "/" "${behind}/"`
   const url = await gateways.start('apache2', lines)
-  for (const name of names) await api(broker, 'PUT', path('/', name), {})
+  for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
   expect(await through(url, 'delete_queue', 'gwa%2Fb')).toMatchObject({exitCode: 78})
   expect(await isThere('/', 'gwa/b')).toBe(true)
   expect(await isThere('/', 'gwa%2Fb')).toBe(true)

@@ -3,10 +3,10 @@ import {createServer} from 'node:net'
 import {afterEach, describe, expect, inject, it} from 'vitest'
 
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {freePorts} from '../helpers/broker/ports.js'
-import {isLoopback, listenersOf, processesOf} from '../helpers/broker/processes.js'
+import {findFreePorts} from '../helpers/broker/ports.js'
+import {findListeners, findProcesses, isLoopback} from '../helpers/broker/processes.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {isGone, runThatEnds} from '../helpers/live/traces.js'
+import {spawnAbandoningProcess, waitForCleanup} from '../helpers/live/traces.js'
 
 const release = inject('release')
 const started: StartedBroker[] = []
@@ -43,29 +43,29 @@ describe('startBroker', () => {
     expect(names.map(({stdout}) => stdout)).toEqual([`'${one.node}'\n`, `'${two.node}'\n`])
 
     for (const {folder, amqpPort, managementPort} of [one, two]) {
-      const listeners = listenersOf(processesOf(folder))
+      const listeners = findListeners(findProcesses(folder))
       expect(listeners.filter((listener) => !isLoopback(listener))).toEqual([])
       expect(listeners.map(({port}) => port)).toEqual(expect.arrayContaining([amqpPort, managementPort]))
     }
     await one.stop()
-    await isGone(one.folder)
+    await waitForCleanup(one.folder)
     expect(await two.tool('rabbitmq-diagnostics', ['-q', 'ping'])).toMatchObject({exitCode: 0})
     await two.stop()
-    await isGone(two.folder)
+    await waitForCleanup(two.folder)
   })
 
   it('chooses other ports if some are taken, and notices when the node ends', async () => {
-    const ports = await freePorts(1)
+    const ports = await findFreePorts(1)
     const taken = ports[0]?.amqp
     const quicker = createServer().listen(taken, '127.0.0.1')
     const offers = [ports]
-    const broker = await start({pickPorts: async () => offers.shift() ?? freePorts(1)})
+    const broker = await start({pickPorts: async () => offers.shift() ?? findFreePorts(1)})
     expect(broker.amqpPort).not.toBe(taken)
     quicker.close()
     await broker.rabbitmqctl('stop')
-    expect(await broker.died).toMatch('exit code 0')
+    expect(await broker.exited).toMatch('exit code 0')
     await broker.stop()
-    await isGone(broker.folder)
+    await waitForCleanup(broker.folder)
   })
 
   it('shows the end of the log of a node that does not start', async () => {
@@ -77,19 +77,19 @@ describe('startBroker', () => {
 
 describe.concurrent('a broker ends with the run that started it', () => {
   it.each(['return', 'throw'] as const)('when the run ends with a %s', async (how) => {
-    const {exited, folder} = await runThatEnds(how, release)
+    const {exited, folder} = await spawnAbandoningProcess(how, release)
     expect((await exited)[0]).toBe(how === 'return' ? 0 : 1)
-    await isGone(folder)
+    await waitForCleanup(folder)
   })
 
   it.each([
     ['SIGINT', 1],
     ['SIGKILL', 2],
   ] as const)('when the run gets %s, with nodes: %i', async (signal, size) => {
-    const {run, exited, folder} = await runThatEnds('wait', release, size)
-    expect(processesOf(folder).length).toBeGreaterThan(1 + size)
+    const {run, exited, folder} = await spawnAbandoningProcess('wait', release, size)
+    expect(findProcesses(folder).length).toBeGreaterThan(1 + size)
     run.kill(signal)
     expect((await exited)[1]).toBe(signal)
-    await isGone(folder)
+    await waitForCleanup(folder)
   })
 })

@@ -6,7 +6,7 @@ import {text} from 'node:stream/consumers'
 import {expect, it, onTestFinished} from 'vitest'
 
 import {program} from '../helpers/built.js'
-import {temporaryFile} from '../helpers/stub_broker.js'
+import {writeTemporaryFile} from '../helpers/stub_broker.js'
 
 /** Only in its own mount namespace can a process get another /etc/resolv.conf, and only root can create one. */
 const canMount = spawnSync('unshare', ['-m', 'true']).status === 0
@@ -16,7 +16,7 @@ it.runIf(canMount)('the timeout ends the program when the name servers are silen
   onTestFinished(() => void nameServer.close())
   await once(nameServer.bind(53, '127.0.0.9'), 'listening')
   // With these options, the lookup would take 150 seconds: longer than the test may.
-  const file = temporaryFile('resolv.conf', 'nameserver 127.0.0.9\noptions timeout:30 attempts:5\n')
+  const file = writeTemporaryFile('resolv.conf', 'nameserver 127.0.0.9\noptions timeout:30 attempts:5\n')
   const mount = `mount --bind ${file} /etc/resolv.conf && exec "$@"`
   const command = [process.execPath, program, 'list_users', '-t', '1', '--url', 'http://mq.example']
   const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', RMQCTL_PASSWORD: 's3cret'}

@@ -1,21 +1,21 @@
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo} from '../helpers/live/tools.js'
+import {createToolLink} from '../helpers/live/tools.js'
 import {Terminal} from '../helpers/terminal.js'
 
 const vhost = 'narrow_terminal'
 const names = ['ä/b "c"', '日本の注文', 'x\u001b[2J', 'billing.invoices.of.all.countries.in.europe']
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${vhost}`)
+  await callApi(broker, 'PUT', `/vhosts/${vhost}`)
   for (const name of names) {
     const body = {durable: true, arguments: {'x-dead-letter-exchange': 'somewhere.else'}}
-    await api(broker, 'PUT', `/queues/${vhost}/${encodeURIComponent(name)}`, body)
+    await callApi(broker, 'PUT', `/queues/${vhost}/${encodeURIComponent(name)}`, body)
   }
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${vhost}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${vhost}`))
 
 describe('on a narrow terminal', () => {
   let terminal: Terminal
@@ -24,7 +24,7 @@ describe('on a narrow terminal', () => {
   const show = async (columns: number, words: string) => {
     const env = {RMQCTL_URL: broker.url, PS1: '$ '}
     terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env, columns, rows: 60})
-    await terminal.type(`'${process.execPath}' '${linkTo('rmqctl')}' -q ${words}; echo done\n`)
+    await terminal.type(`'${process.execPath}' '${createToolLink('rmqctl')}' -q ${words}; echo done\n`)
     const screen = await terminal.waitFor(/^done$/m)
     return screen.split('\n').slice(1, -2)
   }

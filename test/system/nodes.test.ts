@@ -6,8 +6,8 @@ import {promisify} from 'node:util'
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 import {broker} from '../helpers/live/shared_broker.js'
-import {clear, own} from '../helpers/live/state.js'
-import {nodeOf} from '../helpers/nodes.js'
+import {clearState, namePrefix} from '../helpers/live/state.js'
+import {locateNodejs} from '../helpers/nodes.js'
 
 const root = join(import.meta.dirname, '../..')
 const run = promisify(execFile)
@@ -39,11 +39,11 @@ describe('the package, installed globally', () => {
 
   for (const major of [20, 22, 24, 26]) {
     it(`runs the main commands on Node.js ${major}`, async () => {
-      await clear(broker)
-      const node = nodeOf(major)
+      await clearState(broker)
+      const node = locateNodejs(major)
       const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url}
       const rmqctl = async (...args: string[]) => (await run(node, [program, ...args], {env, cwd: folder})).stdout
-      const [vhost, user] = [`${own}_v`, `${own}_u`]
+      const [vhost, user] = [`${namePrefix}_v`, `${namePrefix}_u`]
 
       expect((await run(node, ['--version'])).stdout).toMatch(new RegExp(`^v${major}\\.`))
       expect(await rmqctl('add_vhost', vhost)).toBe(`Adding vhost "${vhost}" ...\n`)
@@ -56,7 +56,7 @@ describe('the package, installed globally', () => {
       expect(await rmqctl('authenticate_user', '-q', user, 's3cret')).toBe('Success\n')
       expect(await rmqctl('-s', 'list_users', '--formatter', 'csv')).toContain(`"${user}","[]"\n`)
       expect(await rmqctl('delete_user', user)).toBe(`Deleting user "${user}" ...\n`)
-      await clear(broker)
+      await clearState(broker)
     })
   }
 })

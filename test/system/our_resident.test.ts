@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import type {Outcome} from '../helpers/broker/index.js'
+import type {CommandOutcome} from '../helpers/broker/index.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours, startedOurs} from '../helpers/live/tools.js'
+import {createToolLink, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
 
 const lines: Record<string, string[]> = {
   'a usage error': ['list_users', 'too', 'much'],
@@ -39,8 +39,11 @@ describe('rmqctl as a resident process', () => {
   ]
   for (const {what, args, tool} of all) {
     it(`answers as a new process does: ${what}, as ${tool}`, async () => {
-      const link = linkTo(tool)
-      const [resident, started] = [await ours(broker, args, {link}), await startedOurs(broker, args, {link})]
+      const link = createToolLink(tool)
+      const [resident, started] = [
+        await runRmqctl(broker, args, {link}),
+        await runRmqctlInNewProcess(broker, args, {link}),
+      ]
       expect(withoutMoves(resident)).toEqual(withoutMoves(started))
       expect(resident.stdout + resident.stderr).not.toBe('')
     })
@@ -48,22 +51,22 @@ describe('rmqctl as a resident process', () => {
 
   it('uses only the environment of each call', async () => {
     const env = {RMQCTL_USERNAME: 'res nobody', RMQCTL_PASSWORD: 'hunter2'}
-    expect(await ours(broker, ['list_users'], {env})).toMatchObject({exitCode: 77})
-    expect(await ours(broker, ['list_users'])).toMatchObject({exitCode: 0})
+    expect(await runRmqctl(broker, ['list_users'], {env})).toMatchObject({exitCode: 77})
+    expect(await runRmqctl(broker, ['list_users'])).toMatchObject({exitCode: 0})
   })
 
   it('runs several command lines at once', async () => {
     const ends: string[] = []
     const ended = (name: string) => () => ends.push(name)
-    const waits = ours(broker, ['await_online_nodes', '2', '-t', '8']).finally(ended('wait'))
-    expect(await ours(broker, ['list_users']).finally(ended('list'))).toMatchObject({exitCode: 0})
+    const waits = runRmqctl(broker, ['await_online_nodes', '2', '-t', '8']).finally(ended('wait'))
+    expect(await runRmqctl(broker, ['list_users']).finally(ended('list'))).toMatchObject({exitCode: 0})
     expect(await waits).toMatchObject({exitCode: 70})
     expect(ends).toEqual(['list', 'wait'])
   })
 })
 
 /** Removes times and numbers that change between two calls. */
-const withoutMoves = ({stdout, stderr, exitCode}: Outcome) =>
+const withoutMoves = ({stdout, stderr, exitCode}: CommandOutcome) =>
   [stdout, stderr, `${exitCode}`].map((text) =>
     text.replace(/\d+(\.\d+)?/g, 'N').replace(/[a-zA-Z0-9+/]{20,}=*/g, 'hash'),
   )

@@ -1,15 +1,15 @@
 import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {Guide, shown} from '../helpers/live/guide.js'
-import {pages, stepsOf} from '../helpers/pages.js'
+import {GuideRunner, toOutputPattern} from '../helpers/live/guide.js'
+import {pages, parseSteps} from '../helpers/pages.js'
 
 // doctor and check_upgrade would find what other tests leave on a shared broker.
 let cluster: Cluster
 let broker: Broker
 beforeAll(async () => {
-  cluster = await startCluster({release: inject('release'), size: 1})
+  cluster = await startCluster({version: inject('release'), size: 1})
   broker = cluster.nodes[0]
 })
 afterAll(() => cluster?.stop())
@@ -44,25 +44,25 @@ const prepared: Record<string, string> = {
 const apart = ['docs/cluster.md', 'docs/migrate.md']
 
 for (const [page, text] of Object.entries(pages)) {
-  if (stepsOf(text).length === 0 || apart.includes(page)) continue
+  if (parseSteps(text).length === 0 || apart.includes(page)) continue
   describe(page, () => {
-    let guide: Guide
+    let guide: GuideRunner
     beforeEach(async () => {
-      await api(broker, 'PUT', '/vhosts/orders')
-      await api(broker, 'PUT', '/permissions/orders/guest', {configure: '.*', write: '.*', read: '.*'})
-      guide = new Guide(broker, text)
+      await callApi(broker, 'PUT', '/vhosts/orders')
+      await callApi(broker, 'PUT', '/permissions/orders/guest', {configure: '.*', write: '.*', read: '.*'})
+      guide = new GuideRunner(broker, text)
       expect(await guide.run(prepared[page] ?? '')).toMatchObject({exitCode: 0})
     })
     afterEach(async () => {
-      await api(broker, 'DELETE', '/vhosts/orders')
+      await callApi(broker, 'DELETE', '/vhosts/orders')
       guide.remove()
     })
 
     it('has command lines that run one after the other, and print what it says', async () => {
       for (const step of guide.steps) {
-        const {exitCode, output} = await guide.follow(step)
+        const {exitCode, output} = await guide.runStep(step)
         expect(exitCode, `${step.script}\n${output}`).toBe(step.exitCode)
-        if (step.output) expect(output).toMatch(shown(step.output))
+        if (step.output) expect(output).toMatch(toOutputPattern(step.output))
       }
     })
   })

@@ -1,15 +1,15 @@
 import {describe, expect, inject, it} from 'vitest'
 
 import {startBroker} from '../helpers/broker/index.js'
-import {type Case, compareOutcomes} from '../helpers/live/compare.js'
+import {compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours, theirs} from '../helpers/live/tools.js'
+import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const tool = 'rabbitmq-plugins'
 const json = ['--formatter', 'json']
-const run = (...args: string[]) => ours(broker, args, {link: linkTo(tool)})
+const run = (...args: string[]) => runRmqctl(broker, args, {link: createToolLink(tool)})
 
-const cases = (all: Omit<Case, 'tool'>[]): Case[] => all.map((each) => ({tool, ...each}))
+const cases = (all: Omit<ParityCase, 'tool'>[]): ParityCase[] => all.map((each) => ({tool, ...each}))
 
 describe('side by side: plugins', () => {
   compareOutcomes(
@@ -57,7 +57,7 @@ describe('side by side: plugins', () => {
   it('list --formatter json prints the members of the original', async () => {
     for (const options of [['-e'], ['-E', '-m'], ['-e', '-v', 'shovel']]) {
       const args = ['list', ...options, ...json]
-      const [own, its] = [await run(...args), await theirs(broker, args, {tool})]
+      const [own, its] = [await run(...args), await runRabbitmqctl(broker, args, {tool})]
       expect(own.exitCode).toBe(its.exitCode)
       expect(steady(own.stdout)).toEqual(steady(its.stdout))
     }
@@ -74,7 +74,7 @@ describe('side by side: plugins', () => {
 
   it('list prints the enabled plugins from the list of the original', async () => {
     const args = ['list', '-q']
-    const [own, its] = [await run(...args), await theirs(broker, args, {tool})]
+    const [own, its] = [await run(...args), await runRabbitmqctl(broker, args, {tool})]
     const enabled = its.stdout.split('\n').filter((line) => !line.startsWith('[  ]'))
     const unpadded = (lines: string[]) => lines.map((line) => line.replace(/ +/g, ' '))
     expect(unpadded(own.stdout.split('\n'))).toEqual(unpadded(enabled))
@@ -88,8 +88,8 @@ describe('side by side: plugins', () => {
 
   // This test needs its own broker, because enabling a plugin changes the order of the listeners.
   it('list and is_enabled notice when a plugin is enabled or disabled', async () => {
-    const own = await startBroker({release: inject('release')})
-    const ask = (...args: string[]) => ours(own, args, {link: linkTo(tool)})
+    const own = await startBroker({version: inject('release')})
+    const ask = (...args: string[]) => runRmqctl(own, args, {link: createToolLink(tool)})
     const asked = ['is_enabled', '-s', 'rabbitmq_top']
     try {
       expect((await ask(...asked)).exitCode).toBe(69)

@@ -7,7 +7,7 @@ import {setTimeout} from 'node:timers/promises'
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {program} from '../helpers/built.js'
-import {json} from '../helpers/connections.js'
+import {brokerHeaders} from '../helpers/connections.js'
 import {Servers} from '../helpers/servers.js'
 import {Terminal} from '../helpers/terminal.js'
 
@@ -57,12 +57,12 @@ describe('the last line of a terminal', {timeout: 60_000}, () => {
 
   it('is cut if the terminal is narrow, and is gone when the answer comes', async () => {
     let held: ServerResponse | undefined
-    const port = await servers.client((_, response) => {
+    const port = await servers.http((_, response) => {
       held = response
     })
     const terminal = await type('rmqctl list_users', port, 40)
     expect(await terminal.waitFor(/Waiting/)).toMatch(/^Listing users \.\.\.\nWaiting for http:.{22}$/)
-    held?.writeHead(200, json).end('[{"name":"alice","tags":[]}]')
+    held?.writeHead(200, brokerHeaders).end('[{"name":"alice","tags":[]}]')
     expect(await terminal.waitFor(/alice/)).not.toContain('Waiting')
   })
 
@@ -77,7 +77,7 @@ describe('the last line of a terminal', {timeout: 60_000}, () => {
   })
 
   it('counts the commands of a batch below their output', async () => {
-    const port = await servers.client((_, response) => void global.setTimeout(() => response.writeHead(404).end(), 300))
+    const port = await servers.http((_, response) => void global.setTimeout(() => response.writeHead(404).end(), 300))
     const file = join(folder, 'batch')
     writeFileSync(file, 'delete_user alice\n'.repeat(12))
     const terminal = await type(`rmqctl batch --keep-going ${file}; echo ended`, port)

@@ -5,14 +5,14 @@ import {join} from 'node:path'
 
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {Authority, contents, encryptKey} from '../helpers/certificates.js'
-import {json} from '../helpers/connections.js'
-import {search} from '../helpers/scan.js'
+import {CertificateAuthority, encryptKey, readPair} from '../helpers/certificates.js'
+import {brokerHeaders} from '../helpers/connections.js'
+import {assertNoSecrets} from '../helpers/scan.js'
 import {findUnusedPort, Servers} from '../helpers/servers.js'
 
 const servers = new Servers()
-const ca = new Authority()
-afterAll(() => rmSync(ca.folder, {recursive: true}))
+const ca = new CertificateAuthority()
+afterAll(() => rmSync(ca.directory, {recursive: true}))
 
 /** The `authorization` headers that the servers have got. */
 let sent: string[] = []
@@ -34,19 +34,19 @@ async function atTerminal(args: string[], typed: string) {
     if (screen.endsWith(': ')) child.stdin.write(`${typed}\r`)
   })
   const [exitCode] = await once(child, 'close')
-  search({screen})
+  assertNoSecrets({screen})
   return {screen, exitCode}
 }
 
-const listener: Parameters<Servers['client']>[0] = (request, response) => {
+const listener: Parameters<Servers['http']>[0] = (request, response) => {
   sent.push(request.headers.authorization ?? '')
-  response.writeHead(200, json).end('[{"name":"/"}]')
+  response.writeHead(200, brokerHeaders).end('[{"name":"/"}]')
 }
 const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`
 
 describe('at a terminal', () => {
   it('asks once for a missing password, without showing it', async () => {
-    const url = `http://127.0.0.1:${await servers.client(listener)}`
+    const url = `http://127.0.0.1:${await servers.http(listener)}`
     const dead = `http://127.0.0.1:${await findUnusedPort()}`
     const outcome = await atTerminal(['--username', 'alice', '--url', dead, '--url', url], 's3cret word')
     expect(outcome).toEqual({screen: `Password of alice at ${dead}: \r\n/\r\n`, exitCode: 0})
@@ -54,7 +54,7 @@ describe('at a terminal', () => {
   })
 
   it('asks for the password of the user in the URL', async () => {
-    const [a, b] = [await findUnusedPort(), await servers.client(listener)]
+    const [a, b] = [await findUnusedPort(), await servers.http(listener)]
     const urls = ['--url', `http://alice@127.0.0.1:${a}`, '--url', `http://bob@127.0.0.1:${b}`]
     const {screen} = await atTerminal(urls, 's3cret')
     expect(screen).toContain(`Password of alice at http://127.0.0.1:${a}: `)
@@ -68,9 +68,9 @@ describe('at a terminal', () => {
 
   it('asks for the passphrase of a key, and refuses a wrong one', async () => {
     const client = ca.sign('client', 'DNS:client')
-    const key = join(ca.folder, 'locked.key')
+    const key = join(ca.directory, 'locked.key')
     encryptKey(client.key, 'hunter2', key)
-    const server = {...contents(ca.sign('server', 'IP:127.0.0.1')), ca: contents(ca).cert, requestCert: true}
+    const server = {...readPair(ca.sign('server', 'IP:127.0.0.1')), ca: readPair(ca).cert, requestCert: true}
     const port = await servers.https({...server, rejectUnauthorized: true}, listener)
     const args = ['--url', `https://127.0.0.1:${port}`, '--cacert', ca.cert, '--cert', client.cert, '--key', key]
     expect(await atTerminal(args, 'hunter2')).toEqual({screen: `Passphrase of ${key}: \r\n/\r\n`, exitCode: 0})

@@ -1,16 +1,16 @@
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it, vi} from 'vitest'
-import {processesOf} from '../helpers/broker/processes.js'
-import {Residents} from '../helpers/broker/residents.js'
+import {findProcesses} from '../helpers/broker/processes.js'
+import {PersistentCliPool} from '../helpers/broker/residents.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {words} from '../helpers/live/tools.js'
+import {normalizeStderr} from '../helpers/live/tools.js'
 
-const residents = new Residents()
+const residents = new PersistentCliPool()
 afterAll(() => residents.close())
 
 /** All residents load their code from one folder, which is in their command lines. */
-const processes = () => processesOf(join(broker.folder, 'resident'))
+const processes = () => findProcesses(join(broker.folder, 'resident'))
 
 const rabbitmqctl: Record<string, string[]> = {
   'a usage error': ['list_users', 'too', 'much'],
@@ -53,7 +53,7 @@ describe.runIf(broker.tools.isHere)('a tool that stays resident', () => {
 
   it('leaves nothing behind', async () => {
     const before = processes()
-    const others = new Residents()
+    const others = new PersistentCliPool()
     expect(processes()).toEqual(before)
     await others.run(broker, 'rabbitmqctl', ['help'])
     expect(processes().length).toBeGreaterThan(before.length)
@@ -63,4 +63,4 @@ describe.runIf(broker.tools.isHere)('a tool that stays resident', () => {
 })
 
 /** A tool has a different number in its node name each time. */
-const steady = (stderr: string) => words(stderr).replace(/rabbitmqcli-\d+-/g, 'rabbitmqcli-')
+const steady = (stderr: string) => normalizeStderr(stderr).replace(/rabbitmqcli-\d+-/g, 'rabbitmqcli-')

@@ -3,9 +3,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours} from '../helpers/live/tools.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {requireProgram} from '../helpers/programs.js'
 import {Servers} from '../helpers/servers.js'
 import {Terminal} from '../helpers/terminal.js'
@@ -40,21 +40,21 @@ const quoted: Record<string, string> = {
 }
 
 const queues = async () => {
-  const {body} = await api(broker, 'GET', `/queues/${encodeURIComponent(vhost)}?columns=name&disable_stats=true`)
+  const {body} = await callApi(broker, 'GET', `/queues/${encodeURIComponent(vhost)}?columns=name&disable_stats=true`)
   return (body as {name: string}[]).map(({name}) => name).sort()
 }
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${encodeURIComponent(vhost)}`, {})
+  await callApi(broker, 'PUT', `/vhosts/${encodeURIComponent(vhost)}`, {})
   mkdirSync(join(folder, 'bin'))
   for (const tool of ['rmqctl', 'rabbitmqctl'])
-    writeFileSync(join(folder, 'bin', tool), `#!/bin/sh\nexec '${process.execPath}' '${linkTo(tool)}' "$@"\n`, {
+    writeFileSync(join(folder, 'bin', tool), `#!/bin/sh\nexec '${process.execPath}' '${createToolLink(tool)}' "$@"\n`, {
       mode: 0o755,
     })
 })
 afterAll(async () => {
   await servers.close()
-  await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(vhost)}`)
+  await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(vhost)}`)
   rmSync(folder, {recursive: true})
 })
 
@@ -78,7 +78,7 @@ for (const [name, {words, prompt, load}] of Object.entries(shells)) {
 
     async function open(url: string, tool = 'rmqctl') {
       requireProgram(name)
-      const {stdout} = await ours(broker, ['completion', name], {link: linkTo(tool)})
+      const {stdout} = await runRmqctl(broker, ['completion', name], {link: createToolLink(tool)})
       const script = join(folder, `${tool}.${name}`)
       writeFileSync(script, stdout)
       const env = {HOME: folder, PATH: `${folder}/bin:${process.env.PATH}`, RMQCTL_URL: url, RMQCTL_TAB_MS: '20000'}
@@ -98,7 +98,7 @@ for (const [name, {words, prompt, load}] of Object.entries(shells)) {
     ])('completes %s to lines that run as they stand', async (_, all) => {
       await open(broker.url)
       for (const queue of [...Object.keys(all), 'other'])
-        await api(broker, 'PUT', `/queues/${encodeURIComponent(vhost)}/${encodeURIComponent(queue)}`, {})
+        await callApi(broker, 'PUT', `/queues/${encodeURIComponent(vhost)}/${encodeURIComponent(queue)}`, {})
       for (const [queue, start] of Object.entries(all)) {
         await terminal.type(`rmqctl -q delete_queue -p tab`)
         await terminal.press('Tab')

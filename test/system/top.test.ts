@@ -5,9 +5,9 @@ import {join} from 'node:path'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
+import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, ours, ownName} from '../helpers/live/tools.js'
+import {asRmqctl, createToolLink, runRmqctl} from '../helpers/live/tools.js'
 import {Servers} from '../helpers/servers.js'
 import {Terminal} from '../helpers/terminal.js'
 
@@ -15,16 +15,17 @@ const vhost = 'top'
 
 const publish = async (queue: string, times: number) => {
   const message = {properties: {}, routing_key: queue, payload: 'x', payload_encoding: 'string'}
-  for (let sent = 0; sent < times; sent++) await api(broker, 'POST', `/exchanges/${vhost}/amq.default/publish`, message)
+  for (let sent = 0; sent < times; sent++)
+    await callApi(broker, 'POST', `/exchanges/${vhost}/amq.default/publish`, message)
 }
 
 beforeAll(async () => {
-  await api(broker, 'PUT', `/vhosts/${vhost}`, {})
+  await callApi(broker, 'PUT', `/vhosts/${vhost}`, {})
   for (const name of ['idle', 'busy', 'ä b'])
-    await api(broker, 'PUT', `/queues/${vhost}/${encodeURIComponent(name)}`, {})
+    await callApi(broker, 'PUT', `/queues/${vhost}/${encodeURIComponent(name)}`, {})
   await publish('idle', 1)
 })
-afterAll(() => api(broker, 'DELETE', `/vhosts/${vhost}`))
+afterAll(() => callApi(broker, 'DELETE', `/vhosts/${vhost}`))
 
 describe('top', () => {
   const servers = new Servers()
@@ -39,7 +40,7 @@ describe('top', () => {
   /** Starts it from a shell, which prints the exit code and the modes of the terminal afterwards. */
   async function start(url = broker.url, size = {columns: 120, rows: 24}) {
     terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env: {RMQCTL_URL: url, PS1: '$ '}, ...size})
-    const program = `echo $$ > ${folder}/pid; exec '${process.execPath}' '${linkTo('rmqctl')}' top -p ${vhost}`
+    const program = `echo $$ > ${folder}/pid; exec '${process.execPath}' '${createToolLink('rmqctl')}' top -p ${vhost}`
     await terminal.type(`before=$(stty -a); sh -c "${program.replace('$$', '\\$\\$')}"\n`)
     await terminal.waitFor(/QUEUE/)
   }
@@ -63,7 +64,7 @@ describe('top', () => {
     await terminal.press('Enter')
     await terminal.waitFor(/messages +5 ready, 0 unacknowledged/)
     // It stays on the screen when it is no longer one of the first.
-    await api(broker, 'DELETE', `/queues/${vhost}/busy/contents`)
+    await callApi(broker, 'DELETE', `/queues/${vhost}/busy/contents`)
     await terminal.waitFor(/messages +0 ready, 0 unacknowledged/)
     await terminal.type('q')
     await expectRestored(0)
@@ -114,12 +115,12 @@ describe('top', () => {
 })
 
 it('prints one frame in a pipe, and rows for programs', async () => {
-  const {stdout, exitCode} = await ours(broker, ['top', '-p', vhost], ownName)
+  const {stdout, exitCode} = await runRmqctl(broker, ['top', '-p', vhost], asRmqctl)
   expect(exitCode).toBe(0)
   expect(stdout).toMatch(/^ \S+ .* RabbitMQ \d/)
   expect(stdout).toMatch(/top +ä b/)
   expect(stdout).not.toContain('\u001b')
-  const json = await ours(broker, ['top', '-p', vhost, '--formatter', 'json'], ownName)
+  const json = await runRmqctl(broker, ['top', '-p', vhost, '--formatter', 'json'], asRmqctl)
   const names = (JSON.parse(json.stdout) as {name: string}[]).map(({name}) => name)
   expect(names.sort()).toEqual(['busy', 'idle', 'ä b'])
 })

@@ -2,24 +2,26 @@ import {once} from 'node:events'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
-import {api} from '../helpers/broker/api.js'
-import {Front, passOn} from '../helpers/front.js'
+import {callApi} from '../helpers/broker/api.js'
+import {InterceptingProxy, passThrough} from '../helpers/front.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {linkTo, spawnOurs} from '../helpers/live/tools.js'
+import {createToolLink, spawnRmqctl} from '../helpers/live/tools.js'
 import {Terminal} from '../helpers/terminal.js'
 
 const names = Array.from({length: 30}, (_, index) => `watch_${String(index).padStart(2, '0')}`)
 
 beforeAll(async () => {
-  for (const name of names) await api(broker, 'PUT', `/users/${name}`, {password_hash: '', tags: ''})
+  for (const name of names) await callApi(broker, 'PUT', `/users/${name}`, {password_hash: '', tags: ''})
 })
 afterAll(async () => {
-  for (const name of [...names, 'watch_new']) await api(broker, 'DELETE', `/users/${name}`)
+  for (const name of [...names, 'watch_new']) await callApi(broker, 'DELETE', `/users/${name}`)
 })
 
 describe('--watch', () => {
   it('prints each refresh whole in a pipe, JSON on one line', async () => {
-    const child = spawnOurs(broker, ['list_users', '--watch', '1', '--formatter', 'json'], {link: linkTo('rmqctl')})
+    const child = spawnRmqctl(broker, ['list_users', '--watch', '1', '--formatter', 'json'], {
+      link: createToolLink('rmqctl'),
+    })
     let text = ''
     for await (const chunk of child.stdout.setEncoding('utf8')) {
       text += chunk
@@ -37,14 +39,14 @@ describe('--watch', () => {
 
     const start = async (url: string, rows: number) => {
       terminal = await Terminal.open(['bash', '--norc', '--noprofile'], {env: {RMQCTL_URL: url, PS1: '$ '}, rows})
-      await terminal.type(`clear; '${process.execPath}' '${linkTo('rmqctl')}' -q list_users --watch 1\n`)
+      await terminal.type(`clear; '${process.execPath}' '${createToolLink('rmqctl')}' -q list_users --watch 1\n`)
     }
 
     it('writes in place, says how many rows are hidden, and leaves the last state', async () => {
       await start(broker.url, 20)
       await terminal.waitFor(/^\d+ more lines do not fit$/m)
       await terminal.resize(120, 50)
-      await api(broker, 'PUT', '/users/watch_new', {password_hash: '', tags: 'monitoring'})
+      await callApi(broker, 'PUT', '/users/watch_new', {password_hash: '', tags: 'monitoring'})
       await terminal.waitFor(/^watch_new +\[monitoring\]$/m)
       await terminal.press('C-c')
       await terminal.type('echo "code $?"\n')
@@ -56,7 +58,7 @@ describe('--watch', () => {
       await start(broker.url, 50)
       await terminal.waitFor(/^watch_00 /m)
       for (const tag of ['one', 'two', 'three']) {
-        await api(broker, 'PUT', '/users/watch_00', {password_hash: '', tags: tag})
+        await callApi(broker, 'PUT', '/users/watch_00', {password_hash: '', tags: tag})
         await terminal.waitFor(new RegExp(`^watch_00 +\\[${tag}\\]`, 'm'))
       }
       await terminal.press('C-c')
@@ -64,10 +66,10 @@ describe('--watch', () => {
     })
 
     it('keeps the last state while the broker is away', async () => {
-      const front = new Front(broker.url)
+      const front = new InterceptingProxy(broker.url)
       let isAway = false
-      const url = await front.client((request, response, self) =>
-        isAway ? request.socket.destroy() : passOn(request, response, self),
+      const url = await front.http((request, response, self) =>
+        isAway ? request.socket.destroy() : passThrough(request, response, self),
       )
       await start(url, 50)
       await terminal.waitFor(/^watch_00 /m)

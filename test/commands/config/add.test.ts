@@ -3,9 +3,9 @@ import {fileURLToPath} from 'node:url'
 import {parse} from 'smol-toml'
 import {beforeEach, describe, expect, it} from 'vitest'
 
-import {configFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.js'
 
-const config = configFile()
+const config = useConfigFile()
 const program = fileURLToPath(new URL('../../../bin/run.cjs', import.meta.url))
 beforeEach(() => config.remove())
 

@@ -3,13 +3,13 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {Authority} from '../../helpers/certificates.js'
-import {configFile} from '../../helpers/config_file.js'
+import {CertificateAuthority} from '../../helpers/certificates.js'
+import {useConfigFile} from '../../helpers/config_file.js'
 
-const config = configFile()
-const ca = new Authority()
+const config = useConfigFile()
+const ca = new CertificateAuthority()
 const [one, other] = [ca.sign('one', 'DNS:one'), ca.sign('other', 'DNS:other')]
-afterAll(() => rmSync(ca.folder, {recursive: true}))
+afterAll(() => rmSync(ca.directory, {recursive: true}))
 
 async function check(text: string, mode = 0o600, ...words: string[]) {
   config.write(text, mode)

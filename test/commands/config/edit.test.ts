@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {configFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.js'
 
-const config = configFile()
+const config = useConfigFile()
 const text = `# The brokers of the shop.
 [default]
 url = [ # both

@@ -3,9 +3,9 @@ import {join} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {configFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.js'
 
-const config = configFile()
+const config = useConfigFile()
 
 describe('config list', () => {
   it('lists profiles by name, without secrets', async () => {

@@ -2,9 +2,9 @@ import {join} from 'node:path'
 
 import {expect, it} from 'vitest'
 
-import {configFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.js'
 
-const config = configFile()
+const config = useConfigFile()
 
 it('config path prints the file of the flag, of the variable, or the default', async () => {
   const path = async (env: NodeJS.ProcessEnv, ...words: string[]) =>

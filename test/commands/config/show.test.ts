@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest'
 
-import {configFile} from '../../helpers/config_file.js'
+import {useConfigFile} from '../../helpers/config_file.js'
 
-const config = configFile()
+const config = useConfigFile()
 
 async function shown(env: NodeJS.ProcessEnv, ...words: string[]) {
   const outcome = await config.runWith(

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeFact} from '../../helpers/base_commands.js'
-import {management, notFound, overview} from '../../helpers/management.js'
+import {testNodeInfo} from '../../helpers/base_commands.js'
+import {management, mockOverview, notFound} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'alarms']
@@ -16,7 +16,7 @@ const alarms = [
 describe('alarms', () => {
   const message = 'Node rabbit@one reported no alarms, local or clusterwide'
   const object = {alarms: [], node: 'rabbit@one', result: 'ok'}
-  testNodeFact({words, banner, arrange: () => get().reply(200, {status: 'ok'}), message, object})
+  testNodeInfo({argv: words, banner, arrange: () => get().reply(200, {status: 'ok'}), message, json: object})
 
   describe('in effect', () => {
     const [limit, disk, memory] = [
@@ -24,17 +24,17 @@ describe('alarms', () => {
       'Free disk space alarm on node rabbit@two',
       'Memory alarm on node rabbit@one',
     ]
-    testNodeFact({
-      words,
+    testNodeInfo({
+      argv: words,
       banner,
       arrange: () => get().reply(503, {status: 'failed', reason: 'There are alarms', alarms}),
       message: [limit, disk, memory].join('\n'),
-      object: {global: [disk], local: [limit, memory], message: 'Node rabbit@one reported alarms', result: 'ok'},
+      json: {global: [disk], local: [limit, memory], message: 'Node rabbit@one reported alarms', result: 'ok'},
     })
   })
 
   it('reads the alarms from the list of nodes if the release has no health checks', async () => {
-    overview('3.8.9')
+    mockOverview('3.8.9')
     get().reply(404, notFound)
     management()
       .get('/api/nodes')
@@ -45,7 +45,7 @@ describe('alarms', () => {
   })
 
   it('fails if the broker cannot check its alarms', async () => {
-    overview()
+    mockOverview()
     get().reply(500, {error: 'internal', reason: 'timeout'})
     expect(await run(...words, '-q')).toMatchObject({exitCode: 69, stdout: ''})
   })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {management, notFound, overview} from '../../helpers/management.js'
+import {management, mockOverview, notFound} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const get = () => management().get('/api/health/checks/alarms')
@@ -14,7 +14,7 @@ const answerAlarms = () =>
 
 describe('check_alarms', () => {
   testHealthCheck({
-    words: ['diagnostics', 'check_alarms'],
+    argv: ['diagnostics', 'check_alarms'],
     banner: 'Asking node rabbit@one to report any local resource alarms ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -23,7 +23,7 @@ describe('check_alarms', () => {
     fails: {
       arrange: answerAlarms,
       message: 'Free disk space alarm on node rabbit@two\nMemory alarm on node rabbit@one',
-      object: {
+      json: {
         result: 'error',
         global: ['Free disk space alarm on node rabbit@two'],
         local: ['Memory alarm on node rabbit@one'],
@@ -33,7 +33,7 @@ describe('check_alarms', () => {
   })
 
   it('reads the alarms from the list of nodes if the release has no health checks', async () => {
-    overview('3.8.9')
+    mockOverview('3.8.9')
     get().reply(404, notFound)
     management()
       .get('/api/nodes')
@@ -47,7 +47,7 @@ describe('check_alarms', () => {
   })
 
   it('fails if the broker cannot run the check', async () => {
-    overview()
+    mockOverview()
     get().reply(500, {error: 'internal', reason: 'timeout'})
     expect(await run('diagnostics', 'check_alarms', '-s')).toMatchObject({exitCode: 69, stdout: ''})
   })

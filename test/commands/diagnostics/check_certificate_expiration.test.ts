@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck, testMissingCheck, testOtherNode} from '../../helpers/base_commands.js'
-import {management, overview} from '../../helpers/management.js'
+import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_certificate_expiration']
@@ -20,18 +20,18 @@ const message =
 
 describe('check_certificate_expiration', () => {
   testHealthCheck({
-    words,
+    argv: words,
     banner: 'Checking certificate expiration for all certificates on node rabbit@one ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
       message: 'No certificates are expiring within 4 weeks.',
-      silent: 'No certificates are expiring within 4 weeks.',
+      silentOutput: 'No certificates are expiring within 4 weeks.',
     },
     fails: {
       arrange: () => get().reply(503, {status: 'failed', reason: 'Certificates expiring', expired: [expired]}),
       message,
-      silent: message,
-      object: {
+      silentOutput: message,
+      json: {
         expired: [
           {
             cacertfile: '/etc/ca.pem',
@@ -50,7 +50,7 @@ describe('check_certificate_expiration', () => {
   testMissingCheck(words, get, 'a health check for certificates', '3.8.10')
 
   it('sends the period in its unit, and prints the unit in the singular', async () => {
-    overview('4.0.5')
+    mockOverview('4.0.5')
     get('1/Months').reply(200, {status: 'ok'})
     expect(await run(...words, '--within', '1', '--unit', 'Months')).toEqual({
       exitCode: 0,
@@ -74,14 +74,14 @@ describe('check_certificate_expiration', () => {
         const trouble = {...expired, certfile_expires_on: ends, cacertfile_expires_on: []}
         const answer = () =>
           get().reply(503, {status: 'failed', reason: 'Certificates expiring', expired: [trouble, trouble]})
-        overview()
+        mockOverview()
         answer()
         const outcome = await run(...words, '-q')
         expect(outcome.exitCode).toBe(69)
         const [one, other, ...rest] = outcome.stderr.split('\n')
         expect(one).toContain(`, cacertfile_expires_on: [], certfile: "/etc/cert.pem", certfile_expires_on: ${shown}, `)
         expect([other, ...rest]).toEqual([one, ''])
-        overview()
+        mockOverview()
         answer()
         expect((await run(...words, '--formatter', 'json')).stderr).toContain(`"certfile_expires_on":${json},`)
       })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {sortedJson, testMissingCheck} from '../../helpers/base_commands.js'
-import {awkward, management, overview} from '../../helpers/management.js'
+import {stringifySorted, testMissingCheck} from '../../helpers/base_commands.js'
+import {management, mockOverview, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_for_quorum_queues_without_an_elected_leader']
@@ -22,26 +22,26 @@ describe('check_for_quorum_queues_without_an_elected_leader', () => {
     '--formatter=json': [
       '',
       `{"message":"${all}","result":"ok"}\n`,
-      `${sortedJson({message, queues, result: 'error'})}\n`,
+      `${stringifySorted({message, queues, result: 'error'})}\n`,
     ],
   } as const
   for (const [option, [shown, passed, failure]] of Object.entries(outputs)) {
     const argv = [...words, '^a.*', ...(option ? [option] : [])]
     it(`passes with ${option || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       get().reply(200, {status: 'ok'})
       expect(await run(...argv)).toEqual({exitCode: 0, stdout: shown + passed, stderr: ''})
     })
 
     it(`fails with ${option || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       get().reply(503, failed)
       expect(await run(...argv)).toEqual({exitCode: 69, stdout: shown, stderr: failure})
     })
   }
 
   it('checks all virtual hosts', async () => {
-    overview()
+    mockOverview()
     get('all-vhosts/pattern/.*').reply(200, {status: 'ok'})
     const {exitCode, stdout} = await run(...words, '.*', '--across-all-vhosts')
     expect(exitCode).toBe(0)
@@ -50,24 +50,24 @@ describe('check_for_quorum_queues_without_an_elected_leader', () => {
 
   it('accepts any name and any pattern', async () => {
     for (const [pattern, segment] of [
-      [awkward.name, awkward.segment],
+      [specialChars.name, specialChars.segment],
       ['', '(%3F%3A)'],
       ['.', '(%3F%3A.)'],
       ['..', '(%3F%3A..)'],
     ] as const) {
-      overview()
-      get(`vhost/${awkward.segment}/pattern/${segment}`).reply(200, {status: 'ok'})
-      expect(await run(...words, '-q', '-p', awkward.name, pattern)).toEqual({exitCode: 0, stdout: '', stderr: ''})
+      mockOverview()
+      get(`vhost/${specialChars.segment}/pattern/${segment}`).reply(200, {status: 'ok'})
+      expect(await run(...words, '-q', '-p', specialChars.name, pattern)).toEqual({exitCode: 0, stdout: '', stderr: ''})
     }
   })
 
   it('refuses an empty virtual host name before any request', async () => {
-    overview()
+    mockOverview()
     expect(await run(...words, '-p', '', 'a')).toMatchObject({exitCode: 65})
   })
 
   it('says that the release lacks the check if it answers 400', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     get().reply(400)
     expect(await run(...words, '-q', '^a.*')).toEqual({
       exitCode: 69,

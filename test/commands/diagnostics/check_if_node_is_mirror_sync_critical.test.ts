@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck, testOtherNode} from '../../helpers/base_commands.js'
-import {management, notFound, overview} from '../../helpers/management.js'
+import {management, mockOverview, notFound} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_if_node_is_mirror_sync_critical']
@@ -14,8 +14,8 @@ const what = 'classic mirrored queues without online synchronised mirrors'
 
 describe('check_if_node_is_mirror_sync_critical', () => {
   testHealthCheck({
-    words,
-    release: '3.10.8',
+    argv: words,
+    version: '3.10.8',
     banner: 'Checking if node rabbit@one is critical for data safety of any classic mirrored queues ...',
     passes: {arrange: () => get().reply(200, {status: 'ok'}), message: `Node rabbit@one reported no ${what}`},
     fails: {
@@ -26,13 +26,13 @@ describe('check_if_node_is_mirror_sync_critical', () => {
             `queue '${name}' in vhost '/' would lose its only synchronised replica (master) if node rabbit@one is stopped`,
         )
         .join('\n'),
-      object: {message: `Node rabbit@one reported local ${what}`, queues, result: 'error'},
+      json: {message: `Node rabbit@one reported local ${what}`, queues, result: 'error'},
     },
   })
   testOtherNode(words, 'the synchronised mirrors', '3.10.8')
 
   it('says that the check does not apply to a single node', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     get().reply(200, {status: 'ok', reason: 'single node cluster'})
     const stdout = 'Node rabbit@one seems to be the only one in a single node cluster, the check does not apply\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -44,13 +44,13 @@ describe('check_if_node_is_mirror_sync_critical', () => {
     ['--formatter=json', '{"result":"ok"}\n'],
   ] as const) {
     it(`checks nothing from 4.0 on, with ${options || 'no option'}`, async () => {
-      overview('4.0.5')
+      mockOverview('4.0.5')
       expect(await run(...words, ...(options ? [options] : []))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('says that 3.8.9 lacks the check', async () => {
-    overview('3.8.9')
+    mockOverview('3.8.9')
     get().reply(404, notFound)
     const stderr = 'Error: RabbitMQ 3.8.9 does not have a health check for queue mirrors, which came with 3.8.10.\n'
     expect(await run(...words, '-s')).toEqual({exitCode: 69, stdout: '', stderr})

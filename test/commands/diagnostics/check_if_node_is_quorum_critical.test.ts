@@ -1,14 +1,14 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck, testMissingCheck, testOtherNode} from '../../helpers/base_commands.js'
-import {awkward, management, overview} from '../../helpers/management.js'
+import {management, mockOverview, specialChars} from '../../helpers/management.js'
 import {run, runAs} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_if_node_is_quorum_critical']
 const get = () => management().get('/api/health/checks/node-is-quorum-critical')
-const readable = `queue '${awkward.name}' in vhost '/'`
+const readable = `queue '${specialChars.name}' in vhost '/'`
 const queues = [
-  {readable_name: readable, name: awkward.name, virtual_host: '/', type: 'rabbit_quorum_queue'},
+  {readable_name: readable, name: specialChars.name, virtual_host: '/', type: 'rabbit_quorum_queue'},
   {readable_name: 'rabbitmq_metadata', name: 'rabbitmq_metadata', virtual_host: '(not applicable)', type: 'process'},
 ]
 const failed = {status: 'failed', reason: 'There are quorum queues that would lose their quorum', queues}
@@ -16,7 +16,7 @@ const alone = 'seems to be the only one in a single node cluster, the check does
 
 describe('check_if_node_is_quorum_critical', () => {
   testHealthCheck({
-    words,
+    argv: words,
     banner: 'Checking if node rabbit@one is critical for quorum of any queues/streams ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -27,7 +27,7 @@ describe('check_if_node_is_quorum_critical', () => {
       message: [readable, 'rabbitmq_metadata']
         .map((name) => `${name} will become unavailable if node rabbit@one stops`)
         .join('\n'),
-      object: {message: 'Node rabbit@one reported local queues with minimum online quorum', queues, result: 'error'},
+      json: {message: 'Node rabbit@one reported local queues with minimum online quorum', queues, result: 'error'},
     },
   })
   testOtherNode(words, 'the queues with a minimum quorum')
@@ -39,14 +39,14 @@ describe('check_if_node_is_quorum_critical', () => {
     ['--formatter=json', `{"message":"Target node ${alone}","result":"ok"}\n`],
   ] as const) {
     it(`says that the check does not apply to a single node, with ${options}`, async () => {
-      overview()
+      mockOverview()
       get().reply(200, {status: 'ok', reason: 'single node cluster'})
       expect(await run(...words, options)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('mentions only quorum queues up to 3.11', async () => {
-    overview('3.10.8', 1)
+    mockOverview('3.10.8', 1)
     get().reply(503, {...failed, queues: queues.slice(0, 1)})
     expect(await run(...words)).toEqual({
       exitCode: 69,
@@ -56,7 +56,7 @@ describe('check_if_node_is_quorum_critical', () => {
   })
 
   it('is also a command of rabbitmq-queues', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     get().reply(200, {status: 'ok'})
     expect(await runAs('rabbitmq-queues', {}, 'check_if_node_is_quorum_critical', '-q')).toEqual({
       exitCode: 0,

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {management, nodes, notFound, origin, overview} from '../../helpers/management.js'
+import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_local_alarms']
@@ -14,14 +14,14 @@ const failed = (alarms: object[]) => ({status: 'failed', reason: 'There are alar
 
 describe('check_local_alarms', () => {
   testHealthCheck({
-    words,
-    release: '3.10.8',
+    argv: words,
+    version: '3.10.8',
     banner: 'Asking node rabbit@one to report any local resource alarms ...',
     passes: {arrange: () => get().reply(200, {status: 'ok'}), message: 'Node rabbit@one reported no local alarms'},
     fails: {
       arrange: () => get().reply(503, failed(both.slice(0, 1))),
       message: 'Error:\nMemory alarm on node rabbit@one',
-      object: {
+      json: {
         local: ['Memory alarm on node rabbit@one'],
         message: 'Node rabbit@one reported local alarms',
         result: 'error',
@@ -30,8 +30,8 @@ describe('check_local_alarms', () => {
   })
 
   it('reports only the alarms of the node of -n', async () => {
-    overview('3.10.8')
-    nodes({'rabbit@two': true})
+    mockOverview('3.10.8')
+    mockNodes({'rabbit@two': true})
     management().get('/api/health/checks/alarms').reply(503, failed(both))
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 69,
@@ -41,7 +41,7 @@ describe('check_local_alarms', () => {
   })
 
   it('reads the alarms from the list of nodes if the release has no health checks', async () => {
-    overview('3.8.9')
+    mockOverview('3.8.9')
     get().reply(404, notFound)
     const all = ['rabbit@one', 'rabbit@two'].map((name) => ({name, disk_free_alarm: name === 'rabbit@two'}))
     management().get('/api/nodes').query({columns: 'name,mem_alarm,disk_free_alarm'}).reply(200, all)
@@ -50,7 +50,7 @@ describe('check_local_alarms', () => {
   })
 
   it('checks nothing from 4.3 on, and says so', async () => {
-    overview('4.3.0')
+    mockOverview('4.3.0')
     expect(await run(...words)).toEqual({
       exitCode: 0,
       stdout:

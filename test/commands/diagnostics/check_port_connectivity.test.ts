@@ -19,7 +19,7 @@ let shut = 0
 const servers = new Servers()
 
 beforeAll(async () => {
-  const port = await servers.client((_request, response) => {
+  const port = await servers.http((_request, response) => {
     response.setHeader('content-type', 'application/json')
     response.end(JSON.stringify({node, rabbitmq_version: release, listeners}))
   })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {listening, nodes, origin, overview, whoami} from '../../helpers/management.js'
+import {mockListeners, mockNodes, mockOverview, mockWhoami, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_port_listener']
@@ -9,21 +9,21 @@ const found = 'A listener for port 5672 is running on node rabbit@one.'
 
 describe('check_port_listener', () => {
   testHealthCheck({
-    words: [...words, '5672'],
+    argv: [...words, '5672'],
     banner: "Asking node rabbit@one if there's an active listener on port 5672 ...",
     passes: {
-      arrange: listening,
+      arrange: mockListeners,
       message: found,
-      silent: found,
-      object: {node: 'rabbit@one', port: '5672', result: 'ok'},
+      silentOutput: found,
+      json: {node: 'rabbit@one', port: '5672', result: 'ok'},
     },
     fails: {
-      arrange: () => listening([{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}]),
+      arrange: () => mockListeners([{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}]),
       message:
         'No listener for port 5672 is active on node rabbit@one. Found listeners that use the following ports: 15672',
-      silent:
+      silentOutput:
         'No listener for port 5672 is active on node rabbit@one. Found listeners that use the following ports: 15672',
-      object: {
+      json: {
         listeners: [{interface: '[::]', node: 'rabbit@one', port: 15672, protocol: 'http', purpose: 'HTTP API'}],
         missing: '5672',
         ports: [15672],
@@ -33,16 +33,16 @@ describe('check_port_listener', () => {
   })
 
   it('sorts the ports by number', async () => {
-    overview()
-    listening()
+    mockOverview()
+    mockListeners()
     const {stderr} = await run(...words, '1', '-q')
     expect(stderr).toMatch(/ports: 5672, 15672, 25672\n$/)
   })
 
   it('checks the node of -n', async () => {
-    overview()
-    nodes({'rabbit@two': true})
-    listening()
+    mockOverview()
+    mockNodes({'rabbit@two': true})
+    mockListeners()
     expect(await run(...words, '1883', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 0})
   })
 
@@ -67,9 +67,9 @@ describe('check_port_listener', () => {
     ],
   ] as const) {
     it(`says why a user with the tag ${tags} cannot see the listeners`, async () => {
-      overview()
-      listening('hidden')
-      whoami([tags])
+      mockOverview()
+      mockListeners('hidden')
+      mockWhoami([tags])
       expect(await run(...words, '5672', '-q')).toEqual({exitCode, stdout: '', stderr})
     })
   }

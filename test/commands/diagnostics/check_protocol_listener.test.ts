@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {listening, nodes, origin, overview} from '../../helpers/management.js'
+import {mockListeners, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_protocol_listener']
@@ -13,19 +13,19 @@ const listenersOf = (protocol: string) => [{node: 'rabbit@one', protocol, ip_add
 
 describe('check_protocol_listener', () => {
   testHealthCheck({
-    words: [...words, 'AMQP0-9-1'],
+    argv: [...words, 'AMQP0-9-1'],
     banner: "Asking node rabbit@one if there's an active listener for protocol AMQP0-9-1 ...",
     passes: {
-      arrange: listening,
+      arrange: mockListeners,
       message: found,
-      silent: found,
-      object: {node: 'rabbit@one', protocol: 'amqp', result: 'ok'},
+      silentOutput: found,
+      json: {node: 'rabbit@one', protocol: 'amqp', result: 'ok'},
     },
     fails: {
-      arrange: () => listening([{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}]),
+      arrange: () => mockListeners([{node: 'rabbit@one', protocol: 'http', ip_address: '::', port: 15672}]),
       message: missing,
-      silent: missing,
-      object: {
+      silentOutput: missing,
+      json: {
         listeners: [{interface: '[::]', node: 'rabbit@one', port: 15672, protocol: 'http', purpose: 'HTTP API'}],
         missing: 'amqp',
         protocols: ['http'],
@@ -53,8 +53,8 @@ describe('check_protocol_listener', () => {
   for (const [protocol, aliases] of Object.entries(names)) {
     it(`accepts ${aliases.join(', ')} for ${protocol}`, async () => {
       for (const alias of aliases) {
-        overview()
-        listening(listenersOf(protocol))
+        mockOverview()
+        mockListeners(listenersOf(protocol))
         const stdout = `A listener for protocol ${protocol} is running on node rabbit@one.\n`
         expect(await run(...words, alias, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
       }
@@ -62,9 +62,9 @@ describe('check_protocol_listener', () => {
   }
 
   it('checks only the node of -n', async () => {
-    overview()
-    nodes({'rabbit@two': true})
-    listening()
+    mockOverview()
+    mockNodes({'rabbit@two': true})
+    mockListeners()
     const {exitCode, stderr} = await run(...words, 'amqp', '-q', '--url', origin, '-n', 'rabbit@two')
     expect({exitCode, stderr}).toEqual({
       exitCode: 69,

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {listening, nodes, origin, overview} from '../../helpers/management.js'
+import {mockListeners, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_running']
@@ -10,26 +10,26 @@ const no = 'RabbitMQ on node rabbit@one is not running or has not fully booted y
 
 describe('check_running', () => {
   testHealthCheck({
-    words,
+    argv: words,
     banner: 'Checking if RabbitMQ is running on node rabbit@one ...',
     passes: {
-      arrange: () => [listening(), nodes({'rabbit@one': true})],
+      arrange: () => [mockListeners(), mockNodes({'rabbit@one': true})],
       message: yes,
-      silent: yes,
-      object: {message: yes},
+      silentOutput: yes,
+      json: {message: yes},
     },
     fails: {
-      arrange: () => [listening([]), nodes({'rabbit@one': true})],
+      arrange: () => [mockListeners([]), mockNodes({'rabbit@one': true})],
       message: `Error:\n${no}`,
-      silent: `Error:\n${no}`,
-      object: {message: no},
+      silentOutput: `Error:\n${no}`,
+      json: {message: no},
     },
   })
 
   it('fails if another node is stopped', async () => {
-    nodes({'rabbit@two': false}, 'name')
-    listening()
-    nodes({'rabbit@two': false})
+    mockNodes({'rabbit@two': false}, 'name')
+    mockListeners()
+    mockNodes({'rabbit@two': false})
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 69,
       stdout: '',
@@ -38,8 +38,8 @@ describe('check_running', () => {
   })
 
   it('fails for a node outside of the cluster', async () => {
-    overview()
-    nodes({'rabbit@one': true}, 'name')
+    mockOverview()
+    mockNodes({'rabbit@one': true}, 'name')
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 69, stdout: ''})
   })
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testHealthCheck} from '../../helpers/base_commands.js'
-import {management, nodes, notFound, origin, overview} from '../../helpers/management.js'
+import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'check_virtual_hosts']
@@ -10,7 +10,7 @@ const down = ['orders', 'ä/b "c"']
 
 describe('check_virtual_hosts', () => {
   testHealthCheck({
-    words,
+    argv: words,
     banner: 'Checking if all vhosts are running on node rabbit@one ...',
     passes: {
       arrange: () => get().reply(200, {status: 'ok'}),
@@ -19,12 +19,12 @@ describe('check_virtual_hosts', () => {
     fails: {
       arrange: () => get().reply(503, {status: 'failed', reason: 'Some virtual hosts are down', 'virtual-hosts': down}),
       message: 'Error:\nSome virtual hosts on node rabbit@one are down:\norders\nä/b "c"',
-      object: {down_vhosts: down, result: 'error'},
+      json: {down_vhosts: down, result: 'error'},
     },
   })
 
   it('prints no Erlang term if all virtual hosts run', async () => {
-    overview()
+    mockOverview()
     get().reply(200, {status: 'ok'})
     expect(await run(...words, '-q', '--formatter', 'erlang')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
@@ -39,8 +39,8 @@ describe('check_virtual_hosts', () => {
       ])
 
   it('reads the state from the list of virtual hosts for another node', async () => {
-    overview()
-    nodes({'rabbit@two': true})
+    mockOverview()
+    mockNodes({'rabbit@two': true})
     vhosts()
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 69,
@@ -50,7 +50,7 @@ describe('check_virtual_hosts', () => {
   })
 
   it('reads the state from the list of virtual hosts if the release has no health checks', async () => {
-    overview('3.8.9')
+    mockOverview('3.8.9')
     get().reply(404, notFound)
     vhosts()
     const stdout = 'Node rabbit@one reported all vhosts as running\n'

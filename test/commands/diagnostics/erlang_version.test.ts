@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeFact, testOtherNode} from '../../helpers/base_commands.js'
+import {testNodeInfo, testOtherNode} from '../../helpers/base_commands.js'
 import {management} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
@@ -14,8 +14,8 @@ const arrange = () =>
     .reply(200, {erlang_version: '25.2.3', erlang_full_version: full})
 
 describe('erlang_version', () => {
-  testNodeFact({words, banner, arrange, message: 'Erlang/OTP 25.2.3'})
-  testNodeFact({words: [...words, '--details'], banner, arrange, message: full})
+  testNodeInfo({argv: words, banner, arrange, message: 'Erlang/OTP 25.2.3'})
+  testNodeInfo({argv: [...words, '--details'], banner, arrange, message: full})
   testOtherNode(words, 'the version of Erlang/OTP')
 
   it('fails with --offline', async () => {

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'list_policies_that_match', 'q1']
@@ -32,9 +32,9 @@ const table = ['-s', '--formatter', 'table']
 
 describe('list_policies_that_match', () => {
   testBrokerCommand({
-    words: [...words, ...exchange],
+    argv: [...words, ...exchange],
     banner: "Listing policies that match exchange 'q1' in vhost '/' ...",
-    first: () => management().get('/api/policies/%2F'),
+    firstRequest: () => management().get('/api/policies/%2F'),
   })
 
   const outputs = {
@@ -46,7 +46,7 @@ describe('list_policies_that_match', () => {
   }
   for (const [options, stdout] of Object.entries(outputs)) {
     it(`prints a policy with ${options}`, async () => {
-      overview()
+      mockOverview()
       queue()
       const definition = {overflow: 'reject-publish', expires: 5}
       policies([policy('p', {pattern: '^q', 'apply-to': 'queues', definition, priority: 3})])
@@ -55,7 +55,7 @@ describe('list_policies_that_match', () => {
   }
 
   it('prints a table by default', async () => {
-    overview()
+    mockOverview()
     queue()
     policies([policy('p')])
     const {stdout} = await run(...words)
@@ -63,7 +63,7 @@ describe('list_policies_that_match', () => {
   })
 
   it('prints the highest priority first, and the policy in force before its equals', async () => {
-    overview()
+    mockOverview()
     queue({type: 'classic', policy: 'n'})
     policies([
       ...['b', 'n', 'ä', 'a'].map((name) => policy(name, {priority: 2})),
@@ -81,7 +81,7 @@ describe('list_policies_that_match', () => {
     other: 'all queues',
   })) {
     it(`matches a queue of type ${type} with policies for ${names}`, async () => {
-      overview()
+      mockOverview()
       queue({type})
       const targets = ['all', 'queues', 'exchanges', 'classic_queues', 'quorum_queues', 'streams', 'qos0_queues']
       policies(targets.map((name) => policy(name, {'apply-to': name, definition: {'max-length-bytes': 1}})))
@@ -105,7 +105,7 @@ describe('list_policies_that_match', () => {
     ],
   ] as const) {
     it(`leaves out policies with a setting that ${type} queues lack on ${release}`, async () => {
-      overview(release)
+      mockOverview(release)
       queue({type})
       const settings = ['max-age', 'delivery-limit', 'expires', 'queue-leader-locator', 'max-in-memory-length']
       policies(
@@ -118,25 +118,32 @@ describe('list_policies_that_match', () => {
   }
 
   it('matches the pattern to bytes, anywhere in the name', async () => {
-    overview()
-    queue({type: 'classic'}, {name: awkward.segment, vhost: awkward.segment})
+    mockOverview()
+    queue({type: 'classic'}, {name: specialChars.segment, vhost: specialChars.segment})
     const patterns = {a: '^..\\/b', b: '^.\\/b', c: '"c"', d: 'ä', e: '^b'}
     policies(
       Object.entries(patterns).map(([name, pattern]) => policy(name, {pattern})),
-      awkward.segment,
+      specialChars.segment,
     )
-    const outcome = await run('diagnostics', 'list_policies_that_match', '-p', awkward.name, awkward.name, ...table)
+    const outcome = await run(
+      'diagnostics',
+      'list_policies_that_match',
+      '-p',
+      specialChars.name,
+      specialChars.name,
+      ...table,
+    )
     expect(namesOf(outcome)).toBe('a c d')
   })
 
   it('refuses a pattern that it cannot read, if the policy could apply', async () => {
-    overview()
+    mockOverview()
     queue()
     policies([policy('p', {pattern: '(q)\\1'})])
     const {exitCode, stdout, stderr} = await run(...words, ...table)
     expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: ''})
     expect(stderr).toMatch(/^Error: the pattern "\(q\)\\\\1" cannot be used: .*\n$/)
-    overview()
+    mockOverview()
     queue()
     policies([policy('p', {pattern: '(q)\\1', 'apply-to': 'exchanges'}), policy('r')])
     expect(namesOf(await run(...words, ...table))).toBe('r')
@@ -171,14 +178,14 @@ describe('list_policies_that_match', () => {
     ] as const) {
       it(`lists no policies in an unknown virtual host, with ${options}`, async () => {
         management().get('/api/policies/%2F').reply(404, notFound)
-        whoami(['administrator'])
+        mockWhoami(['administrator'])
         expect(await run(...words, ...exchange, ...options.split(' '))).toEqual({exitCode: 0, stdout, stderr: ''})
       })
     }
 
     it('exits with 77 when the user cannot see the virtual host', async () => {
       management().get('/api/policies/%2F').reply(404, notFound)
-      whoami(['management'])
+      mockWhoami(['management'])
       expect(await run(...words, ...exchange)).toMatchObject({exitCode: 77})
     })
   })
@@ -186,13 +193,13 @@ describe('list_policies_that_match', () => {
   for (const status of [200, 404]) {
     it(`fails for an unknown queue, if the virtual host is answered with ${status}`, async () => {
       const arrange = () => {
-        overview()
+        mockOverview()
         queue(404)
         management()
           .get('/api/queues/%2F')
           .query(true)
           .reply(status, status === 200 ? {items: []} : notFound)
-        if (status === 404) whoami(['administrator'])
+        if (status === 404) mockWhoami(['administrator'])
       }
       arrange()
       const stderr = 'Object (queue, stream, exchange, etc) was not found\n'
@@ -209,7 +216,7 @@ describe('list_policies_that_match', () => {
   })
 
   it('says that a release has other rules', async () => {
-    overview('3.9.29')
+    mockOverview('3.9.29')
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/^Error: RabbitMQ 3\.9\.29 does not have the present rules .* came with 3\.10\.\n$/)

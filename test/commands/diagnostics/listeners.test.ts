@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeFact} from '../../helpers/base_commands.js'
-import {listening, overview} from '../../helpers/management.js'
+import {testNodeInfo} from '../../helpers/base_commands.js'
+import {mockListeners, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'listeners']
@@ -13,16 +13,16 @@ const clustering = {
 const amqp = {interface: '[::]', node: 'rabbit@one', port: 5672, protocol: 'amqp', purpose: 'AMQP 0-9-1 and AMQP 1.0'}
 
 describe('listeners', () => {
-  testNodeFact({
-    words,
+  testNodeInfo({
+    argv: words,
     banner: 'Asking node rabbit@one to report its protocol listeners ...',
-    arrange: listening,
+    arrange: mockListeners,
     message: [
       'Interface: 127.0.0.1, port: 15672, protocol: http, purpose: HTTP API',
       'Interface: [::], port: 25672, protocol: clustering, purpose: inter-node and CLI tool communication',
       'Interface: [::], port: 5672, protocol: amqp, purpose: AMQP 0-9-1 and AMQP 1.0',
     ].join('\n'),
-    object: {listeners: [client, clustering, amqp], node: 'rabbit@one', result: 'ok'},
+    json: {listeners: [client, clustering, amqp], node: 'rabbit@one', result: 'ok'},
   })
 
   const outputs = {
@@ -36,15 +36,15 @@ describe('listeners', () => {
   }
   for (const [formatter, stdout] of Object.entries(outputs)) {
     it(`prints rows as ${formatter}`, async () => {
-      overview()
-      listening()
+      mockOverview()
+      mockListeners()
       expect(await run(...words, '-q', '--formatter', formatter)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('says that there are no listeners', async () => {
-    overview()
-    listening([])
+    mockOverview()
+    mockListeners([])
     const stdout = 'Node rabbit@one reported no enabled listeners.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout, stderr: ''})
   })

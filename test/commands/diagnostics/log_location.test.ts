@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeFact} from '../../helpers/base_commands.js'
-import {management, nodes, origin, overview} from '../../helpers/management.js'
+import {testNodeInfo} from '../../helpers/base_commands.js'
+import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'log_location']
@@ -17,31 +17,31 @@ describe('log_location', () => {
   const [stdout, main = '', upgrade] = logs
   const arrange = () => get(logs)
   const object = (paths: unknown[]) => ({node_name: 'rabbit@one', paths, result: 'ok'})
-  testNodeFact({words, banner, arrange, message: main, object: object([main])})
-  testNodeFact({
-    words: [...words, '-a'],
+  testNodeInfo({argv: words, banner, arrange, message: main, json: object([main])})
+  testNodeInfo({
+    argv: [...words, '-a'],
     banner,
     arrange,
     message: [stdout, main, upgrade].join('\n'),
-    object: object(logs),
+    json: object(logs),
   })
 
   it('prints where the log goes if it goes to no file', async () => {
-    overview()
+    mockOverview()
     get(['<stdout>'])
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '<stdout>\n', stderr: ''})
   })
 
   it('fails if there is no log', async () => {
-    overview()
+    mockOverview()
     get([])
     const stderr = 'Error:\nNo log files configured on the node\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('prints the log of another node', async () => {
-    overview()
-    nodes({'rabbit@two': true})
+    mockOverview()
+    mockNodes({'rabbit@two': true})
     get(['/two.log'], 'rabbit@two')
     const stdout = '/two.log\n'
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({exitCode: 0, stdout, stderr: ''})

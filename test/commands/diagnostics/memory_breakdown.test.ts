@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, nodes, origin, overview} from '../../helpers/management.js'
+import {management, mockNodes, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'memory_breakdown']
@@ -34,15 +34,15 @@ describe('memory_breakdown', () => {
   }
   for (const [options, stdout] of Object.entries(outputs)) {
     it(`prints the result with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       get()
       expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('asks the node of -n', async () => {
-    overview()
-    nodes({'rabbit@two': true})
+    mockOverview()
+    mockNodes({'rabbit@two': true})
     get(memory, 'two')
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toEqual({
       exitCode: 0,
@@ -52,7 +52,7 @@ describe('memory_breakdown', () => {
   })
 
   it('fails if the node does not report its memory', async () => {
-    overview()
+    mockOverview()
     get('not_available')
     const stderr = 'Error: node rabbit@one did not report its memory use in time: try again.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})

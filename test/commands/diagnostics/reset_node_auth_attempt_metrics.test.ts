@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, nodes, notFound, origin, overview} from '../../helpers/management.js'
+import {management, mockNodes, mockOverview, notFound, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['diagnostics', 'reset_node_auth_attempt_metrics']
@@ -15,38 +15,38 @@ describe('reset_node_auth_attempt_metrics', () => {
   }
   for (const [option, stdout] of Object.entries(outputs)) {
     it(`resets the metrics with ${option || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       remove().reply(204)
       expect(await run(...words, ...(option ? [option] : []))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('changes nothing in a dry run', async () => {
-    overview()
+    mockOverview()
     expect(await run(...words, '--dry-run')).toMatchObject({exitCode: 0, stdout: outputs['']})
   })
 
   it('resets the metrics of another node', async () => {
-    overview()
-    nodes({'rabbit@two': true})
+    mockOverview()
+    mockNodes({'rabbit@two': true})
     remove('two').reply(204)
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 0, stdout: ''})
   })
 
   it('fails for a node that does not run', async () => {
-    overview()
-    nodes({'rabbit@two': false})
+    mockOverview()
+    mockNodes({'rabbit@two': false})
     expect(await run(...words, '-q', '--url', origin, '-n', 'rabbit@two')).toMatchObject({exitCode: 69})
   })
 
   it('exits with 77 if the user lacks the permission', async () => {
-    overview()
+    mockOverview()
     remove().reply(401, {error: 'not_authorised', reason: 'User not authorised'})
     expect(await run(...words, '-q')).toMatchObject({exitCode: 77})
   })
 
   it('says that the release does not count login attempts', async () => {
-    overview('3.8.9')
+    mockOverview('3.8.9')
     remove().reply(404, notFound)
     const stderr = 'Error: RabbitMQ 3.8.9 does not have counters of login attempts, which came with 3.8.10.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})

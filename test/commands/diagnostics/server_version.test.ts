@@ -1,19 +1,19 @@
 import {describe, expect, it} from 'vitest'
 
-import {testNodeFact} from '../../helpers/base_commands.js'
-import {management, origin, overview} from '../../helpers/management.js'
+import {testNodeInfo} from '../../helpers/base_commands.js'
+import {management, mockOverview, origin} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 describe('server_version', () => {
-  testNodeFact({
-    words: ['diagnostics', 'server_version'],
+  testNodeInfo({
+    argv: ['diagnostics', 'server_version'],
     banner: 'Asking node rabbit@one for its RabbitMQ version...',
     arrange: () => {},
     message: '4.3.6',
   })
 
   it('refuses -n with another node than the one that answers', async () => {
-    overview()
+    mockOverview()
     management()
       .get('/api/nodes')
       .query({columns: 'name,running', disable_stats: 'true'})

@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import {clusters, link, migrate} from '../../helpers/migration.js'
+import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
 
 const connection = {
   type: 'network',
@@ -15,42 +15,45 @@ describe('migrate finish', () => {
   it.each([
     [
       'a queue at home there',
-      [link('a', 'old')],
+      [createMigrationShovel('a', 'old')],
       {},
       "the home of 'a' in vhost '/' is still http://blue:15672: run migrate switch",
     ],
     [
       'a client',
-      [link('a', 'new')],
+      [createMigrationShovel('a', 'new')],
       {'/api/connections': [{...connection, user_provided_name: 'shop'}]},
       'shop (user web, 10.0.0.1:5) is still connected to http://blue:15672',
     ],
     [
       'a shovel of somebody else',
-      [link('a', 'new')],
+      [createMigrationShovel('a', 'new')],
       {'/api/connections': [{...connection, user_provided_name: 'Shovel imports'}]},
       'Shovel imports (user web, 10.0.0.1:5) is still connected to http://blue:15672',
     ],
     [
       'a queue whose node is down',
-      [link('a', 'new')],
+      [createMigrationShovel('a', 'new')],
       {'/api/queues': [{vhost: '/', name: 'other', type: 'classic', state: 'down'}]},
       "on http://blue:15672, queue 'other' in vhost '/' is down, so it may still have messages",
     ],
     [
       'messages, also in a queue that is not connected',
-      [link('a', 'new')],
+      [createMigrationShovel('a', 'new')],
       {'/api/queues': [{vhost: '/', name: 'other', type: 'classic', messages: 1}]},
       "'other' in vhost '/' still has 1 message on http://blue:15672",
     ],
   ])('removes nothing while the old cluster has %s', async (_, parameters, blue, reason) => {
-    clusters({blue, green: {'/api/parameters': parameters}})
-    expect(await migrate('finish')).toMatchObject({exitCode: 2, stderr: `Error: nothing was removed: ${reason}.\n`})
+    mockClusters({blue, green: {'/api/parameters': parameters}})
+    expect(await runMigrate('finish')).toMatchObject({exitCode: 2, stderr: `Error: nothing was removed: ${reason}.\n`})
   })
   it('removes nothing if a client connects while messages are counted', async () => {
     nock('http://blue:15672').get('/api/connections').query(true).reply(200, [], {vary: 'origin'})
-    clusters({blue: {'/api/connections': [connection]}, green: {'/api/parameters': [link('a', 'new')]}})
-    expect(await migrate('finish')).toMatchObject({
+    mockClusters({
+      blue: {'/api/connections': [connection]},
+      green: {'/api/parameters': [createMigrationShovel('a', 'new')]},
+    })
+    expect(await runMigrate('finish')).toMatchObject({
       exitCode: 2,
       stderr: 'Error: nothing was removed: user web (10.0.0.1:5) is still connected to http://blue:15672.\n',
     })
@@ -58,7 +61,7 @@ describe('migrate finish', () => {
 
   it('changes neither cluster with --print-curl', async () => {
     const exchange = {vhost: '/', name: 'rmqctl-migrate-a', type: 'fanout'}
-    clusters({blue: {'/api/exchanges': [exchange], '/api/exchanges/%2F/rmqctl-migrate-a': exchange}, green: {}})
+    mockClusters({blue: {'/api/exchanges': [exchange], '/api/exchanges/%2F/rmqctl-migrate-a': exchange}, green: {}})
     let isChanged = false
     nock('http://blue:15672')
       .delete(/./)
@@ -67,7 +70,7 @@ describe('migrate finish', () => {
         isChanged = true
         return ''
       })
-    const {stdout} = await migrate('finish', '--print-curl')
+    const {stdout} = await runMigrate('finish', '--print-curl')
     expect(isChanged).toBe(false)
     expect(stdout).toMatch(/-X DELETE '?http:\/\/blue:15672\/api\/exchanges\/%2F\/rmqctl-migrate-a/)
   })

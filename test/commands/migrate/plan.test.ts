@@ -1,12 +1,12 @@
 import {describe, expect, it} from 'vitest'
 
-import {clusters, migrate} from '../../helpers/migration.js'
+import {mockClusters, runMigrate} from '../../helpers/migration.js'
 import {run} from '../../helpers/run.js'
 
 describe('migrate plan', () => {
   it('shows what the new cluster gets, and what it cannot get', async () => {
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, arguments: {}}
-    clusters({
+    mockClusters({
       blue: {
         '/api/vhosts': [{name: '/'}],
         '/api/queues/%2F': [
@@ -17,7 +17,7 @@ describe('migrate plan', () => {
       },
       green: {'/api/vhosts': [{name: '/'}]},
     })
-    const {exitCode, stdout, stderr} = await migrate('plan')
+    const {exitCode, stdout, stderr} = await runMigrate('plan')
     expect({exitCode, changes: stdout.match(/^ {2}[-+~±].*/gm)}).toEqual({
       exitCode: 0,
       changes: [expect.stringMatching(/\+ queue +jobs +classic/)],
@@ -35,8 +35,11 @@ describe('migrate plan', () => {
       {...queue, name: 'log', type: 'stream'},
       {...queue, name: 'strict', arguments: {'x-max-length': 5, 'x-overflow': 'reject-publish'}},
     ]
-    clusters({blue: {'/api/vhosts': [{name: '/'}], '/api/queues/%2F': queues}, green: {'/api/vhosts': [{name: '/'}]}})
-    expect((await migrate('plan')).stderr.match(/^Note: .*/gm)).toEqual([
+    mockClusters({
+      blue: {'/api/vhosts': [{name: '/'}], '/api/queues/%2F': queues},
+      green: {'/api/vhosts': [{name: '/'}]},
+    })
+    expect((await runMigrate('plan')).stderr.match(/^Note: .*/gm)).toEqual([
       'Note: queue "log" is a stream: its messages stay on the old cluster.',
       expect.stringContaining('queue "strict" refuses messages when it is full'),
     ])
@@ -52,8 +55,8 @@ describe('migrate plan', () => {
       '/api/policies/%2F': [{...policy, definition: {'max-length': limit}}],
       '/api/policies': [{...policy, definition: {'max-length': limit}}],
     })
-    clusters({blue: withLimit(1), green: withLimit(1000)})
-    const {exitCode, stdout, stderr} = await migrate('plan')
+    mockClusters({blue: withLimit(1), green: withLimit(1000)})
+    const {exitCode, stdout, stderr} = await runMigrate('plan')
     expect({exitCode, changes: stdout.match(/^ {2}[-+~±].*/gm)}).toEqual({exitCode: 0, changes: null})
     expect(stderr).toContain('queue "jobs" has another arguments.x-max-length on the new cluster, and stays as it is')
     expect(stderr).toContain('policy "limit" has another definition.max-length on the new cluster, and stays as it is')
@@ -68,7 +71,7 @@ describe('migrate plan', () => {
       queue: {name, vhost},
       channel_details: {connection_name: '10.0.0.1:5 -> 10.0.0.9:5672'},
     })
-    clusters({
+    mockClusters({
       blue: {
         '/api/vhosts': [{name: '/'}],
         '/api/connections': [
@@ -79,7 +82,7 @@ describe('migrate plan', () => {
       },
       green: {'/api/vhosts': [{name: '/'}]},
     })
-    const {exitCode, stderr} = await migrate('plan')
+    const {exitCode, stderr} = await runMigrate('plan')
     expect({exitCode, clients: stderr.match(/^On .*/gm)}).toEqual({
       exitCode: 0,
       clients: [
@@ -98,7 +101,7 @@ describe('migrate plan after an interrupted replacement', () => {
   it('does not finish it: the mocks accept no such write', async () => {
     const journal = {name: 'rmqctl-replacing-1', value: {vhost: '/', items: [], shovels: [], keptOut: []}}
     const vhosts = {'/api/vhosts': [{name: '/'}]}
-    clusters({blue: vhosts, green: {...vhosts, '/api/global-parameters': [journal]}})
-    expect(await migrate('plan')).toMatchObject({exitCode: 0})
+    mockClusters({blue: vhosts, green: {...vhosts, '/api/global-parameters': [journal]}})
+    expect(await runMigrate('plan')).toMatchObject({exitCode: 0})
   })
 })

@@ -1,7 +1,7 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import {clusters, link, migrate} from '../../helpers/migration.js'
+import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
 
 describe('migrate start', () => {
   it('connects the queues that both clusters have, and starts no shovel anew that is as it should be', async () => {
@@ -21,9 +21,9 @@ describe('migrate start', () => {
       state: 'running',
       node: 'n',
     }))
-    clusters({
+    mockClusters({
       blue: {...common, '/api/overview': {rabbitmq_version: '4.0.5', listeners: [{protocol: 'amqp', port: 5673}]}},
-      green: {...common, '/api/parameters': [link('a', 'new')], '/api/shovels': shovels},
+      green: {...common, '/api/parameters': [createMigrationShovel('a', 'new')], '/api/shovels': shovels},
     })
     const sent: Record<string, {name: string; value: object}[]>[] = []
     for (const name of ['blue', 'green'])
@@ -31,7 +31,7 @@ describe('migrate start', () => {
         .persist()
         .post('/api/definitions', (body) => sent.push(body) > 0)
         .reply(204, '', {vary: 'origin'})
-    const {exitCode, stdout} = await migrate('start')
+    const {exitCode, stdout} = await runMigrate('start')
     expect({exitCode, last: stdout.split('\n').at(-2)}).toEqual({
       exitCode: 0,
       last: '2 queues are connected. What is published on the new cluster goes to http://blue:15672.',
@@ -51,7 +51,7 @@ describe('migrate start', () => {
     const queue = {vhost: '/', name: 'a', type: 'classic', durable: true, arguments: {}, messages: 0}
     const bound = {'/api/bindings/%2F/e/rmqctl-migrate-a/q/a': [{routing_key: '', properties_key: '~'}]}
     const common = {...bound, '/api/vhosts': [{name: '/'}], '/api/queues/%2F': [queue]}
-    clusters({
+    mockClusters({
       blue: {...common, '/api/overview': {rabbitmq_version: '4.0.5', listeners: [{protocol: 'amqp', port: 5672}]}},
       green: common,
     })
@@ -67,7 +67,7 @@ describe('migrate start', () => {
       .reply(201)
       .put(/^\/api\/permissions\/%2F\/rmqctl-migrate/, {configure: '^$', write: '^rmqctl-migrate-', read: '.*'})
       .reply(201)
-    expect(await migrate('start', '--make-user')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('start', '--make-user')).toMatchObject({exitCode: 0})
     const [shovel] = imports.flatMap(({parameters = []}) => parameters)
     expect(shovel?.value['dest-uri']).toMatch(/^amqp:\/\/rmqctl-migrate[^:]*:[0-9a-f]{48}@blue:5672\/%2F$/)
   })
@@ -78,8 +78,8 @@ describe('migrate start', () => {
     ['consumers', {'/api/consumers/%2F': [{queue: {name: 'celery'}, channel_details: {user: 'web'}}]}],
   ])('leaves a queue alone that has %s on the new cluster', async (_, used) => {
     const common = {'/api/vhosts': [{name: '/'}], '/api/queues/%2F': [celery]}
-    clusters({blue: common, green: {...common, ...used}})
-    expect(await migrate('start')).toMatchObject({
+    mockClusters({blue: common, green: {...common, ...used}})
+    expect(await runMigrate('start')).toMatchObject({
       exitCode: 3,
       stderr: expect.stringContaining("'celery' in vhost '/' is in use on the new cluster, so it was not connected"),
     })
@@ -92,8 +92,8 @@ describe('migrate start', () => {
       '/api/queues': [{...queue, ...more}],
       '/api/queues/%2F': [{...queue, ...more}],
     })
-    clusters({blue: listing({state: 'down', node: 'rabbit@two'}), green: listing({messages: 0})})
-    expect(await migrate('start')).toMatchObject({
+    mockClusters({blue: listing({state: 'down', node: 'rabbit@two'}), green: listing({messages: 0})})
+    expect(await runMigrate('start')).toMatchObject({
       exitCode: 3,
       stderr: expect.stringMatching(/'orders' in vhost '\/' was not connected: .* is down on node rabbit@two/),
     })
@@ -101,15 +101,18 @@ describe('migrate start', () => {
 
   it('refuses a third cluster', async () => {
     const value = {id: 'x', nodes: ['rabbit@old']}
-    clusters({
+    mockClusters({
       blue: {
         '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
         '/api/nodes': [{name: 'rabbit@staging'}],
       },
-      green: {'/api/global-parameters': [{name: 'rmqctl-migrate-from', value}], '/api/parameters': [link('a', 'new')]},
+      green: {
+        '/api/global-parameters': [{name: 'rmqctl-migrate-from', value}],
+        '/api/parameters': [createMigrationShovel('a', 'new')],
+      },
     })
     for (const words of [['start'], ['switch', '--all'], ['status'], ['finish']])
-      expect([words, await migrate(...words)]).toMatchObject([
+      expect([words, await runMigrate(...words)]).toMatchObject([
         words,
         {exitCode: 64, stderr: expect.stringContaining('connected with rabbit@old, and not with http://blue:15672')},
       ])
@@ -120,8 +123,8 @@ describe('migrate start', () => {
       '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
       '/api/nodes': [{name: 'rabbit@one', os_pid: '1', uptime: 5000}],
     }
-    clusters({blue: same, green: same})
-    expect(await migrate('start')).toMatchObject({
+    mockClusters({blue: same, green: same})
+    expect(await runMigrate('start')).toMatchObject({
       exitCode: 64,
       stderr: expect.stringContaining('http://blue:15672 is the new cluster itself'),
     })

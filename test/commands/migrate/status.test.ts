@@ -1,11 +1,11 @@
 import {describe, expect, it} from 'vitest'
 
-import {clusters, link, migrate} from '../../helpers/migration.js'
+import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
 
 describe('migrate status', () => {
   it('shows the home of each queue, its messages, and who is still on the old cluster', async () => {
     const connection = {type: 'network', vhost: '/', user: 'web', peer_host: '10.0.0.1'}
-    clusters({
+    mockClusters({
       blue: {
         '/api/queues/%2F': [{vhost: '/', name: 'a', type: 'classic', messages: 3}],
         '/api/connections': [
@@ -14,11 +14,11 @@ describe('migrate status', () => {
         ],
       },
       green: {
-        '/api/parameters': [link('a', 'new'), link('b', 'old')],
+        '/api/parameters': [createMigrationShovel('a', 'new'), createMigrationShovel('b', 'old')],
         '/api/queues/%2F': [{vhost: '/', name: 'b', type: 'quorum', messages: 7}],
       },
     })
-    expect(await migrate('status')).toEqual({
+    expect(await runMigrate('status')).toEqual({
       exitCode: 0,
       stdout: 'vhost\tname\thome\told\tnew\n/\ta\tnew\t3\t\n/\tb\told\t\t7\n',
       stderr:
@@ -35,7 +35,7 @@ describe('migrate status', () => {
     const made = [
       {vhost: '/', source: 'amq.direct', destination: 'a', destination_type: 'queue', routing_key: 'k', arguments: {}},
     ]
-    clusters({blue: {...both, '/api/exchanges/%2F/amq.direct/bindings/source': made}, green: both})
-    expect((await migrate('status')).stderr).toContain('The new cluster lacks 1 binding of http://blue:15672')
+    mockClusters({blue: {...both, '/api/exchanges/%2F/amq.direct/bindings/source': made}, green: both})
+    expect((await runMigrate('status')).stderr).toContain('The new cluster lacks 1 binding of http://blue:15672')
   })
 })

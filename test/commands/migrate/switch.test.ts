@@ -1,18 +1,24 @@
 import nock from 'nock'
 import {describe, expect, it} from 'vitest'
 
-import {clusters, link, migrate} from '../../helpers/migration.js'
+import {createMigrationShovel, mockClusters, runMigrate} from '../../helpers/migration.js'
 
 describe('migrate switch', () => {
   it('turns the shovel of a queue round in one request', async () => {
     const shovels = [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}]
-    clusters({blue: {}, green: {'/api/parameters': [link('a', 'old'), link('b', 'old')], '/api/shovels': shovels}})
-    const {value} = link('a', 'new')
+    mockClusters({
+      blue: {},
+      green: {
+        '/api/parameters': [createMigrationShovel('a', 'old'), createMigrationShovel('b', 'old')],
+        '/api/shovels': shovels,
+      },
+    })
+    const {value} = createMigrationShovel('a', 'new')
     const turned = {vhost: '/', component: 'shovel', name: 'rmqctl-migrate-a', value: {...value, 'reconnect-delay': 2}}
     const request = nock('http://green:15672')
       .post('/api/definitions', {parameters: [turned]})
       .reply(204, '', {vary: 'origin'})
-    const {exitCode, stdout} = await migrate('switch', 'a')
+    const {exitCode, stdout} = await runMigrate('switch', 'a')
     expect({exitCode, stdout}).toEqual({
       exitCode: 0,
       stdout: "Switching queues ...\nThe consumers of 'a' can be on the new cluster now.\n",
@@ -38,15 +44,15 @@ describe('migrate switch', () => {
       priority: 0,
       definition: {'max-length': 100},
     }
-    clusters({
+    mockClusters({
       blue: {'/api/queues/%2F': [queue]},
       green: {
-        '/api/parameters': [link('a', 'old')],
+        '/api/parameters': [createMigrationShovel('a', 'old')],
         '/api/queues/%2F': [{...queue, messages: 0, message_bytes: 0}],
         '/api/operator-policies/%2F': [narrow],
       },
     })
-    expect(await migrate('switch', 'a')).toMatchObject({
+    expect(await runMigrate('switch', 'a')).toMatchObject({
       exitCode: 2,
       stderr:
         "Error: nothing was switched: on the new cluster, 'a' drops more messages, with max-length 100. Change that first, or add --allow-data-loss.\n",
@@ -65,35 +71,35 @@ describe('migrate switch', () => {
     ['has overflow reject-publish-dlx', {}, {arguments: {...refusing, ...letters}}],
   ])('switches even an empty queue only with --allow-data-loss if the other one %s', async (reason, before, after) => {
     const failed = {vhost: '/', name: 'failed', type: 'classic', arguments: {}, messages: 0}
-    clusters({
+    mockClusters({
       blue: {
         '/api/queues/%2F': [failed, {...failed, name: 'a', arguments: before}],
         '/api/consumers/%2F': [{queue: {name: 'a'}, channel_details: {user: 'web'}}],
       },
       green: {
         '/api/queues/%2F': [failed, {...failed, name: 'a', ...after}],
-        '/api/parameters': [link('a', 'old')],
+        '/api/parameters': [createMigrationShovel('a', 'old')],
         '/api/shovels': [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}],
       },
     })
-    expect(await migrate('switch', '--gently', 'a')).toMatchObject({
+    expect(await runMigrate('switch', '--gently', 'a')).toMatchObject({
       exitCode: 2,
       stderr: expect.stringContaining(reason),
     })
     const request = nock('http://green:15672').post('/api/definitions').reply(204, '', {vary: 'origin'})
-    expect(await migrate('switch', '--gently', '--allow-data-loss', 'a')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', '--gently', '--allow-data-loss', 'a')).toMatchObject({exitCode: 0})
     request.done()
   })
 
   it('takes all messages again after --gently', async () => {
     const shovels = [{vhost: '/', name: 'rmqctl-migrate-a', state: 'running', node: 'n'}]
-    const {value, ...shovel} = link('a', 'new')
+    const {value, ...shovel} = createMigrationShovel('a', 'new')
     const gentle = {...shovel, value: {...value, 'src-consumer-args': {'x-priority': -5}}}
-    clusters({blue: {}, green: {'/api/parameters': [gentle], '/api/shovels': shovels}})
+    mockClusters({blue: {}, green: {'/api/parameters': [gentle], '/api/shovels': shovels}})
     const request = nock('http://green:15672')
       .post('/api/definitions', {parameters: [{...shovel, value: {...value, 'reconnect-delay': 2}}]})
       .reply(204, '', {vary: 'origin'})
-    expect(await migrate('switch', 'a')).toMatchObject({exitCode: 0})
+    expect(await runMigrate('switch', 'a')).toMatchObject({exitCode: 0})
     request.done()
   })
 
@@ -111,8 +117,8 @@ describe('migrate switch', () => {
       )
       .post('/api/definitions')
       .reply(204)
-    clusters({blue: {}, green: {'/api/parameters': [link('a', 'new')], '/api/shovels': [running]}})
-    expect(await migrate('switch', 'a')).toMatchObject({exitCode: 0})
+    mockClusters({blue: {}, green: {'/api/parameters': [createMigrationShovel('a', 'new')], '/api/shovels': [running]}})
+    expect(await runMigrate('switch', 'a')).toMatchObject({exitCode: 0})
     requests.done()
   })
 
@@ -124,7 +130,7 @@ describe('migrate switch', () => {
     [['--all', '-p', 'typo'], 65, "no queue in vhost 'typo' is connected"],
     [['nosuch'], 65, "'nosuch' in vhost '/' is not connected: run migrate start."],
   ])('refuses %j', async (words, exitCode, reason) => {
-    clusters({blue: {}, green: {'/api/parameters': [link('a', 'old')]}})
-    expect(await migrate('switch', ...words)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
+    mockClusters({blue: {}, green: {'/api/parameters': [createMigrationShovel('a', 'old')]}})
+    expect(await runMigrate('switch', ...words)).toMatchObject({exitCode, stderr: expect.stringContaining(reason)})
   })
 })

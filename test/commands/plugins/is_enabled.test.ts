@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, overview} from '../../helpers/management.js'
+import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const getNode = (node = 'rabbit%40one') =>
@@ -21,7 +21,7 @@ describe('plugins is_enabled', () => {
     '--formatter json': '{"message":"Plugin rabbitmq_shovel is enabled on node rabbit@one","result":"ok"}\n',
   })) {
     it(`says that a plugin is enabled, with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       getNode().reply(200, plugins)
       const argv = [...words('rabbitmq_shovel'), ...options.split(' ').filter(Boolean)]
       expect(await run(...argv)).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -29,7 +29,7 @@ describe('plugins is_enabled', () => {
   }
 
   it('counts the dependencies of a plugin as enabled', async () => {
-    overview()
+    mockOverview()
     getNode().reply(200, plugins)
     const stdout = 'Plugins cowboy, rabbitmq_web_dispatch are enabled on node rabbit@one\n'
     expect(await run(...words('-q', 'cowboy', 'rabbitmq_web_dispatch'))).toEqual({exitCode: 0, stdout, stderr: ''})
@@ -37,7 +37,7 @@ describe('plugins is_enabled', () => {
 
   for (const name of ['kernel', 'rabbit', 'nope', 'rabbitmq_top']) {
     it(`says that ${name} is not enabled: not a plugin, not installed or not running`, async () => {
-      overview()
+      mockOverview()
       getNode().reply(200, plugins)
       const stderr = `Error:\nPlugin ${name} is not enabled on node rabbit@one. ${list}\n`
       expect(await run(...words('-q', name, 'rabbitmq_shovel'))).toEqual({exitCode: 69, stdout: '', stderr})
@@ -49,7 +49,7 @@ describe('plugins is_enabled', () => {
     ['4.1.0', ', '],
   ] as const) {
     it(`counts cowlib as a plugin up to 4.0: ${release}`, async () => {
-      overview(release)
+      mockOverview(release)
       const cowlib = {name: 'cowlib', version: '2.13.0', description: 'cowlib'}
       getNode().reply(200, {...plugins, applications: [...applications, cowlib]})
       const {exitCode, stderr} = await run(...words('-q', 'nope'))
@@ -59,14 +59,14 @@ describe('plugins is_enabled', () => {
   }
 
   it('prints the result for several plugins as JSON, in lower case as the original does', async () => {
-    overview()
+    mockOverview()
     getNode().reply(200, plugins)
     const stderr = `{"message":"Plugins x, ä y are not enabled on node rabbit@one. ${list}","result":"error"}\n`
     expect(await run(...words('X', 'Ä y', '--formatter', 'json'))).toEqual({exitCode: 69, stdout: '', stderr})
   })
 
   it('asks the node of -n', async () => {
-    overview()
+    mockOverview()
     const nodes = [{name: 'rabbit@two', running: true}]
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)
     getNode('rabbit%40two').reply(200, plugins)
@@ -75,14 +75,14 @@ describe('plugins is_enabled', () => {
   })
 
   it('waits for the statistics of a node that has just started', async () => {
-    overview()
+    mockOverview()
     getNode().reply(200, {running: true})
     getNode().reply(200, plugins)
     expect(await run(...words('-q', 'cowboy'))).toMatchObject({exitCode: 0})
   })
 
   it('fails if the node does not list its plugins', async () => {
-    overview()
+    mockOverview()
     getNode().reply(200, {running: false})
     const stderr = 'Error: node rabbit@one does not report its plugins: check that it is running.\n'
     expect(await run(...words('-q', 'cowboy'))).toEqual({exitCode: 69, stdout: '', stderr})
@@ -105,7 +105,7 @@ describe('plugins is_enabled', () => {
   }
 
   it('exits with 77 for a user without the monitoring tag', async () => {
-    overview()
+    mockOverview()
     getNode().reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
     expect(await run(...words('-q', 'cowboy'))).toMatchObject({exitCode: 77, stdout: ''})
   })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, overview} from '../../helpers/management.js'
+import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const libraries = ['cowboy', 'rabbitmq_amqp_client', 'rabbitmq_stream_common']
@@ -9,7 +9,7 @@ const applications = names.map((name) => ({name, version: '4.3.6', description: 
 const plugins = {running: true, enabled_plugins: ['rabbitmq_shovel', 'delayed'], applications}
 
 function arrange() {
-  overview()
+  mockOverview()
   const columns = 'running,enabled_plugins,applications'
   management().get('/api/nodes/rabbit%40one').query({columns}).reply(200, plugins)
 }
@@ -68,7 +68,7 @@ describe('plugins list', () => {
   })
 
   it('refuses a malformed pattern', async () => {
-    overview()
+    mockOverview()
     const {exitCode, stdout, stderr} = await run(...words, '(')
     expect({exitCode, stdout}).toEqual({exitCode: 65, stdout: 'Listing plugins with pattern "(" ...\n'})
     expect(stderr).toMatch(/^Error: the pattern "\(" cannot be used: .*\.\n$/)

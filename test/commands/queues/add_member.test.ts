@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../../helpers/base_commands.js'
-import {awkward, management, notFound, overview, queueFound} from '../../helpers/management.js'
+import {management, mockOverview, mockQueueLookup, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const nodes = () => management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'})
@@ -17,24 +17,24 @@ const banner = 'Adding a member for queue invoices on node rabbit@two...'
 
 describe('queues add_member', () => {
   testAction({
-    words,
+    argv: words,
     banner,
-    first: nodes,
-    isReleaseAsked: true,
-    arrangeDry() {
+    firstRequest: nodes,
+    requestsVersion: true,
+    arrangeDryRun() {
       nodes().reply(200, all)
-      overview()
+      mockOverview()
     },
     arrange() {
       nodes().reply(200, all)
-      overview()
+      mockOverview()
       post().reply(204)
     },
   })
 
   it('adds a replica up to 4.2, and checks the node also in a dry run', async () => {
     nodes().reply(200, all)
-    overview('4.2.9')
+    mockOverview('4.2.9')
     const stdout = 'Adding a replica for queue invoices on node rabbit@two...\n'
     expect(await run(...words, '--dry-run')).toEqual({exitCode: 0, stdout, stderr: ''})
     nodes().reply(200, all)
@@ -45,22 +45,22 @@ describe('queues add_member', () => {
 
   it('accepts any queue in any virtual host', async () => {
     nodes().reply(200, all)
-    overview()
-    post(undefined, `${awkward.segment}/${awkward.segment}`).reply(204)
-    const argv = ['queues', 'add_member', '-q', '-p', awkward.name, awkward.name, 'rabbit@two']
+    mockOverview()
+    post(undefined, `${specialChars.segment}/${specialChars.segment}`).reply(204)
+    const argv = ['queues', 'add_member', '-q', '-p', specialChars.name, specialChars.name, 'rabbit@two']
     expect(await run(...argv)).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   it('sends the membership of the replica', async () => {
     nodes().reply(200, all)
-    overview('3.13.0')
+    mockOverview('3.13.0')
     post({node: 'rabbit@two', membership: 'voter'}).reply(204)
     expect(await run(...words, '-q', '--membership', 'voter')).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   it('refuses a membership that 3.12 would ignore', async () => {
     nodes().reply(200, all)
-    overview('3.12.14')
+    mockOverview('3.12.14')
     const stderr = 'Error: RabbitMQ 3.12.14 does not have a choice of membership, which came with 3.13.\n'
     expect(await run(...words, '-q', '--membership', 'voter')).toEqual({exitCode: 69, stdout: '', stderr})
   })
@@ -90,7 +90,7 @@ describe('queues add_member', () => {
   for (const [reason, [exitCode, stderr]] of Object.entries(failures)) {
     it(`prints ${reason} as the original does up to 4.2`, async () => {
       nodes().reply(200, all)
-      overview('4.2.9')
+      mockOverview('4.2.9')
       post().reply(503, {error: 'service_unavailable', reason})
       const stdout = 'Adding a replica for queue invoices on node rabbit@two...\n'
       expect(await run(...words)).toEqual({exitCode, stdout, stderr})
@@ -104,9 +104,9 @@ describe('queues add_member', () => {
   ]) {
     it(`prints the Erlang module of a ${type} queue from 4.3 on`, async () => {
       nodes().reply(200, all)
-      overview('4.3.0')
+      mockOverview('4.3.0')
       post().reply(503, {error: 'service_unavailable', reason})
-      queueFound('orders/invoices', {type})
+      mockQueueLookup('orders/invoices', {type})
       const stderr = `Error:\n{:unsupported, :${module}}\n`
       expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
     })
@@ -114,7 +114,7 @@ describe('queues add_member', () => {
 
   it('says that the queue does not exist', async () => {
     nodes().reply(200, all)
-    overview()
+    mockOverview()
     post().reply(404, notFound)
     const stderr = "queue 'invoices' was not found in virtual host 'orders'\n"
     expect(await run(...words, '-q')).toEqual({exitCode: 65, stdout: '', stderr})
@@ -122,7 +122,7 @@ describe('queues add_member', () => {
 
   it('says that the release cannot change replicas over HTTP', async () => {
     nodes().reply(200, all)
-    overview('3.10.8')
+    mockOverview('3.10.8')
     post().reply(405)
     const stderr =
       'Error: RabbitMQ 3.10.8 does not have changes to replicas over HTTP, which came with 3.11.19 and 3.12.1.\n'
@@ -131,7 +131,7 @@ describe('queues add_member', () => {
 
   it('says that the administrator has turned off such changes', async () => {
     nodes().reply(200, all)
-    overview()
+    mockOverview()
     const reason = 'Broker settings disallow quorum queue replica operations.'
     post().reply(405, {error: 'method_not_allowed', reason})
     const {exitCode, stderr} = await run(...words, '-q')

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../../helpers/base_commands.js'
-import {awkward, management, notFound, overview, queueFound} from '../../helpers/management.js'
+import {management, mockOverview, mockQueueLookup, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const remove = (queue = 'orders/invoices') =>
@@ -10,15 +10,15 @@ const words = ['queues', 'delete_member', '-p', 'orders', 'invoices', 'rabbit@tw
 
 describe('queues delete_member', () => {
   testAction({
-    words,
+    argv: words,
     banner: 'Removing a replica of queue invoices on node rabbit@two...',
-    first: () => remove(),
+    firstRequest: () => remove(),
     arrange: () => void remove().reply(202),
   })
 
   it('accepts any queue in any virtual host', async () => {
-    remove(`${awkward.segment}/${awkward.segment}`).reply(202)
-    const argv = ['queues', 'delete_member', '-q', '-p', awkward.name, awkward.name, 'rabbit@two']
+    remove(`${specialChars.segment}/${specialChars.segment}`).reply(202)
+    const argv = ['queues', 'delete_member', '-q', '-p', specialChars.name, specialChars.name, 'rabbit@two']
     expect(await run(...argv)).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
@@ -35,9 +35,9 @@ describe('queues delete_member', () => {
     ['4.3.0', 'stream', 'not_quorum_queue', '{:unsupported, :rabbit_stream_queue}'],
   ] as const) {
     it(`prints the error of ${release} for a queue of type ${type}`, async () => {
-      overview(release)
+      mockOverview(release)
       remove().reply(503, {error: 'service_unavailable', reason})
-      if (release === '4.3.0') queueFound('orders/invoices', {type})
+      if (release === '4.3.0') mockQueueLookup('orders/invoices', {type})
       expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr: `Error:\n${text}\n`})
     })
   }
@@ -47,13 +47,13 @@ describe('queues delete_member', () => {
 
     it('succeeds if there is no replica on it', async () => {
       refuseNode()
-      queueFound('orders/invoices', {type: 'quorum', members: ['rabbit@one']})
+      mockQueueLookup('orders/invoices', {type: 'quorum', members: ['rabbit@one']})
       expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '', stderr: ''})
     })
 
     it('says that there is a replica on it', async () => {
       refuseNode()
-      queueFound('orders/invoices', {type: 'quorum', members: ['rabbit@one', 'rabbit@two']})
+      mockQueueLookup('orders/invoices', {type: 'quorum', members: ['rabbit@one', 'rabbit@two']})
       const {exitCode, stderr} = await run(...words, '-q')
       expect(exitCode).toBe(65)
       expect(stderr).toMatch(/Node is not a cluster member/)
@@ -61,17 +61,17 @@ describe('queues delete_member', () => {
 
     it('says that the queue is a classic queue', async () => {
       refuseNode()
-      queueFound('orders/invoices', {type: 'classic'})
-      overview('4.2.5')
+      mockQueueLookup('orders/invoices', {type: 'classic'})
+      mockOverview('4.2.5')
       const stderr = 'Error:\nCannot delete members from a classic queue\n'
       expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
     })
 
     it('says that the queue has another type', async () => {
       refuseNode()
-      queueFound('orders/invoices', {type: 'stream', members: ['rabbit@two']})
-      overview()
-      queueFound('orders/invoices', {type: 'stream'})
+      mockQueueLookup('orders/invoices', {type: 'stream', members: ['rabbit@two']})
+      mockOverview()
+      mockQueueLookup('orders/invoices', {type: 'stream'})
       const stderr = 'Error:\n{:unsupported, :rabbit_stream_queue}\n'
       expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
     })
@@ -85,7 +85,7 @@ describe('queues delete_member', () => {
 
   it('says that the release cannot change replicas over HTTP', async () => {
     remove().reply(405)
-    overview('3.10.8')
+    mockOverview('3.10.8')
     const {exitCode, stderr} = await run(...words)
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(/^Error: RabbitMQ 3\.10\.8 does not have changes to replicas over HTTP/)

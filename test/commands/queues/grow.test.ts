@@ -1,13 +1,13 @@
 import {describe, expect, it} from 'vitest'
 
 import {testList} from '../../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const nodes = () => management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'})
 function expectNode(release = '4.2.9') {
   nodes().reply(200, [{name: 'rabbit@two', running: true}])
-  overview(release)
+  mockOverview(release)
 }
 const list = () =>
   management()
@@ -16,7 +16,7 @@ const list = () =>
 /** Answers the list of queues, and says that the user is an administrator. */
 const answerQueues = (queues: object[]) => {
   list().reply(200, queues)
-  whoami(['administrator'])
+  mockWhoami(['administrator'])
 }
 const quorum = (name: string, ...members: string[]) => ({vhost: '/', name, type: 'quorum', members})
 const post = (queue: string, body: Record<string, string> = {node: 'rabbit@two'}) =>
@@ -27,10 +27,10 @@ const refused = (reason: string) => ({error: 'service_unavailable', reason})
 
 describe('queues grow', () => {
   testList({
-    words,
+    argv: words,
     banner: 'Growing all queues on rabbit@two...',
-    first: nodes,
-    arrangeDry: () => expectNode('4.3.6'),
+    firstRequest: nodes,
+    arrangeDryRun: () => expectNode('4.3.6'),
     arrange() {
       expectNode('4.3.6')
       answerQueues([
@@ -114,10 +114,10 @@ describe('queues grow', () => {
 
   it('changes queues whose names match, compared by bytes', async () => {
     expectNode()
-    answerQueues([quorum(awkward.name, 'rabbit@one'), quorum('b', 'rabbit@one')])
-    post(awkward.segment).reply(204)
+    answerQueues([quorum(specialChars.name, 'rabbit@one'), quorum('b', 'rabbit@one')])
+    post(specialChars.segment).reply(204)
     const {stdout} = await run(...words, '-s', '--queue-pattern', '^../b', '--vhost-pattern', '^/$')
-    expect(stdout).toBe(`/\t${awkward.name}\t2\tok\n`)
+    expect(stdout).toBe(`/\t${specialChars.name}\t2\tok\n`)
   })
 
   it('prints only failures with --errors-only', async () => {
@@ -183,7 +183,7 @@ describe('queues grow', () => {
   it('refuses a user with few permissions, who sees only some queues', async () => {
     expectNode()
     list().reply(200, [])
-    whoami(['monitoring'])
+    mockWhoami(['monitoring'])
     const {exitCode, stdout, stderr} = await run('-q', ...words)
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: ''})
     expect(stderr).toMatch(/^Error: user 'guest' can see only the queues of virtual hosts that it has access to: /)

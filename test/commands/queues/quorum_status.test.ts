@@ -1,6 +1,13 @@
 import {describe, expect, it} from 'vitest'
 
-import {awkward, management, notFound, overview, queueFound, whoami} from '../../helpers/management.js'
+import {
+  management,
+  mockOverview,
+  mockQueueLookup,
+  mockWhoami,
+  notFound,
+  specialChars,
+} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const status = (queue = 'orders/invoices') => management().get(`/api/queues/quorum/${queue}/status`)
@@ -42,21 +49,30 @@ describe('queues quorum_status', () => {
   }
   for (const [options, stdout] of Object.entries(outputs)) {
     it(`prints the status from the broker with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       status().reply(200, rows)
       expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('accepts any queue in any virtual host', async () => {
-    overview()
-    status(`${awkward.segment}/${awkward.segment}`).reply(200, rows.slice(0, 1))
-    const argv = ['diagnostics', 'quorum_status', '-s', '--formatter', 'table', '-p', awkward.name, awkward.name]
+    mockOverview()
+    status(`${specialChars.segment}/${specialChars.segment}`).reply(200, rows.slice(0, 1))
+    const argv = [
+      'diagnostics',
+      'quorum_status',
+      '-s',
+      '--formatter',
+      'table',
+      '-p',
+      specialChars.name,
+      specialChars.name,
+    ]
     expect(await run(...argv)).toEqual({exitCode: 0, stdout: 'rabbit@one\tleader\t2\t-1\n', stderr: ''})
   })
 
   it('prints the data of the queue if the release has no more', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     status().reply(400)
     queue().reply(200, {type: 'quorum', leader: 'a@x', members: ['a@x', 'b@x', 'c@x'], online: ['b@x', 'a@x']})
     const {exitCode, stdout, stderr} = await run(...words, '-s', '--formatter', 'table')
@@ -70,7 +86,7 @@ describe('queues quorum_status', () => {
   })
 
   it('calls the queue a quorum queue up to 4.2', async () => {
-    overview('4.2.9')
+    mockOverview('4.2.9')
     status().reply(200, rows.slice(0, 1))
     const {stdout} = await run(...words, '--formatter', 'string')
     expect(stdout).toMatch(/^Status of quorum queue invoices on node rabbit@one \.\.\.\n\[/)
@@ -83,15 +99,15 @@ describe('queues quorum_status', () => {
     ['4.3.0', 'stream', 'not_quorum_queue', '{:unsupported, :rabbit_stream_queue}'],
   ] as const) {
     it(`fails for a queue of type ${type}, as ${release} does`, async () => {
-      overview(release)
+      mockOverview(release)
       status().reply(503, {status: 'failed', reason})
-      if (release === '4.3.0') queueFound('orders/invoices', {type})
+      if (release === '4.3.0') mockQueueLookup('orders/invoices', {type})
       expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr: `Error:\n${text}\n`})
     })
   }
 
   it('fails for a stream of 3.10', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     status().reply(404, notFound)
     queue().reply(200, {type: 'stream'})
     expect(await run(...words, '-q')).toEqual({
@@ -107,7 +123,7 @@ describe('queues quorum_status', () => {
     ['4.3.6', 65, "queue 'invoices' was not found in virtual host 'orders'\n"],
   ] as const) {
     it(`says that the queue does not exist, as ${release} does`, async () => {
-      overview(release)
+      mockOverview(release)
       status().reply(404, notFound)
       queue().reply(404, notFound)
       among().reply(200, {items: []})
@@ -116,11 +132,11 @@ describe('queues quorum_status', () => {
   }
 
   it('exits with 77 when the user cannot see the virtual host', async () => {
-    overview()
+    mockOverview()
     status().reply(404, notFound)
     queue().reply(404, notFound)
     among().reply(404, notFound)
-    whoami(['management'])
+    mockWhoami(['management'])
     const stderr = "Error: virtual host 'orders' does not exist, or user 'guest' has no access to it.\n"
     expect(await run(...words, '-q')).toEqual({exitCode: 77, stdout: '', stderr})
   })

@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../../helpers/clock.js'
-import {management, overview} from '../../helpers/management.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const list = () => management().get('/api/queues').query({columns: 'vhost,name,type,node,leader,slave_nodes'})
@@ -15,11 +15,11 @@ const stream = (leader: string) => ({type: 'stream', leader})
 const words = ['queues', 'rebalance', 'all', '--formatter', 'json']
 const value = (...rows: unknown[]) => `${JSON.stringify({node: 'rabbit@one', result: 'ok', value: rows})}\n`
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('queues rebalance', () => {
   it('waits until the leaders are spread evenly and counts them', async () => {
-    overview('4.0.5')
+    mockOverview('4.0.5')
     list().reply(200, [quorum('a'), quorum('a'), quorum('a'), {type: 'classic', node: 'a'}])
     start().reply(204)
     nodes('a', 'b')
@@ -49,7 +49,7 @@ describe('queues rebalance', () => {
       ],
       ['4.3.0', {'Node name': 'a', 'Number of quorum queues': 1}],
     ] as const) {
-      overview(release)
+      mockOverview(release)
       list().reply(200, [quorum('a')])
       start().reply(204)
       nodes('a')
@@ -58,7 +58,7 @@ describe('queues rebalance', () => {
   })
 
   it('counts the leaders when they have stopped moving', async () => {
-    overview('4.0.5')
+    mockOverview('4.0.5')
     list().reply(200, [quorum('a'), quorum('a'), stream('a')])
     start().reply(204)
     nodes('a', 'b')
@@ -74,7 +74,7 @@ describe('queues rebalance', () => {
   })
 
   it('counts mirrored classic queues, but no streams, up to 3.x', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     const mirrored = {type: 'classic', node: 'a', slave_nodes: ['b']}
     list().reply(200, [mirrored, {type: 'classic', node: 'b'}, quorum('b'), stream('a'), stream('a')])
     start().reply(204)
@@ -96,7 +96,7 @@ describe('queues rebalance', () => {
   })
 
   it('prints a table below its banner', async () => {
-    overview()
+    mockOverview()
     list().reply(200, [quorum('a'), stream('a')])
     start().reply(204)
     nodes('a')
@@ -106,7 +106,7 @@ describe('queues rebalance', () => {
   })
 
   it('moves one type if no other type is replicated', async () => {
-    overview()
+    mockOverview()
     list().reply(200, [quorum('a')])
     start().reply(204)
     nodes('a')
@@ -118,7 +118,7 @@ describe('queues rebalance', () => {
   })
 
   it('refuses one type if another would be moved too', async () => {
-    overview()
+    mockOverview()
     list().reply(200, [quorum('a'), stream('a')])
     const stderr =
       'Error: the management API can only rebalance all replicated queues at once, and not all of them are of type quorum: use all.\n'
@@ -137,14 +137,14 @@ describe('queues rebalance', () => {
     ['4.0.5', 'all, quorum, stream'],
   ] as const) {
     it(`refuses a type that ${release} does not have`, async () => {
-      overview(release)
+      mockOverview(release)
       const stderr = `Error:\ntype x is not supported. Try one of ${types}.\n`
       expect(await run('queues', 'rebalance', 'x')).toEqual({exitCode: 69, stdout: '', stderr})
     })
   }
 
   it('exits with 77 for a user who is not an administrator', async () => {
-    overview()
+    mockOverview()
     list().reply(200, [])
     start().reply(401, {error: 'not_authorised', reason: 'Not administrator user'})
     expect(await run(...words)).toMatchObject({exitCode: 77, stdout: ''})

@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 
 import {testList} from '../../helpers/base_commands.js'
-import {fakeClock} from '../../helpers/clock.js'
-import {management, nodes, overview, whoami} from '../../helpers/management.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {management, mockNodes, mockOverview, mockWhoami} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const list = () =>
@@ -12,7 +12,7 @@ const list = () =>
 /** Answers the list of queues, and says that the user is an administrator. */
 const answerQueues = (queues: object[]) => {
   list().reply(200, queues)
-  whoami(['administrator'])
+  mockWhoami(['administrator'])
 }
 const quorum = (name: string, ...members: string[]) => ({vhost: '/', name, type: 'quorum', members})
 const remove = (queue: string) =>
@@ -22,17 +22,18 @@ const words = ['queues', 'shrink', 'rabbit@two']
 const status = (queue: string) => management().get(`/api/queues/quorum/%2F/${queue}/status`)
 const last = 'error: the last node cannot be removed'
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('queues shrink', () => {
   testList({
-    words,
+    argv: words,
     banner: 'Shrinking queues on rabbit@two...',
-    first: () => management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
-    arrangeDry: overview,
+    firstRequest: () =>
+      management().get('/api/overview').query({columns: 'node,rabbitmq_version', disable_stats: 'true'}),
+    arrangeDryRun: mockOverview,
     arrange() {
-      overview()
-      nodes({'rabbit@one': true, 'rabbit@two': true})
+      mockOverview()
+      mockNodes({'rabbit@one': true, 'rabbit@two': true})
       for (const name of ['a', 'b']) status(name).reply(200, [{Membership: 'voter'}])
       answerQueues([
         quorum('b', 'rabbit@two'),
@@ -50,7 +51,7 @@ describe('queues shrink', () => {
   })
 
   it('calls its queues quorum queues up to 4.2, and does not check the node', async () => {
-    overview('4.2.9')
+    mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(202)
     const stdout = 'Shrinking quorum queues on rabbit@two...\nvhost\tname\tsize\tresult\n/\ta\t1\tok\n'
@@ -62,16 +63,16 @@ describe('queues shrink', () => {
     ['rabbit@my-host', ':"rabbit@my-host"'],
   ] as const) {
     it(`refuses ${node}, which does not run, from 4.3 on`, async () => {
-      overview('4.3.0')
-      nodes({'rabbit@one': true, [node]: false})
+      mockOverview('4.3.0')
+      mockNodes({'rabbit@one': true, [node]: false})
       const stderr = `Error:\n{:node_not_running, ${its}}\n`
       expect(await run('queues', 'shrink', node, '--formatter', 'json')).toEqual({exitCode: 69, stdout: '', stderr})
     })
   }
 
   it('changes nothing from 4.3 on if a replica cannot vote yet', async () => {
-    overview('4.3.0')
-    nodes({'rabbit@one': true, 'rabbit@two': true})
+    mockOverview('4.3.0')
+    mockNodes({'rabbit@one': true, 'rabbit@two': true})
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     status('a').reply(200, [{Membership: 'voter'}, {Membership: 'promotable'}])
     const stdout = '/\ta\t2\terror: {error,non_stable_members}\n'
@@ -79,7 +80,7 @@ describe('queues shrink', () => {
   })
 
   it('prints only failures with --errors-only', async () => {
-    overview('4.2.9')
+    mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two'), quorum('b', 'rabbit@two')])
     remove('a').reply(202)
     remove('b').reply(503, refused('last_node'))
@@ -87,7 +88,7 @@ describe('queues shrink', () => {
   })
 
   it('tries again if the change came too soon after an election', async () => {
-    overview('4.2.9')
+    mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(503, refused('cluster_change_not_permitted'))
     remove('a').reply(202)
@@ -95,7 +96,7 @@ describe('queues shrink', () => {
   })
 
   it('tries again only once', async () => {
-    overview('4.2.9')
+    mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two')])
     remove('a').times(2).reply(503, refused('cluster_change_not_permitted'))
     const stdout = '/\ta\t2\terror: cluster_change_not_permitted\n'
@@ -103,13 +104,13 @@ describe('queues shrink', () => {
   })
 
   it('prints an empty line if there is nothing to change', async () => {
-    overview('4.2.9')
+    mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one')])
     expect(await run(...words, '-q')).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
   })
 
   it('prints no rows if the broker breaks off', async () => {
-    overview('4.2.9')
+    mockOverview('4.2.9')
     answerQueues([quorum('a', 'rabbit@one', 'rabbit@two'), quorum('b', 'rabbit@one', 'rabbit@two')])
     remove('a').reply(202)
     remove('b').reply(500, {error: 'internal', reason: 'x'})
@@ -117,7 +118,7 @@ describe('queues shrink', () => {
   })
 
   it('says that the release cannot change replicas over HTTP', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     answerQueues([quorum('a', 'rabbit@two')])
     remove('a').reply(405)
     const {exitCode, stderr} = await run(...words, '-q')
@@ -126,9 +127,9 @@ describe('queues shrink', () => {
   })
 
   it('refuses a user with few permissions, who sees only some queues', async () => {
-    overview('4.2.9')
+    mockOverview('4.2.9')
     list().reply(200, [])
-    whoami(['monitoring'])
+    mockWhoami(['monitoring'])
     const {exitCode, stdout, stderr} = await run('-q', ...words)
     expect({exitCode, stdout}).toEqual({exitCode: 77, stdout: ''})
     expect(stderr).toMatch(/^Error: user 'guest' can see only the queues of virtual hosts that it has access to: /)

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {awkward, management, notFound, overview, whoami} from '../../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['streams', 'add_super_stream', 'ss']
@@ -44,14 +44,14 @@ describe('add_super_stream', () => {
     ['4.3.6', ['--formatter', 'json'], '{"message":"Super stream ss has been created"}\n'],
   ] as const) {
     it(`declares exchange, streams and bindings on ${release} with ${options.join(' ') || 'no option'}`, async () => {
-      overview(release)
+      mockOverview(release)
       expectCreation(['0', '1', '2'], release === '3.10.8' ? {} : balanced)
       expect(await run(...words, ...options)).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
 
   it('looks for the virtual host in the list of all if the user may not ask for one', async () => {
-    overview()
+    mockOverview()
     management().get(exchange).query(columns).reply(404, notFound)
     management()
       .get('/api/vhosts/%2F')
@@ -69,16 +69,19 @@ describe('add_super_stream', () => {
   })
 
   it('accepts a number of partitions', async () => {
-    overview()
+    mockOverview()
     expectCreation(['0'])
     expect(await run('-q', ...words, '--partitions', '1')).toMatchObject({exitCode: 0, stderr: ''})
   })
 
   for (const option of ['--binding-keys', '--routing-keys']) {
     it(`accepts ${option}`, async () => {
-      overview()
-      expectCreation(['a', 'b%20c', awkward.segment])
-      expect(await run('-q', ...words, option, `a, b c,,${awkward.name} `)).toMatchObject({exitCode: 0, stderr: ''})
+      mockOverview()
+      expectCreation(['a', 'b%20c', specialChars.segment])
+      expect(await run('-q', ...words, option, `a, b c,,${specialChars.name} `)).toMatchObject({
+        exitCode: 0,
+        stderr: '',
+      })
     })
   }
 
@@ -87,7 +90,7 @@ describe('add_super_stream', () => {
     ['4.3.6', 1000],
   ] as const) {
     it(`sends the stream arguments in the form of ${release}`, async () => {
-      overview(release)
+      mockOverview(release)
       expectCreation(['0'], {
         'x-max-length-bytes': 20_000_000_000,
         'x-max-age': '90061s',
@@ -102,7 +105,7 @@ describe('add_super_stream', () => {
   }
 
   it('changes nothing if an exchange has the name', async () => {
-    overview()
+    mockOverview()
     management().get(exchange).query(columns).reply(200, {})
     expect(await run('-q', ...words)).toEqual({
       exitCode: 70,
@@ -112,7 +115,7 @@ describe('add_super_stream', () => {
   })
 
   it('changes nothing if a queue has the name of a partition', async () => {
-    overview()
+    mockOverview()
     answerNoneOf('0')
     management().get(queue('1')).query(columns).reply(200, {})
     expect(await run('-q', ...words)).toEqual({
@@ -123,15 +126,15 @@ describe('add_super_stream', () => {
   })
 
   it('fails for an unknown virtual host', async () => {
-    overview()
+    mockOverview()
     management().get(exchange).query(columns).reply(404, notFound)
     management().get('/api/vhosts/%2F').query({disable_stats: 'true'}).reply(404, notFound)
-    whoami(['administrator'])
+    mockWhoami(['administrator'])
     expect(await run('-q', ...words)).toMatchObject({exitCode: 70, stderr: "Error:\nVirtual host '/' does not exist\n"})
   })
 
   it('removes what it has made if one part fails', async () => {
-    overview()
+    mockOverview()
     answerNoneOf('0', '1', '2')
     declare.exchange().reply(201)
     declare.queue('0').reply(204)
@@ -145,7 +148,7 @@ describe('add_super_stream', () => {
   })
 
   it('names what it could not remove', async () => {
-    overview()
+    mockOverview()
     answerNoneOf('0')
     declare.exchange().reply(201)
     declare.queue('0').reply(201)
@@ -176,7 +179,7 @@ describe('add_super_stream', () => {
 
   for (const [name, ...options] of [[''], ['amq.x'], ['ss', '--binding-keys', 'a,a']]) {
     it(`refuses ${JSON.stringify([name, ...options])}`, async () => {
-      overview()
+      mockOverview()
       expect(await run('-q', 'streams', 'add_super_stream', name ?? '', ...options)).toMatchObject({exitCode: 70})
     })
   }

@@ -1,11 +1,11 @@
 import {describe, expect, it} from 'vitest'
 
-import {awkward, management, notFound, overview} from '../../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
-const words = ['streams', 'delete_super_stream', '-p', awkward.name, 'ss']
-const exchange = `/api/exchanges/${awkward.segment}/ss`
-const queue = (name: string) => `/api/queues/${awkward.segment}/${name}`
+const words = ['streams', 'delete_super_stream', '-p', specialChars.name, 'ss']
+const exchange = `/api/exchanges/${specialChars.segment}/ss`
+const queue = (name: string) => `/api/queues/${specialChars.segment}/${name}`
 const find = () => management().get(exchange).query({columns: 'arguments'})
 
 function answerStreams(...queues: string[]) {
@@ -25,7 +25,7 @@ describe('delete_super_stream', () => {
     ['4.3.6', 'Deleting a super stream...\nSuper stream ss has been deleted\n'],
   ] as const) {
     it(`deletes exchange and streams on ${release}, and no other queue`, async () => {
-      overview(release)
+      mockOverview(release)
       answerStreams('ss-0', 'ss-0', 'classic', 'ss-1')
       management().delete(exchange).reply(204)
       for (const name of ['ss-0', 'ss-1']) {
@@ -42,7 +42,7 @@ describe('delete_super_stream', () => {
     ['another exchange', {arguments: {}}],
   ] as const) {
     it(`does not delete ${what}`, async () => {
-      overview()
+      mockOverview()
       if (answer) find().reply(200, answer)
       else find().reply(404, notFound)
       expect(await run('-q', ...words)).toEqual({exitCode: 70, stdout: '', stderr: 'Error:\nstream_not_found\n'})
@@ -50,7 +50,7 @@ describe('delete_super_stream', () => {
   }
 
   it('names what is left', async () => {
-    overview()
+    mockOverview()
     answerStreams('ss-0', 'gone', 'ss-1')
     management().delete(exchange).reply(204)
     typed('ss-0', 'stream')

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testBrokerCommand} from '../../helpers/base_commands.js'
-import {awkward, management, notFound, overview} from '../../helpers/management.js'
+import {management, mockOverview, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const get = (type = 'all', stream = 's', vhost = '%2F') =>
@@ -11,7 +11,7 @@ const banner = 'Listing tracking information for stream s ...\n'
 const both = {writers: {b: 3, ä: 1}, offsets: {a: 7}}
 
 describe('list_stream_tracking', () => {
-  testBrokerCommand({words, banner: banner.trimEnd(), first: get})
+  testBrokerCommand({argv: words, banner: banner.trimEnd(), firstRequest: get})
 
   for (const [options, stdout] of Object.entries({
     '--formatter table': `${banner}type\tname\ttracking_value\nwriter\tb\t3\nwriter\tä\t1\noffset\ta\t7\n`,
@@ -32,8 +32,8 @@ describe('list_stream_tracking', () => {
     ['all', {offsets: {}, writers: {}}, ''],
   ] as const) {
     it(`asks for ${type}`, async () => {
-      get(type, awkward.segment, awkward.segment).reply(200, answer)
-      const names = ['-p', awkward.name, awkward.name]
+      get(type, specialChars.segment, specialChars.segment).reply(200, answer)
+      const names = ['-p', specialChars.name, specialChars.name]
       const options = [`--${type}`, '-s', '--formatter', 'table']
       expect(await run('streams', 'list_stream_tracking', ...names, ...options)).toEqual({
         exitCode: 0,
@@ -55,7 +55,7 @@ describe('list_stream_tracking', () => {
   ] as const) {
     it(`says that ${text} when the broker answers ${status} for a queue of type ${queue}`, async () => {
       get().reply(status, notFound)
-      overview()
+      mockOverview()
       const asked = management().get('/api/queues/%2F/s').query({columns: 'type'})
       if (queue) asked.reply(200, {type: queue})
       else asked.reply(404, notFound)
@@ -66,7 +66,7 @@ describe('list_stream_tracking', () => {
   for (const status of [400, 404]) {
     it(`says that the release lacks this when it answers ${status}`, async () => {
       get().reply(status, notFound)
-      overview('3.10.8')
+      mockOverview('3.10.8')
       const {exitCode, stderr} = await run(...words)
       expect(exitCode).toBe(69)
       expect(stderr).toBe(
@@ -77,7 +77,7 @@ describe('list_stream_tracking', () => {
 
   it('prints other errors of the broker', async () => {
     get().reply(400, {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'})
-    overview()
+    mockOverview()
     expect(await run(...words)).toMatchObject({exitCode: 65})
   })
 

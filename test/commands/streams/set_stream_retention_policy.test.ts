@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {testAction} from '../../helpers/base_commands.js'
-import {awkward, management, notFound, overview, whoami} from '../../helpers/management.js'
+import {management, mockOverview, mockWhoami, notFound, specialChars} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const words = ['streams', 'set_stream_retention_policy', 's', '7D']
@@ -18,9 +18,9 @@ const missing = (status: number) =>
 
 describe('set_stream_retention_policy', () => {
   testAction({
-    words,
+    argv: words,
     banner,
-    first: get,
+    firstRequest: get,
     arrange: () => get().reply(200, stream({arguments: {'x-max-age': '7D'}})),
   })
 
@@ -49,10 +49,12 @@ describe('set_stream_retention_policy', () => {
   }
 
   it('quotes that policy for a shell, and escapes its pattern', async () => {
-    get(awkward.segment, awkward.segment).reply(200, stream())
-    const name = ['-p', awkward.name, awkward.name]
+    get(specialChars.segment, specialChars.segment).reply(200, stream())
+    const name = ['-p', specialChars.name, specialChars.name]
     const {stderr} = await run('streams', 'set_stream_retention_policy', ...name, '7D')
-    expect(stderr).toContain(`-p '${awkward.name}' '${awkward.name}-retention' '^ä/b "c" #1\\?&%2F$' '{"max-age"`)
+    expect(stderr).toContain(
+      `-p '${specialChars.name}' '${specialChars.name}-retention' '^ä/b "c" #1\\?&%2F$' '{"max-age"`,
+    )
     get("it's").reply(200, stream())
     const quoted = await run('streams', 'set_stream_retention_policy', "it's", '7D')
     expect(quoted.stderr).toContain(` 'it'\\''s-retention' '^it'\\''s$' `)
@@ -89,8 +91,8 @@ describe('set_stream_retention_policy', () => {
       it(`fails for an unknown stream on ${release}, if the virtual host is answered with ${status}`, async () => {
         get().reply(404, notFound)
         missing(status)
-        if (status === 404) whoami(['administrator'])
-        overview(release)
+        if (status === 404) mockWhoami(['administrator'])
+        mockOverview(release)
         expect(await run(...words)).toEqual({exitCode, stdout: `${banner}\n`, stderr})
       })
     }
@@ -99,7 +101,7 @@ describe('set_stream_retention_policy', () => {
   it('exits with 77 when the user cannot see the virtual host', async () => {
     get().reply(404, notFound)
     missing(404)
-    whoami(['management'])
+    mockWhoami(['management'])
     expect(await run(...words)).toMatchObject({exitCode: 77})
   })
 

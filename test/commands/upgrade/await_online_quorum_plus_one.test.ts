@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../../helpers/clock.js'
-import {management, notFound, overview} from '../../helpers/management.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {management, mockOverview, notFound} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const members = (...names: string[]) =>
@@ -17,11 +17,11 @@ const words = ['upgrade', 'await_online_quorum_plus_one']
 const banner = (seconds: number, queues = 'quorum queues and streams') =>
   `Will wait for a quorum + 1 of nodes to be online for all ${queues} for ${seconds} seconds...\n`
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('upgrade await_online_quorum_plus_one', () => {
   it('waits until the node is no longer critical, and prints no progress in a pipe', async () => {
-    overview()
+    mockOverview()
     members('rabbit@one', 'rabbit@two')
     check().reply(503, critical)
     check().reply(200, {status: 'ok'})
@@ -29,7 +29,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
   })
 
   it('prints the node and the result as JSON', async () => {
-    overview()
+    mockOverview()
     members('rabbit@one', 'rabbit@two')
     check().reply(200, {status: 'ok'})
     const stdout = '{"node":"rabbit@one","result":"ok"}\n'
@@ -44,7 +44,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
     '--formatter json': `{"message":"${alone} check does not apply","result":"ok"}\n`,
   })) {
     it(`does not wait on a single node, with ${options || 'no option'}`, async () => {
-      overview()
+      mockOverview()
       members('rabbit@one')
       expect(await run(...words, ...options.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
@@ -57,7 +57,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
     ['4.3.6', ['--formatter', 'json'], '', `{"message":"${words4}","node":"rabbit@one","result":"error"}\n`],
   ] as const) {
     it(`fails as ${release} does when the time is over ${options.join(' ')}`, async () => {
-      overview(release)
+      mockOverview(release)
       members('rabbit@one', 'rabbit@two')
       check().reply(503, critical).persist()
       expect(await run(...words, '-t', '1', ...options)).toEqual({exitCode: 69, stdout, stderr})
@@ -65,7 +65,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
   }
 
   it('refuses -n with another node than the one that answers', async () => {
-    overview()
+    mockOverview()
     const nodes = ['rabbit@one', 'rabbit@two'].map((name) => ({name, running: true}))
     management().get('/api/nodes').query({columns: 'name,running', disable_stats: 'true'}).reply(200, nodes)
     members('rabbit@one', 'rabbit@two')
@@ -76,7 +76,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
   })
 
   it('says that the release lacks the check', async () => {
-    overview('3.8.9')
+    mockOverview('3.8.9')
     members('rabbit@one', 'rabbit@two')
     check().reply(404, notFound)
     const stderr = 'Error: RabbitMQ 3.8.9 does not have a health check for quorums, which came with 3.8.10.\n'
@@ -84,7 +84,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
   })
 
   it('does not wait if the broker refuses the request', async () => {
-    overview()
+    mockOverview()
     members('rabbit@one', 'rabbit@two')
     check().reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
     expect(await run(...words, '-q')).toMatchObject({exitCode: 77, stdout: ''})

@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-import {fakeClock} from '../../helpers/clock.js'
-import {management, overview} from '../../helpers/management.js'
+import {useFakeClock} from '../../helpers/clock.js'
+import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const members = (...names: string[]) =>
@@ -17,11 +17,11 @@ const banner = (seconds: number) =>
   `Will wait for a synchronised mirror be online for all classic mirrored queues for ${seconds} seconds...\n`
 const complaint = 'time is up, no synchronised mirror came online for at least some classic mirrored queues'
 
-beforeEach(() => void fakeClock())
+beforeEach(() => void useFakeClock())
 
 describe('upgrade await_online_synchronized_mirror', () => {
   it('waits until the mirrors of the node are synchronised', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     members('rabbit@one', 'rabbit@two')
     check().reply(503, {status: 'failed', reason: 'There are queues without synchronised mirrors'})
     check().reply(200, {status: 'ok'})
@@ -29,21 +29,21 @@ describe('upgrade await_online_synchronized_mirror', () => {
   })
 
   it('does not wait on a single node', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     members('rabbit@one')
     const message = 'Target node seems to be the only one in a single node cluster, the command does not apply'
     expect(await run(...words)).toEqual({exitCode: 0, stdout: `${banner(120)}${message}\n`, stderr: ''})
   })
 
   it('fails as the original does when the time is over', async () => {
-    overview('3.10.8')
+    mockOverview('3.10.8')
     members('rabbit@one', 'rabbit@two')
     check().reply(503, {status: 'failed', reason: 'There are queues without synchronised mirrors'}).persist()
     expect(await run(...words, '-t', '1')).toEqual({exitCode: 69, stdout: banner(1), stderr: `Error:\n${complaint}\n`})
   })
 
   it('says that the release has no mirrors', async () => {
-    overview('4.3.6')
+    mockOverview('4.3.6')
     const {exitCode, stderr} = await run(...words, '-q')
     expect(exitCode).toBe(69)
     expect(stderr).toMatch(

@@ -1,12 +1,12 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, overview} from '../../helpers/management.js'
+import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const banner = 'Executing post upgrade tasks...\nRebalancing queue masters...\n'
 
 function arrange(release?: string) {
-  overview(release)
+  mockOverview(release)
   const queues = [{type: 'quorum', leader: 'rabbit@one'}]
   management().get('/api/queues').query({columns: 'vhost,name,type,node,leader,slave_nodes'}).reply(200, queues)
   management().post('/api/rebalance/queues', {}).reply(204)
@@ -38,7 +38,7 @@ describe('upgrade post_upgrade', () => {
   })
 
   it('does nothing in a dry run', async () => {
-    overview()
+    mockOverview()
     expect(await run('upgrade', 'post_upgrade', '--dry-run')).toEqual({exitCode: 0, stdout: banner, stderr: ''})
   })
 })

@@ -4,9 +4,9 @@ interface Endpoint {
   password: string
 }
 
-/** Sends one request to the management API of a test broker, without the code under test. */
-export async function api({url, username, password}: Endpoint, method: string, path: string, body?: unknown) {
-  const request = () =>
+/** Sends one request to the management API of a test broker, bypassing the code under test. */
+export async function callApi({url, username, password}: Endpoint, method: string, path: string, body?: unknown) {
+  const sendRequest = () =>
     fetch(`${url}/api${path}`, {
       method,
       headers: {
@@ -16,8 +16,8 @@ export async function api({url, username, password}: Endpoint, method: string, p
       signal: AbortSignal.timeout(60_000),
       ...(body === undefined ? {} : {body: JSON.stringify(body)}),
     })
-  // A broker closes a connection after five idle seconds, which a busy machine may notice too late.
-  const response = await request().catch(request)
+  // The broker closes idle connections after five seconds, which a busy machine may notice too late. Retry once.
+  const response = await sendRequest().catch(sendRequest)
   const text = await response.text()
   return {status: response.status, body: text.startsWith('{') || text.startsWith('[') ? JSON.parse(text) : text}
 }

@@ -3,12 +3,12 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {installOnce} from './cache.js'
-import {assertPrograms, type Machine, outputOf, run, type Say, SourceUnavailable} from './machine.js'
-import {debianLayout, native} from './native.js'
-import type {Installation, Words} from './plan.js'
+import {assertPrograms, captureOutput, type Logger, type Machine, runProgram, SourceUnavailable} from './machine.js'
+import {createNativeInstallation, readDebianLayout} from './native.js'
+import type {Argv, Installation} from './plan.js'
 
-// Files in /tmp have the same path inside, such as the data folder of a broker.
-const enter = `
+// Files in /tmp, such as a broker's data directory, have the same path inside the chroot.
+const chrootScript = `
 set -e
 mount -t proc proc "$0/proc"
 mount --bind /dev "$0/dev"
@@ -19,43 +19,49 @@ mount --bind "$1" "$0$1"
 shift
 exec chroot "$0" "$@"`
 
-/** Runs a program in its own mount namespace, so that its mounts end with it. */
-const unshared = (...words: string[]): Words => ['unshare', '--mount', ...words]
+/** Wraps a command line in a new mount namespace, so that its mounts are released when it exits. */
+const inMountNamespace = (...argv: string[]): Argv => ['unshare', '--mount', ...argv]
 
-const treeOf = (suite: string, machine: Machine) => join(machine.cache, `debian-${suite}`)
+const chrootPath = (suite: string, machine: Machine) => join(machine.cacheDirectory, `debian-${suite}`)
 
-function assertCanEnter(machine: Machine) {
+function assertCanChroot(machine: Machine) {
   if (!machine.isRoot) throw new SourceUnavailable('a Debian tree needs root')
   assertPrograms(machine, 'unshare', 'chroot')
-  if (outputOf(machine, unshared('mount', '--bind', '/dev', '/dev')) === undefined)
+  if (captureOutput(machine, inMountNamespace('mount', '--bind', '/dev', '/dev')) === undefined)
     throw new SourceUnavailable('this machine does not let root mount')
 }
 
 /**
- * Installs a Debian suite with its RabbitMQ in the user's cache, if it is missing. Only `npm run test:setup` does this.
+ * Creates a chroot of a Debian suite with its RabbitMQ package in the user's cache, unless it exists. Only
+ * `npm run test:setup` calls this.
  *
- * @throws SourceUnavailable
+ * @throws SourceUnavailable if the user is not root, or a required program is missing or fails
  */
-export function createDebianTree(suite: string, say: Say, machine: Machine) {
-  installOnce(treeOf(suite, machine), (directory) => {
-    assertCanEnter(machine)
+export function createDebianChroot(suite: string, log: Logger, machine: Machine) {
+  installOnce(chrootPath(suite, machine), (directory) => {
+    assertCanChroot(machine)
     assertPrograms(machine, 'debootstrap')
-    say(`Installing Debian ${suite} with RabbitMQ in ${treeOf(suite, machine)} (80 MB to download, 300 MB on disk) …`)
-    const words = unshared('debootstrap', '--variant=minbase', '--include=rabbitmq-server', suite, directory)
-    run(machine, words, {name: 'debootstrap'})
+    log(
+      `Installing Debian ${suite} with RabbitMQ in ${chrootPath(suite, machine)} (80 MB to download, 300 MB on disk) …`,
+    )
+    const argv = inMountNamespace('debootstrap', '--variant=minbase', '--include=rabbitmq-server', suite, directory)
+    runProgram(machine, argv, {name: 'debootstrap'})
     rmSync(join(directory, 'var/cache/apt/archives'), {recursive: true, force: true})
   })
 }
 
 /**
- * Finds the RabbitMQ in a tree that `createDebianTree` has made.
+ * Finds the RabbitMQ installation in a chroot created by `createDebianChroot`.
  *
- * @throws SourceUnavailable
+ * @throws SourceUnavailable if the chroot does not exist or cannot be entered
  */
-export function debianTree(suite: string, machine: Machine): Installation {
-  const tree = treeOf(suite, machine)
-  if (!existsSync(tree)) throw new SourceUnavailable(`there is no tree of Debian ${suite}`)
-  assertCanEnter(machine)
-  const {version, bin, env} = debianLayout(tree)
-  return {...native(bin, machine.path, unshared('sh', '-c', enter, tree, tmpdir()), env), version}
+export function findInDebianChroot(suite: string, machine: Machine): Installation {
+  const chroot = chrootPath(suite, machine)
+  if (!existsSync(chroot)) throw new SourceUnavailable(`there is no tree of Debian ${suite}`)
+  assertCanChroot(machine)
+  const {version, bin, env} = readDebianLayout(chroot)
+  return {
+    ...createNativeInstallation(bin, machine.path, inMountNamespace('sh', '-c', chrootScript, chroot, tmpdir()), env),
+    version,
+  }
 }

@@ -3,38 +3,46 @@ import {homedir} from 'node:os'
 import {delimiter, join} from 'node:path'
 
 import {installOnce} from './cache.js'
-import {assertPrograms, type Machine, run, type Say} from './machine.js'
-import {native} from './native.js'
+import {assertPrograms, type Logger, type Machine, runProgram} from './machine.js'
+import {createNativeInstallation} from './native.js'
 import type {Installation} from './plan.js'
-import type {Release} from './releases.js'
+import type {BrokerVersion} from './releases.js'
 
 /**
- * Installs a package of conda-forge, such as `nodejs=24`, in `env` below a directory.
+ * Installs a conda-forge package, such as `nodejs=24`, in the subdirectory `env` of a directory.
  *
- * @throws SourceUnavailable
+ * @throws SourceUnavailable if micromamba fails
  */
-export function createEnvironment(machine: Machine, directory: string, spec: string) {
+export function createCondaEnvironment(machine: Machine, directory: string, spec: string) {
   const root = join(directory, 'root')
-  const places = ['--root-prefix', root, '--prefix', join(directory, 'env')]
-  // micromamba writes to ~/.conda and ~/.mamba. It gets another home, but the user's settings, such as a proxy.
-  const files = {CONDARC: join(homedir(), '.condarc'), MAMBARC: join(homedir(), '.mambarc')}
-  const settings = Object.entries(files).filter(([name, file]) => !process.env[name] && existsSync(file))
-  const env = {HOME: root, ...Object.fromEntries(settings)}
-  run(machine, ['micromamba', 'create', '--yes', ...places, '--override-channels', '-c', 'conda-forge', spec], {env})
+  const prefixArgs = ['--root-prefix', root, '--prefix', join(directory, 'env')]
+  // micromamba writes to ~/.conda and ~/.mamba, so it gets a different HOME. It still reads the user's settings, such
+  // as a proxy.
+  const configFiles = {CONDARC: join(homedir(), '.condarc'), MAMBARC: join(homedir(), '.mambarc')}
+  const configVariables = Object.entries(configFiles).filter(([name, file]) => !process.env[name] && existsSync(file))
+  const env = {HOME: root, ...Object.fromEntries(configVariables)}
+  runProgram(
+    machine,
+    ['micromamba', 'create', '--yes', ...prefixArgs, '--override-channels', '-c', 'conda-forge', spec],
+    {env},
+  )
   rmSync(root, {recursive: true, force: true})
 }
 
 /**
- * Installs conda-forge's build of a version in the user's cache, if it is missing.
+ * Installs conda-forge's build of a RabbitMQ version in the user's cache, unless it is already there.
  *
- * @throws SourceUnavailable
+ * @throws SourceUnavailable if micromamba is missing or fails
  */
-export function condaForge(release: Release, say: Say, machine: Machine): Installation {
-  const entry = join(machine.cache, `conda-forge-rabbitmq-${release}`)
+export function installFromCondaForge(version: BrokerVersion, log: Logger, machine: Machine): Installation {
+  const entry = join(machine.cacheDirectory, `conda-forge-rabbitmq-${version}`)
   installOnce(entry, (directory) => {
     assertPrograms(machine, 'micromamba')
-    say(`Downloading RabbitMQ ${release} from conda-forge to ${entry} …`)
-    createEnvironment(machine, directory, `rabbitmq-server=${release}`)
+    log(`Downloading RabbitMQ ${version} from conda-forge to ${entry} …`)
+    createCondaEnvironment(machine, directory, `rabbitmq-server=${version}`)
   })
-  return native(join(entry, 'env/lib/rabbitmq/sbin'), [join(entry, 'env/bin'), machine.path].join(delimiter))
+  return createNativeInstallation(
+    join(entry, 'env/lib/rabbitmq/sbin'),
+    [join(entry, 'env/bin'), machine.path].join(delimiter),
+  )
 }

@@ -1,35 +1,39 @@
 import {basename, join} from 'node:path'
-import type {Installation, Settings} from './plan.js'
-import type {Release} from './releases.js'
+import type {Installation, NodeSettings} from './plan.js'
+import type {BrokerVersion} from './releases.js'
 
-/** Other images disable the statistics that the management API needs. The tag `4.3` is the newest release of that line. */
-export const imageOf = (release: Release) => `rabbitmq:${release}-management`
+/**
+ * The other images disable the statistics that the management API needs. The tag `4.3` is the latest version of that
+ * series.
+ */
+export const imageName = (version: BrokerVersion) => `rabbitmq:${version}-management`
 
-const publish = (port: number) => ['--publish', `127.0.0.1:${port}:${port}`]
+const publishArgs = (port: number) => ['--publish', `127.0.0.1:${port}:${port}`]
 
-function run({node, home, folder, ports}: Settings, image: string) {
-  const mount = (file: string) => ['--volume', `${join(folder, file)}:/etc/rabbitmq/${file}`]
+function buildRunArgs({node, home, directory, ports}: NodeSettings, image: string) {
+  const volumeArgs = (file: string) => ['--volume', `${join(directory, file)}:/etc/rabbitmq/${file}`]
   return [
     ...['run', '--rm', '--name', basename(home)],
     ...['--env', `RABBITMQ_NODENAME=${node}`],
-    ...['rabbitmq.conf', 'advanced.config', 'enabled_plugins'].flatMap(mount),
-    ...[ports.amqp, ports.management, ports.stream].flatMap(publish),
+    ...['rabbitmq.conf', 'advanced.config', 'enabled_plugins'].flatMap(volumeArgs),
+    ...[ports.amqp, ports.management, ports.stream].flatMap(publishArgs),
     image,
   ]
 }
 
 /**
- * Each node has a container, named after the data folder. So the keeper can stop it, which killing the client would not do.
+ * Runs each node in a container named after the data directory. The supervisor removes the container by that name,
+ * because killing the Docker client would not stop it.
  */
-export const docker = (path: string, home: string, image: string): Installation => ({
-  listen: '0.0.0.0',
-  isSingle: true,
+export const createDockerInstallation = (path: string, home: string, image: string): Installation => ({
+  listenAddress: '0.0.0.0',
+  isSingleNodeOnly: true,
   launch([settings]) {
     const env = {PATH: path, HOME: home}
     const container = basename(settings.home)
     return {
       plan: {
-        processes: [{words: ['docker', ...run(settings, image)], env}],
+        processes: [{words: ['docker', ...buildRunArgs(settings, image)], env}],
         end: {words: ['docker', 'rm', '--force', '--volumes', container], env},
       },
       tools: [{prefix: ['docker', 'exec', '-i', container, 'env'], bin: '', env, isHere: false}],

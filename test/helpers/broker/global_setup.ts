@@ -1,30 +1,30 @@
 import type {TestProject} from 'vitest/node'
 
 import {type BrokerInfo, startBroker} from './index.js'
-import {locateOrExit} from './locate.js'
-import type {Release} from './releases.js'
+import {locateInstallationOrExit} from './locate.js'
+import type {BrokerVersion} from './releases.js'
 
 declare module 'vitest' {
   export interface ProvidedContext {
-    /** the version under test */
-    release: Release
-    /** the broker of `npm test`; missing in the matrix */
+    /** The RabbitMQ version under test. */
+    release: BrokerVersion
+    /** The shared broker of `npm test`; `undefined` in the matrix. */
     broker?: BrokerInfo
-    /** whether statistics refresh at RabbitMQ's default interval */
+    /** Whether statistics refresh at RabbitMQ's default interval. */
     hasDefaultIntervals?: boolean
   }
 }
 
 /**
- * Ends the run before its first test if the version of a project is not available. A project without a version, as in
- * `npm test`, gets a running broker of whichever version this machine has or can download.
+ * Aborts the run before the first test if the project's RabbitMQ version is unavailable. For a project without a
+ * version, as in `npm test`, it starts a broker of whichever version is installed or can be downloaded.
  */
 export default async function setup(project: TestProject) {
-  const {release}: {release?: Release} = project.getProvidedContext()
-  const installation = locateOrExit(release)
-  if (release) return
+  const {release: version}: {release?: BrokerVersion} = project.getProvidedContext()
+  const installation = locateInstallationOrExit(version)
+  if (version) return
   console.error(`Starting RabbitMQ ${installation.version} …`)
-  const {rabbitmqctl, tool, died, stop, ...info} = await startBroker({installation})
+  const {rabbitmqctl, tool, exited, stop, ...info} = await startBroker({installation})
   project.provide('broker', info)
   project.provide('release', info.release)
   return stop

@@ -8,30 +8,30 @@ import {basename, join} from 'node:path'
 import type {Readable, Writable} from 'node:stream'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {fileURLToPath} from 'node:url'
-import {api} from './api.js'
-import {locate, NoInstallation} from './locate.js'
-import type {Say} from './machine.js'
-import type {Command, Installation, Nodes, Ports, Settings, Tools} from './plan.js'
-import {freePorts} from './ports.js'
-import type {Release} from './releases.js'
+import {callApi} from './api.js'
+import {InstallationNotFound, locateInstallation} from './locate.js'
+import type {Logger} from './machine.js'
+import type {CliTools, ClusterSettings, Installation, NodePorts, NodeSettings, ProcessSpec} from './plan.js'
+import {findFreePorts} from './ports.js'
+import type {BrokerVersion} from './releases.js'
 
-/** Describes a running node. It is plain data, so another process can use it. */
+/** Describes a running node. It is serializable, so it can be passed to another process. */
 export interface BrokerInfo {
-  /** such as `3.10.8` */
+  /** The RabbitMQ version, such as `3.10.8`. */
   release: string
-  /** such as `rmqctl-x7f3Qa-1@localhost` */
+  /** The node name, such as `rmqctl-x7f3Qa-1@localhost`. */
   node: string
-  /** the URL of the management API, without credentials */
+  /** The URL of the management API, without credentials. */
   url: string
   username: string
   password: string
-  /** with credentials */
+  /** Includes the credentials. */
   amqpUrl: string
   amqpPort: number
   managementPort: number
-  /** the data folder, which the nodes of a cluster share */
+  /** The data directory, shared by the nodes of a cluster. */
   folder: string
-  tools: Tools
+  tools: CliTools
 }
 
 export interface ToolOptions {
@@ -39,62 +39,62 @@ export interface ToolOptions {
   env?: Record<string, string>
 }
 
-export interface Outcome {
+export interface CommandOutcome {
   stdout: string
   stderr: string
   exitCode: number
 }
 
 export interface Broker extends BrokerInfo {
-  /** whether it outlives the test file */
+  /** Whether the broker outlives the test file. */
   isShared?: boolean
-  /** Runs the release's own rabbitmqctl on this node. */
-  rabbitmqctl(...args: string[]): Promise<Outcome>
-  /** Runs another tool of the release, such as rabbitmq-diagnostics. */
-  tool(name: string, args: string[], options?: ToolOptions): Promise<Outcome>
+  /** Runs the installation's rabbitmqctl against this node. */
+  rabbitmqctl(...args: string[]): Promise<CommandOutcome>
+  /** Runs any CLI tool of the installation, such as rabbitmq-diagnostics. */
+  tool(name: string, args: string[], options?: ToolOptions): Promise<CommandOutcome>
 }
 
-interface Started {
-  /** Resolves when a node has ended, with the end of its log. */
-  died: Promise<string>
-  /** Stops the nodes and their epmd, and removes the data folder. */
+interface Lifecycle {
+  /** Resolves with a description of the exit when one of the broker's processes has exited. */
+  exited: Promise<string>
+  /** Stops the nodes and their epmd, and removes the data directory. */
   stop(): Promise<void>
 }
 
-export interface StartedBroker extends Broker, Started {}
+export interface StartedBroker extends Broker, Lifecycle {}
 
-export interface Cluster extends Started {
+export interface Cluster extends Lifecycle {
   nodes: [Broker, ...Broker[]]
-  /** Starts killed nodes again, and resolves when all nodes of the cluster accept clients and see each other. */
-  revive(...killed: Broker[]): Promise<void>
+  /** Restarts killed nodes. Resolves when all nodes of the cluster accept clients and see each other. */
+  restart(...killed: Broker[]): Promise<void>
   /**
-   * Starts a node whose process has ended, with another version and the same data: an upgrade in place. It does not wait.
-   * The node's `release` and tools are those of the new version afterwards.
+   * Upgrades a node in place: starts a node whose process has exited with another version and the same data. It does
+   * not wait for the boot. Afterwards, the node's version and tools are the new ones.
    */
-  startAs(node: Broker, release: Release): void
+  startWithVersion(node: Broker, version: BrokerVersion): void
 }
 
 export interface StartOptions {
-  /** default: any supported version */
-  release?: Release
-  /** lines for rabbitmq.conf, which follow those of the harness */
+  /** Default: any supported version. */
+  version?: BrokerVersion
+  /** Lines for rabbitmq.conf, appended to those of the harness. */
   config?: string[]
-  /** whether statistics refresh at RabbitMQ's default interval of five seconds, instead of twice a second */
+  /** Whether statistics refresh at RabbitMQ's default interval of five seconds instead of twice a second. */
   hasDefaultIntervals?: boolean
-  /** more plugins to enable, if the installation has them */
+  /** Additional plugins to enable, if the installation has them. */
   plugins?: string[]
-  /** prints messages about slow or permanent steps, such as an installation */
-  say?: Say
+  /** Logs slow or persistent steps, such as an installation. */
+  log?: Logger
   installation?: Installation
-  pickPorts?: (size: number) => Promise<Ports[]>
+  pickPorts?: (size: number) => Promise<NodePorts[]>
 }
 
-export const username = 'guest'
-export const password = 'guest'
+export const defaultUsername = 'guest'
+export const defaultPassword = 'guest'
 const startTimeoutMs = 240_000
 const toolTimeoutMs = 200_000
 
-export const plugins = [
+export const defaultPlugins = [
   'rabbitmq_management',
   'rabbitmq_shovel',
   'rabbitmq_shovel_management',
@@ -104,60 +104,66 @@ export const plugins = [
   'rabbitmq_stream_management',
 ]
 
-const fastStatistics = [
+const fastStatisticsConfig = [
   'collect_statistics_interval = 500',
-  // The broker takes counters from samples. By default there is one in five seconds.
+  // The broker reads counters from samples, by default one every five seconds.
   ...['global', 'basic', 'detailed'].map((kind) => `management.sample_retention_policies.${kind}.minute = 1`),
 ]
 
-const fastTicks = '[{rabbit, [{quorum_tick_interval, 500}, {stream_tick_interval, 500}]}].\n'
+const fastTicksConfig = '[{rabbit, [{quorum_tick_interval, 500}, {stream_tick_interval, 500}]}].\n'
 
-/** Makes the lines for the rabbitmq.conf of a node. */
-export const configuration = (address: string, ports: Ports, hasDefaultIntervals = false) => [
+/** Builds the lines of a node's rabbitmq.conf. */
+export const buildNodeConfig = (address: string, ports: NodePorts, hasDefaultIntervals = false) => [
   `listeners.tcp.default = ${address}:${ports.amqp}`,
   `management.tcp.ip = ${address}`,
   `management.tcp.port = ${ports.management}`,
   `stream.listeners.tcp.default = ${address}:${ports.stream}`,
   'loopback_users = none',
-  ...(hasDefaultIntervals ? [] : fastStatistics),
+  ...(hasDefaultIntervals ? [] : fastStatisticsConfig),
   'disk_free_limit.absolute = 1MB',
 ]
 
-/** Nodes with this setting form a cluster when they boot. */
-const cluster = (nodes: Nodes) => [
+/** Builds the rabbitmq.conf lines that make the nodes form a cluster at boot. */
+const buildClusterConfig = (nodes: ClusterSettings) => [
   'cluster_formation.peer_discovery_backend = classic_config',
   ...nodes.map(({node}, i) => `cluster_formation.classic_config.nodes.${i + 1} = ${node}`),
 ]
 
 /**
- * Writes a new data folder and starts its keeper. There must be no `await` between the two, or a crash would leave the
- * folder.
+ * Creates a data directory and starts its supervisor. There must be no `await` between the two steps, or a crash would
+ * leak the directory.
  */
-function launch({listen, plugins: available, launch}: Installation, ports: Ports[], options: StartOptions) {
-  const {config = [], plugins: more = [], hasDefaultIntervals} = options
+function launch(
+  {listenAddress, plugins: availablePlugins, launch}: Installation,
+  ports: NodePorts[],
+  options: StartOptions,
+) {
+  const {config = [], plugins: extraPlugins = [], hasDefaultIntervals} = options
   const home = mkdtempSync(join(tmpdir(), 'rmqctl-'))
-  const nodes = ports.map((ports, i): Settings => {
+  const nodes = ports.map((ports, i): NodeSettings => {
     const name = `${basename(home)}-${i + 1}`
-    return {node: `${name}@localhost`, home, folder: join(home, name), ports}
-  }) as Nodes
+    return {node: `${name}@localhost`, home, directory: join(home, name), ports}
+  }) as ClusterSettings
   const {plan, tools} = launch(nodes)
   const write = (name: string, text: string, mode = 0o644) => writeFileSync(join(home, name), text, {mode})
   write('plan.json', JSON.stringify(plan), 0o600)
   write('.erlang.cookie', randomBytes(20).toString('hex'), 0o400)
-  for (const {folder, ports} of nodes) {
-    const own = [
-      ...configuration(listen, ports, hasDefaultIntervals),
-      ...(nodes.length > 1 ? cluster(nodes) : []),
+  for (const {directory, ports} of nodes) {
+    const configLines = [
+      ...buildNodeConfig(listenAddress, ports, hasDefaultIntervals),
+      ...(nodes.length > 1 ? buildClusterConfig(nodes) : []),
       ...config,
     ]
-    const name = basename(folder)
-    mkdirSync(folder)
-    write(`${name}/rabbitmq.conf`, `${own.join('\n')}\n`)
-    write(`${name}/advanced.config`, hasDefaultIntervals ? '[].\n' : fastTicks)
-    const enabled = [...plugins, ...more].filter((plugin) => available?.includes(plugin) ?? true)
-    write(`${name}/enabled_plugins`, `[${enabled.join(',')}].\n`)
+    const name = basename(directory)
+    mkdirSync(directory)
+    write(`${name}/rabbitmq.conf`, `${configLines.join('\n')}\n`)
+    write(`${name}/advanced.config`, hasDefaultIntervals ? '[].\n' : fastTicksConfig)
+    const enabledPlugins = [...defaultPlugins, ...extraPlugins].filter(
+      (plugin) => availablePlugins?.includes(plugin) ?? true,
+    )
+    write(`${name}/enabled_plugins`, `[${enabledPlugins.join(',')}].\n`)
   }
-  const keeper = spawn(process.execPath, [fileURLToPath(new URL('keeper.js', import.meta.url)), home], {
+  const supervisor = spawn(process.execPath, [fileURLToPath(new URL('keeper.js', import.meta.url)), home], {
     cwd: home,
     detached: true,
     env: {},
@@ -167,46 +173,52 @@ function launch({listen, plugins: available, launch}: Installation, ports: Ports
     home,
     settings: nodes,
     // The last processes of a plan are its nodes.
-    commands: plan.processes.slice(-nodes.length) as Command[],
-    nodes: nodes.map((node, i) => ({...node, tools: tools[i] as Tools})),
-    ...supervise(keeper),
+    commands: plan.processes.slice(-nodes.length) as ProcessSpec[],
+    nodes: nodes.map((node, i) => ({...node, tools: tools[i] as CliTools})),
+    ...attachSupervisor(supervisor),
   }
 }
 
-/** Waits for the keeper's messages. The broker does not keep this process running; it ends with it. */
-export function supervise(keeper: ChildProcessByStdio<Writable, Readable, null>) {
-  const exited = once(keeper, 'exit')
-  const news = once(keeper.stdout, 'data')
-  const died = Promise.race([news.then(([line]) => String(line).trim()), exited.then(() => 'its keeper ended')])
-  for (const handle of [keeper, keeper.stdin as Socket, keeper.stdout as Socket]) handle.unref()
+/**
+ * Listens for the supervisor's messages. The broker does not keep this process alive, and stops when this process
+ * exits.
+ */
+export function attachSupervisor(supervisor: ChildProcessByStdio<Writable, Readable, null>) {
+  const supervisorExited = once(supervisor, 'exit')
+  const firstMessage = once(supervisor.stdout, 'data')
+  const exited = Promise.race([
+    firstMessage.then(([line]) => String(line).trim()),
+    supervisorExited.then(() => 'its keeper ended'),
+  ])
+  for (const handle of [supervisor, supervisor.stdin as Socket, supervisor.stdout as Socket]) handle.unref()
   const stop = async () => {
-    keeper.ref()
-    keeper.stdin.end()
-    await exited
+    supervisor.ref()
+    supervisor.stdin.end()
+    await supervisorExited
   }
-  const again = (command: Command) => keeper.stdin.write(`${JSON.stringify(command)}\n`)
-  return {died, stop, again}
+  const startProcess = (command: ProcessSpec) => supervisor.stdin.write(`${JSON.stringify(command)}\n`)
+  return {died: exited, stop, again: startProcess}
 }
 
 type Endpoint = Pick<BrokerInfo, 'url' | 'username' | 'password' | 'amqpPort'>
 
-/** Returns the release of a node if it accepts clients and sees all others. */
-async function answers({amqpPort, ...endpoint}: Endpoint, size: number): Promise<string | undefined> {
-  const get = async (path: string) => (await api(endpoint, 'GET', path)).body
+/** Returns the version of a node that accepts clients and sees all its peers; otherwise `undefined`. */
+async function probeNode({amqpPort, ...endpoint}: Endpoint, size: number): Promise<string | undefined> {
+  const get = async (path: string) => (await callApi(endpoint, 'GET', path)).body
   try {
-    const [{listeners, rabbitmq_version: release}, nodes] = [await get('/overview'), await get('/nodes')]
-    // The API answers before the node accepts clients.
-    const takesClients = listeners.some(({port}: {port: number}) => port === amqpPort)
-    const isWhole = nodes.filter(({running}: {running: boolean}) => running).length === size
-    return takesClients && isWhole ? release : undefined
+    const [{listeners, rabbitmq_version: version}, nodes] = [await get('/overview'), await get('/nodes')]
+    // The API responds before the node accepts clients.
+    const acceptsClients = listeners.some(({port}: {port: number}) => port === amqpPort)
+    const areAllNodesRunning = nodes.filter(({running}: {running: boolean}) => running).length === size
+    return acceptsClients && areAllNodesRunning ? version : undefined
   } catch {
     return undefined
   }
 }
 
 /**
- * Waits for the last step of the boot, which the API does not show. A node accepts clients before that step, but its peers
- * leave it out when they start a new virtual host. On 3.10.8, `PUT /api/vhosts/NAME` then times out.
+ * Waits for the last boot step, which the API does not report. A node accepts clients before that step, but its peers
+ * skip it when they start a new virtual host. On 3.10.8, `PUT /api/vhosts/{name}` then times out.
  */
 async function awaitBoot(nodes: Broker[]): Promise<void> {
   if (nodes.length === 1) return
@@ -215,105 +227,129 @@ async function awaitBoot(nodes: Broker[]): Promise<void> {
   if (failure) throw new Error(`rabbitmqctl await_startup failed: ${failure.stderr}`)
 }
 
-async function start(installation: Installation, ports: Ports[], options: StartOptions): Promise<Cluster> {
-  const {home, settings, commands, nodes, died, stop, again} = launch(installation, ports, options)
-  let trouble: string | undefined
-  died.then((how) => {
-    trouble = how
+async function start(installation: Installation, ports: NodePorts[], options: StartOptions): Promise<Cluster> {
+  const {
+    home,
+    settings,
+    commands,
+    nodes,
+    died: exited,
+    stop,
+    again: startProcess,
+  } = launch(installation, ports, options)
+  let failure: string | undefined
+  exited.then((reason) => {
+    failure = reason
   })
   const deadline = Date.now() + startTimeoutMs
   const brokers: Broker[] = []
   for (const {node, tools, ports} of nodes) {
     const url = `http://127.0.0.1:${ports.management}`
-    const amqpUrl = `amqp://${username}:${password}@127.0.0.1:${ports.amqp}`
-    const info = {node, url, username, password, amqpUrl, amqpPort: ports.amqp, managementPort: ports.management}
-    while (!trouble) {
-      const release = await answers(info, nodes.length)
-      if (release) {
-        brokers.push(connect({release, ...info, folder: home, tools}))
+    const amqpUrl = `amqp://${defaultUsername}:${defaultPassword}@127.0.0.1:${ports.amqp}`
+    const info = {
+      node,
+      url,
+      username: defaultUsername,
+      password: defaultPassword,
+      amqpUrl,
+      amqpPort: ports.amqp,
+      managementPort: ports.management,
+    }
+    while (!failure) {
+      const version = await probeNode(info, nodes.length)
+      if (version) {
+        brokers.push(attachBroker({release: version, ...info, folder: home, tools}))
         break
       }
-      if (Date.now() > deadline) trouble = `it did not answer within ${startTimeoutMs / 1000} seconds`
+      if (Date.now() > deadline) failure = `it did not answer within ${startTimeoutMs / 1000} seconds`
       await sleep(100)
     }
   }
-  const startAs = (broker: Broker, release: Release) => {
+  const startWithVersion = (broker: Broker, version: BrokerVersion) => {
     const index = brokers.indexOf(broker)
-    const {plan, tools} = locate(console.error, release).launch(settings)
-    commands[index] = plan.processes.at(index - settings.length) as Command
-    Object.assign(broker, connect({...broker, release, tools: tools[index] as Tools}))
-    again(commands[index])
+    const {plan, tools} = locateInstallation(console.error, version).launch(settings)
+    commands[index] = plan.processes.at(index - settings.length) as ProcessSpec
+    Object.assign(broker, attachBroker({...broker, release: version, tools: tools[index] as CliTools}))
+    startProcess(commands[index])
   }
-  const revive = async (...killed: Broker[]) => {
-    for (const broker of killed) again(commands[brokers.indexOf(broker)] as Command)
-    const limit = Date.now() + startTimeoutMs
+  const restart = async (...killed: Broker[]) => {
+    for (const broker of killed) startProcess(commands[brokers.indexOf(broker)] as ProcessSpec)
+    const restartDeadline = Date.now() + startTimeoutMs
     for (const broker of brokers) {
-      while (!(await answers(broker, brokers.length))) {
-        if (Date.now() > limit) throw new Error(`${broker.node} was not one of ${brokers.length} nodes again`)
+      while (!(await probeNode(broker, brokers.length))) {
+        if (Date.now() > restartDeadline) throw new Error(`${broker.node} was not one of ${brokers.length} nodes again`)
         await sleep(100)
       }
     }
     await awaitBoot(brokers)
   }
-  trouble ??= await awaitBoot(brokers).then(() => undefined, String)
+  failure ??= await awaitBoot(brokers).then(() => undefined, String)
   const [first, ...others] = brokers
-  if (first && !trouble) return {nodes: [first, ...others], died, stop, revive, startAs}
+  if (first && !failure) return {nodes: [first, ...others], exited, stop, restart, startWithVersion}
   const log = readFileSync(join(home, 'output.log'), 'utf8')
   await stop()
-  throw new StartError(`The broker ${basename(home)} did not start: ${trouble}\n${lastWords(log)}`, log)
+  throw new StartError(`The broker ${basename(home)} did not start: ${failure}\n${extractFailureReason(log)}`, log)
 }
 
 class StartError extends Error {
-  /** whether another program has taken one of the ports */
-  readonly isCollision: boolean
+  /** Whether another program was using one of the ports. */
+  readonly isPortConflict: boolean
 
   constructor(message: string, log: string) {
     super(message)
-    this.isCollision = /eaddrinuse|already.used|already in use/i.test(log)
+    this.isPortConflict = /eaddrinuse|already.used|already in use/i.test(log)
   }
 }
 
-/** Finds the reason in the log of a node, without Erlang's long reports on the processes that ended with it. */
-function lastWords(log: string) {
+/** Extracts the cause of a failure from a node's log, omitting Erlang's long supervisor and crash reports. */
+function extractFailureReason(log: string) {
   const [reason = ''] = log.split(/^.* {2,}(?:supervisor|crasher): /m)
   return reason.trimEnd().split('\n').slice(-40).join('\n')
 }
 
 /**
- * Starts a throwaway node on free loopback ports, and returns when it accepts clients. The node ends with `stop`, or with
- * this process, even if that is killed.
+ * Starts a disposable node on free loopback ports, and resolves when it accepts clients. The node runs until `stop` is
+ * called or this process exits, even by being killed.
  *
- * @throws NoInstallation if the release cannot be installed on this machine
+ * @throws InstallationNotFound if the version cannot be installed on this machine
  */
 export async function startBroker(options: StartOptions = {}): Promise<StartedBroker> {
-  const {nodes, died, stop} = await startCluster({...options, size: 1})
-  return {...nodes[0], died, stop}
+  const {nodes, exited, stop} = await startCluster({...options, size: 1})
+  return {...nodes[0], exited, stop}
 }
 
-/** Starts several nodes that form a cluster, as `startBroker` starts one. They share data folder, cookie and epmd. */
+/**
+ * Like `startBroker`, but starts several nodes that form a cluster. They share the data directory, the Erlang cookie
+ * and epmd.
+ */
 export async function startCluster(options: StartOptions & {size: number}): Promise<Cluster> {
-  const {say = console.error, pickPorts = freePorts, release, size} = options
-  const installation = options.installation ?? locate(say, release)
-  if (installation.isSingle && size > 1) throw new NoInstallation('No cluster to start: containers do not meet.')
+  const {log = console.error, pickPorts = findFreePorts, version, size} = options
+  const installation = options.installation ?? locateInstallation(log, version)
+  if (installation.isSingleNodeOnly && size > 1)
+    throw new InstallationNotFound('No cluster to start: containers do not meet.')
   for (let attempt = 1; ; attempt++) {
     try {
       return await start(installation, await pickPorts(size), options)
     } catch (error) {
-      if (attempt === 3 || !(error instanceof StartError && error.isCollision)) throw error
+      if (attempt === 3 || !(error instanceof StartError && error.isPortConflict)) throw error
     }
   }
 }
 
-/** Connects to a broker that another process has started. */
-export function connect(info: BrokerInfo): Broker {
-  const {prefix, bin, env: base} = info.tools
-  const [command, ...before] = prefix
-  const tool = async (name: string, args: string[], {stdin = '', env = {}}: ToolOptions = {}): Promise<Outcome> => {
-    const settings = Object.entries(env).map(([key, value]) => `${key}=${value}`)
-    const words = [...before, ...settings, join(bin, name), ...args]
-    // The tool gets its own process group, so that programs that it starts can be killed with it.
-    const child = spawn(command, words, {env: base, stdio: 'pipe', detached: true})
-    const limit = setTimeout(() => child.pid && process.kill(-child.pid, 'SIGKILL'), toolTimeoutMs)
+/** Adds the functions that run CLI tools to the description of a broker, which another process may have started. */
+export function attachBroker(info: BrokerInfo): Broker {
+  const {prefix, bin, env: baseEnv} = info.tools
+  const [command, ...prefixArgs] = prefix
+  const tool = async (
+    name: string,
+    args: string[],
+    {stdin = '', env = {}}: ToolOptions = {},
+  ): Promise<CommandOutcome> => {
+    const assignments = Object.entries(env).map(([key, value]) => `${key}=${value}`)
+    const toolArgs = [...prefixArgs, ...assignments, join(bin, name), ...args]
+    // The tool gets its own process group, so that its child processes can be killed with it.
+    const child = spawn(command, toolArgs, {env: baseEnv, stdio: 'pipe', detached: true})
+    const killTimer = setTimeout(() => child.pid && process.kill(-child.pid, 'SIGKILL'), toolTimeoutMs)
     const output = {stdout: '', stderr: ''}
     child.stdout.setEncoding('utf8').on('data', (text) => {
       output.stdout += text
@@ -321,9 +357,9 @@ export function connect(info: BrokerInfo): Broker {
     child.stderr.setEncoding('utf8').on('data', (text) => {
       output.stderr += text
     })
-    // A tool that does not read stdin may end before all of it is written.
+    // A tool that does not read stdin may exit before all input is written.
     child.stdin.on('error', () => {}).end(stdin)
-    const [exitCode, signal] = await once(child, 'close').finally(() => clearTimeout(limit))
+    const [exitCode, signal] = await once(child, 'close').finally(() => clearTimeout(killTimer))
     if (signal) throw new Error(`${name} ended by ${signal}: ${output.stderr}`)
     return {...output, exitCode}
   }

@@ -1,6 +1,6 @@
-// Runs the processes of one broker. When stdin closes, it ends them and removes their data folder. The parent process holds
-// the other end of stdin, so this also happens if the parent is killed. The parent can write a command as a line of JSON,
-// to start a node again.
+// Supervises the processes of one broker. When stdin closes, it kills them and removes their data directory. The parent
+// process holds the other end of stdin, so this also happens if the parent is killed. To restart a node, the parent
+// writes its command as a line of JSON.
 import {spawn, spawnSync} from 'node:child_process'
 import {once} from 'node:events'
 import {openSync, readFileSync, rmSync} from 'node:fs'

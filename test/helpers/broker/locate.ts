@@ -2,114 +2,122 @@ import {realpathSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {dirname, join} from 'node:path'
 
-import {codenameOf, distributionPackage} from './apt.js'
-import {debianTree} from './chroot.js'
-import {condaForge} from './conda.js'
-import {docker, imageOf} from './docker.js'
+import {findCodename, installFromApt} from './apt.js'
+import {findInDebianChroot} from './chroot.js'
+import {installFromCondaForge} from './conda.js'
+import {createDockerInstallation, imageName} from './docker.js'
 import {
   assertPrograms,
+  captureOutput,
+  detectMachine,
   isExecutable,
+  type Logger,
   type Machine,
-  outputOf,
-  run,
-  type Say,
+  runProgram,
   SourceUnavailable,
-  thisMachine,
   which,
 } from './machine.js'
-import {native} from './native.js'
+import {createNativeInstallation} from './native.js'
 import type {Installation} from './plan.js'
-import {condaReleases, debianSuites, defaultRelease, isOf, isSince, oldestRelease, type Release} from './releases.js'
+import {
+  type BrokerVersion,
+  condaVersions,
+  debianSuites,
+  defaultVersion,
+  matchesVersion,
+  meetsMinVersion,
+  minSupportedVersion,
+} from './releases.js'
 
-/** No source has a RabbitMQ for this machine. The message has the reasons and advice. */
-export class NoInstallation extends Error {}
+/** No source can provide RabbitMQ on this machine. The message contains the reasons and advice. */
+export class InstallationNotFound extends Error {}
 
 /** @throws SourceUnavailable */
 type Source = () => Installation
 
-function installed(machine: Machine): Installation {
+function findInstalled(machine: Machine): Installation {
   const server = which('rabbitmq-server', machine)
-  const directories = [...(server ? [dirname(realpathSync(server))] : []), ...machine.packaged]
-  // A package puts a wrapper on the PATH that only root may run. Its directory has no other tool.
+  const directories = [...(server ? [dirname(realpathSync(server))] : []), ...machine.packageDirectories]
+  // Packages put a root-only wrapper on the PATH. Its directory lacks the other scripts.
   const bin = directories.find((directory) =>
     ['rabbitmq-server', 'rabbitmq-env'].every((script) => isExecutable(join(directory, script))),
   )
   if (bin === undefined) throw new SourceUnavailable('rabbitmq-server is not installed')
   assertPrograms(machine, 'erl', 'epmd')
-  return native(bin, machine.path)
+  return createNativeInstallation(bin, machine.path)
 }
 
-function inDocker(release: Release, say: Say, machine: Machine): Installation {
-  const image = imageOf(release)
+function installFromDocker(version: BrokerVersion, log: Logger, machine: Machine): Installation {
+  const image = imageName(version)
   assertPrograms(machine, 'docker')
-  if (outputOf(machine, ['docker', 'version']) === undefined) throw new SourceUnavailable('Docker is not running')
-  if (outputOf(machine, ['docker', 'image', 'inspect', image]) === undefined) {
-    say(`Pulling the Docker image ${image} …`)
-    run(machine, ['docker', 'pull', image])
+  if (captureOutput(machine, ['docker', 'version']) === undefined) throw new SourceUnavailable('Docker is not running')
+  if (captureOutput(machine, ['docker', 'image', 'inspect', image]) === undefined) {
+    log(`Pulling the Docker image ${image} …`)
+    runProgram(machine, ['docker', 'pull', image])
   }
-  return {...docker(machine.path, homedir(), image), version: release}
+  return {...createDockerInstallation(machine.path, homedir(), image), version}
 }
 
-const sourcesOfAny = (say: Say, machine: Machine): Source[] => [
-  () => installed(machine),
-  () => condaForge(defaultRelease, say, machine),
-  () => distributionPackage(say, machine),
-  () => inDocker(defaultRelease, say, machine),
+const listDefaultSources = (log: Logger, machine: Machine): Source[] => [
+  () => findInstalled(machine),
+  () => installFromCondaForge(defaultVersion, log, machine),
+  () => installFromApt(log, machine),
+  () => installFromDocker(defaultVersion, log, machine),
 ]
 
-function sourcesOf(release: Release, say: Say, machine: Machine): Source[] {
-  const sources = [() => installed(machine)]
-  const suite = debianSuites[release]
-  if (condaReleases.includes(release)) sources.push(() => condaForge(release, say, machine))
-  if (suite && suite === codenameOf(machine)) sources.push(() => distributionPackage(say, machine))
-  if (suite) sources.push(() => debianTree(suite, machine))
-  return [...sources, () => inDocker(release, say, machine)]
+function listSourcesForVersion(version: BrokerVersion, log: Logger, machine: Machine): Source[] {
+  const sources = [() => findInstalled(machine)]
+  const suite = debianSuites[version]
+  if (condaVersions.includes(version)) sources.push(() => installFromCondaForge(version, log, machine))
+  if (suite && suite === findCodename(machine)) sources.push(() => installFromApt(log, machine))
+  if (suite) sources.push(() => findInDebianChroot(suite, machine))
+  return [...sources, () => installFromDocker(version, log, machine)]
 }
 
-/** @throws SourceUnavailable if the installation has another version, or one that rmqctl does not support */
-function assertVersion({version}: Installation, release?: Release) {
+/** @throws SourceUnavailable if the installation's version is unknown, unsupported or not the required one */
+function assertVersion({version}: Installation, requiredVersion?: BrokerVersion) {
   if (version === undefined) throw new SourceUnavailable('found a RabbitMQ of unknown version')
-  if (release ? isOf(release, version) : isSince(oldestRelease, version)) return
+  if (requiredVersion ? matchesVersion(requiredVersion, version) : meetsMinVersion(minSupportedVersion, version)) return
   throw new SourceUnavailable(`found RabbitMQ ${version}`)
 }
 
-/** Whether an error is about this machine, such as a cache that is read-only, and not a defect of the harness. */
-const isAboutMachine = (error: unknown): error is Error =>
+/** Whether an error is caused by the environment, such as a read-only cache, rather than by a bug in the harness. */
+const isEnvironmentError = (error: unknown): error is Error =>
   error instanceof SourceUnavailable || (error instanceof Error && 'syscall' in error)
 
-const adviceForAny = `Install micromamba, Docker, or RabbitMQ ${oldestRelease} or later, check your network, and try again.
+const defaultAdvice = `Install micromamba, Docker, or RabbitMQ ${minSupportedVersion} or later, check your network, and try again.
 The tests that need no broker run with: npm run test:unit`
 
 /**
- * Finds a RabbitMQ, or downloads one to the user's cache. It changes nothing else on the machine.
+ * Finds a RabbitMQ installation, or downloads one to the user's cache. It changes nothing else on the machine.
  *
- * @param release default: any supported version
- * @throws NoInstallation
+ * @param version default: any supported version
+ * @throws InstallationNotFound if no source provides the version
  */
-export function locate(say: Say, release?: Release, machine = thisMachine()): Installation {
+export function locateInstallation(log: Logger, version?: BrokerVersion, machine = detectMachine()): Installation {
   const reasons = new Set<string>()
-  for (const source of release ? sourcesOf(release, say, machine) : sourcesOfAny(say, machine)) {
+  for (const source of version ? listSourcesForVersion(version, log, machine) : listDefaultSources(log, machine)) {
     try {
       const installation = source()
-      assertVersion(installation, release)
+      assertVersion(installation, version)
       return installation
     } catch (error) {
-      if (!isAboutMachine(error)) throw error
+      if (!isEnvironmentError(error)) throw error
       reasons.add(error.message)
     }
   }
-  const advice = release ? `Install it with: npm run test:setup -- ${release}` : adviceForAny
-  throw new NoInstallation(
-    `Cannot start RabbitMQ${release ? ` ${release}` : ''}: ${[...reasons].join('; ')}.\n${advice}`,
+  const advice = version ? `Install it with: npm run test:setup -- ${version}` : defaultAdvice
+  throw new InstallationNotFound(
+    `Cannot start RabbitMQ${version ? ` ${version}` : ''}: ${[...reasons].join('; ')}.\n${advice}`,
   )
 }
 
-/** Like `locate`, for the start of a script: if there is no RabbitMQ, it prints the advice and ends the process with 1. */
-export function locateOrExit(release?: Release): Installation {
+/** Like `locateInstallation`, for scripts: if there is no installation, it prints the advice and exits with 1. */
+export function locateInstallationOrExit(version?: BrokerVersion): Installation {
   try {
-    return locate(console.error, release)
+    return locateInstallation(console.error, version)
   } catch (error) {
-    if (!(error instanceof NoInstallation)) throw error
+    if (!(error instanceof InstallationNotFound)) throw error
     console.error(`\n${error.message}`)
     return process.exit(1)
   }

@@ -3,37 +3,37 @@ import {accessSync, constants, existsSync, readFileSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {delimiter, isAbsolute, join} from 'node:path'
 
-import type {Words} from './plan.js'
+import type {Argv} from './plan.js'
 
-export type Say = (line: string) => void
+export type Logger = (line: string) => void
 
-/** The facts about this machine that decide where RabbitMQ comes from. */
+/** The properties of this machine that determine where RabbitMQ is installed from. */
 export interface Machine {
   path: string
   isRoot: boolean
-  /** the text of /etc/os-release */
+  /** The contents of /etc/os-release. */
   osRelease: string
-  /** directories with the scripts of a package; the scripts on the PATH are only wrappers */
-  packaged: string[]
-  /** the directory for downloads */
-  cache: string
+  /** Directories with a package's actual scripts; the scripts on the PATH are only wrappers. */
+  packageDirectories: string[]
+  /** The directory for downloads. */
+  cacheDirectory: string
 }
 
-/** A source of RabbitMQ cannot be used on this machine. The message is a clause, such as `micromamba is not installed`. */
+/** A source of RabbitMQ is unusable on this machine. The message is a clause, such as `micromamba is not installed`. */
 export class SourceUnavailable extends Error {}
 
-/** As the XDG specification says, a relative `XDG_CACHE_HOME` is ignored. */
-export function cacheFolder({XDG_CACHE_HOME: named = ''}: NodeJS.ProcessEnv = process.env) {
-  return join(isAbsolute(named) ? named : join(homedir(), '.cache'), 'rmqctl')
+/** Ignores a relative `XDG_CACHE_HOME`, as the XDG specification requires. */
+export function getCacheDirectory({XDG_CACHE_HOME: cacheHome = ''}: NodeJS.ProcessEnv = process.env) {
+  return join(isAbsolute(cacheHome) ? cacheHome : join(homedir(), '.cache'), 'rmqctl')
 }
 
-export const thisMachine = (): Machine => ({
-  // On Debian, these directories are only on the PATH of root.
+export const detectMachine = (): Machine => ({
+  // On Debian, these directories are only on root's PATH.
   path: [process.env.PATH, '/usr/local/sbin', '/usr/sbin', '/sbin'].join(delimiter),
   isRoot: process.getuid?.() === 0,
   osRelease: existsSync('/etc/os-release') ? readFileSync('/etc/os-release', 'utf8') : '',
-  packaged: ['/usr/lib/rabbitmq/bin'],
-  cache: cacheFolder(),
+  packageDirectories: ['/usr/lib/rabbitmq/bin'],
+  cacheDirectory: getCacheDirectory(),
 })
 
 export function isExecutable(file: string) {
@@ -46,41 +46,41 @@ export function isExecutable(file: string) {
 }
 
 export function which(name: string, {path}: Machine) {
-  const folders = path.split(delimiter).filter(Boolean)
-  return folders.map((folder) => join(folder, name)).find(isExecutable)
+  const directories = path.split(delimiter).filter(Boolean)
+  return directories.map((directory) => join(directory, name)).find(isExecutable)
 }
 
 /** @throws SourceUnavailable if one of the programs is not on the PATH */
 export function assertPrograms(machine: Machine, ...names: string[]) {
-  const missing = names.find((name) => !which(name, machine))
-  if (missing) throw new SourceUnavailable(`${missing} is not installed`)
+  const missingProgram = names.find((name) => !which(name, machine))
+  if (missingProgram) throw new SourceUnavailable(`${missingProgram} is not installed`)
 }
 
-function spawnOn(machine: Machine, [command, ...args]: Words, options: SpawnSyncOptions) {
+function spawnOn(machine: Machine, [command, ...args]: Argv, options: SpawnSyncOptions) {
   const env = {...process.env, PATH: machine.path, ...options.env}
   return spawnSync(command, args, {...options, env, encoding: 'utf8'})
 }
 
 interface RunOptions {
-  /** the name of the program in an error, if it runs in a wrapper */
+  /** The program's name in error messages, if it runs in a wrapper. */
   name?: string
   cwd?: string
-  /** additions to the environment of this process */
+  /** Added to the environment of this process. */
   env?: Record<string, string>
 }
 
 /**
- * Runs a program and shows its output on stderr, because stdout may belong to a command of `npm start`.
+ * Runs a program and redirects its output to stderr, because stdout may belong to a command run by `npm start`.
  *
  * @throws SourceUnavailable if the program fails
  */
-export function run(machine: Machine, words: Words, {name = words[0], ...options}: RunOptions = {}) {
-  if (spawnOn(machine, words, {...options, stdio: ['ignore', 2, 2]}).status !== 0)
+export function runProgram(machine: Machine, argv: Argv, {name = argv[0], ...options}: RunOptions = {}) {
+  if (spawnOn(machine, argv, {...options, stdio: ['ignore', 2, 2]}).status !== 0)
     throw new SourceUnavailable(`${name} failed`)
 }
 
-/** Runs a program silently. @returns its stdout, or undefined if it fails */
-export function outputOf(machine: Machine, words: Words): string | undefined {
-  const {status, stdout} = spawnOn(machine, words, {env: {LC_ALL: 'C'}, stdio: ['ignore', 'pipe', 'ignore']})
+/** Runs a program silently and returns its stdout, or `undefined` if it fails. */
+export function captureOutput(machine: Machine, argv: Argv): string | undefined {
+  const {status, stdout} = spawnOn(machine, argv, {env: {LC_ALL: 'C'}, stdio: ['ignore', 'pipe', 'ignore']})
   return status === 0 ? stdout : undefined
 }

@@ -1,51 +1,51 @@
 import {existsSync, readdirSync, realpathSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {SourceUnavailable} from './machine.js'
-import type {Installation, Settings, Words} from './plan.js'
+import type {Argv, Installation, NodeSettings} from './plan.js'
 
 /**
- * Nodes and tools connect to each other from an address of their own. On 3.10.8 the statistics end for good, and the API
- * answers 500, if the port of such a connection is also that of a client on the same address. Only Linux has that address by
+ * Nodes and CLI tools connect to each other from a separate source address. On 3.10.8, statistics stop permanently and
+ * the API responds with 500 if such a connection has the same address and port as a client. Only Linux has 127.0.0.2 by
  * default.
  */
-const ownAddress = process.platform === 'linux' ? ' -kernel inet_dist_connect_options [{ip,{127,0,0,2}}]' : ''
-const loopbackOnly = `-kernel inet_dist_use_interface {127,0,0,1}${ownAddress}`
+const sourceAddressArgs = process.platform === 'linux' ? ' -kernel inet_dist_connect_options [{ip,{127,0,0,2}}]' : ''
+const loopbackArgs = `-kernel inet_dist_use_interface {127,0,0,1}${sourceAddressArgs}`
 
-/** Sets every path and port, so that the node does not touch the machine's own RabbitMQ. */
-const environment = ({node, home, folder, ports, inetrc}: Settings, path: string): Record<string, string> => ({
+/** Sets every path and port, so that the node does not interfere with a RabbitMQ installed on the machine. */
+const buildNodeEnv = ({node, home, directory, ports, inetrc}: NodeSettings, path: string): Record<string, string> => ({
   ...(inetrc && {ERL_INETRC: inetrc}),
   PATH: path,
   HOME: home,
   LANG: 'C.UTF-8',
-  ERL_CRASH_DUMP: join(folder, 'erl_crash.dump'),
+  ERL_CRASH_DUMP: join(directory, 'erl_crash.dump'),
   ERL_EPMD_ADDRESS: '127.0.0.1',
   ERL_EPMD_PORT: String(ports.epmd),
   RABBITMQ_NODENAME: node,
   RABBITMQ_DIST_PORT: String(ports.distribution),
-  RABBITMQ_MNESIA_BASE: join(folder, 'mnesia'),
-  RABBITMQ_LOG_BASE: join(folder, 'log'),
-  RABBITMQ_CONFIG_FILE: join(folder, 'rabbitmq.conf'),
-  RABBITMQ_CONFIG_FILES: join(folder, 'conf.d'),
-  RABBITMQ_ADVANCED_CONFIG_FILE: join(folder, 'advanced.config'),
-  RABBITMQ_CONF_ENV_FILE: join(folder, 'rabbitmq-env.conf'),
-  RABBITMQ_ENABLED_PLUGINS_FILE: join(folder, 'enabled_plugins'),
-  RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: loopbackOnly,
+  RABBITMQ_MNESIA_BASE: join(directory, 'mnesia'),
+  RABBITMQ_LOG_BASE: join(directory, 'log'),
+  RABBITMQ_CONFIG_FILE: join(directory, 'rabbitmq.conf'),
+  RABBITMQ_CONFIG_FILES: join(directory, 'conf.d'),
+  RABBITMQ_ADVANCED_CONFIG_FILE: join(directory, 'advanced.config'),
+  RABBITMQ_CONF_ENV_FILE: join(directory, 'rabbitmq-env.conf'),
+  RABBITMQ_ENABLED_PLUGINS_FILE: join(directory, 'enabled_plugins'),
+  RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: loopbackArgs,
   // Otherwise all nodes would bind their first scheduler to the same processor.
   RABBITMQ_SCHEDULER_BIND_TYPE: 'u',
-  // Unlike a node, a tool would spin while it is idle, and take processor time from the nodes.
-  RABBITMQ_CTL_ERL_ARGS: `${loopbackOnly} +sbwt none +sbwtdcpu none +sbwtdio none`,
-  // The tools listen on any free port for the Erlang distribution.
+  // Unlike a node, an idle CLI tool would busy-wait and take CPU time from the nodes.
+  RABBITMQ_CTL_ERL_ARGS: `${loopbackArgs} +sbwt none +sbwtdcpu none +sbwtdio none`,
+  // The CLI tools listen on any free port for Erlang distribution.
   RABBITMQ_CTL_DIST_PORT_MIN: '0',
   RABBITMQ_CTL_DIST_PORT_MAX: '0',
-  // With this setting the script replaces itself by the node instead of watching it.
+  // Makes the script exec the node instead of monitoring it.
   RUNNING_UNDER_SYSTEMD: 'true',
 })
 
 /** Reads the plugins and the version from file names such as `rabbit_common-4.0.5`. */
-function pluginsBeside(bin: string) {
-  const folder = join(dirname(realpathSync(join(bin, 'rabbitmq-server'))), '../plugins')
-  if (!existsSync(folder)) return {}
-  const files = readdirSync(folder)
+function inspectPlugins(bin: string) {
+  const directory = join(dirname(realpathSync(join(bin, 'rabbitmq-server'))), '../plugins')
+  if (!existsSync(directory)) return {}
+  const files = readdirSync(directory)
   return {
     plugins: files.map((file) => file.replace(/-\d.*$/, '')),
     version: files.map((file) => /^rabbit_common-(\d+\.\d+\.\d+)/.exec(file)?.[1]).find(Boolean),
@@ -53,37 +53,48 @@ function pluginsBeside(bin: string) {
 }
 
 /**
- * Describes Debian's package below a directory, with paths as seen from inside it.
+ * Describes the Debian package installed below `root`. The paths are as seen from inside `root`.
  *
- * @throws SourceUnavailable if the package is not there
+ * @throws SourceUnavailable if the package is not installed there
  */
-export function debianLayout(root: string) {
+export function readDebianLayout(root: string) {
   const lib = '/usr/lib/rabbitmq/lib'
   const names = existsSync(join(root, lib)) ? readdirSync(join(root, lib)) : []
   const version = names.map((name) => /^rabbitmq_server-(.+)/.exec(name)?.[1]).find(Boolean)
   if (version === undefined) throw new SourceUnavailable(`${root} has no RabbitMQ`)
-  // The tools have no plugin commands if the first directory of Debian's own setting is missing.
+  // The CLI tools lack the plugin commands if the first directory of Debian's default setting does not exist.
   const env = {RABBITMQ_PLUGINS_DIR: `${lib}/rabbitmq_server-${version}/plugins`}
   return {version, bin: '/usr/lib/rabbitmq/bin', env}
 }
 
-/** Describes a RabbitMQ whose scripts are in a folder of this machine, or of a tree that the command `enter` changes to. */
-export const native = (bin: string, path: string, enter?: Words, more: Record<string, string> = {}): Installation => ({
-  listen: '127.0.0.1',
-  ...(enter ? {} : pluginsBeside(bin)),
+/**
+ * Describes an installation whose scripts are in a directory of this machine, or of the chroot that `wrapper` enters.
+ */
+export const createNativeInstallation = (
+  bin: string,
+  path: string,
+  wrapper?: Argv,
+  extraEnv: Record<string, string> = {},
+): Installation => ({
+  listenAddress: '127.0.0.1',
+  ...(wrapper ? {} : inspectPlugins(bin)),
   launch(nodes) {
-    const [first] = nodes
-    const port = first.ports.epmd
-    const words = (...own: Words): Words => (enter ? [...enter, ...own] : own)
-    const envs = nodes.map((node) => ({...environment(node, path), ...more}))
+    const [firstNode] = nodes
+    const port = firstNode.ports.epmd
+    const wrap = (...argv: Argv): Argv => (wrapper ? [...wrapper, ...argv] : argv)
+    const envs = nodes.map((node) => ({...buildNodeEnv(node, path), ...extraEnv}))
     return {
       plan: {
         processes: [
-          {words: words('epmd', '-address', '127.0.0.1', '-port', String(port)), env: environment(first, path), port},
-          ...envs.map((env) => ({words: words(join(bin, 'rabbitmq-server')), env})),
+          {
+            words: wrap('epmd', '-address', '127.0.0.1', '-port', String(port)),
+            env: buildNodeEnv(firstNode, path),
+            port,
+          },
+          ...envs.map((env) => ({words: wrap(join(bin, 'rabbitmq-server')), env})),
         ],
       },
-      tools: envs.map((env) => ({prefix: words('env'), bin, env, isHere: true})),
+      tools: envs.map((env) => ({prefix: wrap('env'), bin, env, isHere: true})),
     }
   },
 })

@@ -1,59 +1,62 @@
-export type Words = [command: string, ...args: string[]]
+export type Argv = [command: string, ...args: string[]]
 
-/** A command line with its whole environment. */
-export interface Command {
-  words: Words
+/** A command line with its complete environment. */
+export interface ProcessSpec {
+  words: Argv
   env: Record<string, string>
 }
 
-/** The processes that the keeper of a broker starts, in this order, and commands that end what is not its own child. */
+/**
+ * The processes that a broker's supervisor starts, in order, and a command that stops whatever is not its child
+ * process.
+ */
 export interface Plan {
-  processes: (Command & {/** the next one waits until this port answers */ port?: number})[]
-  end?: Command
+  processes: (ProcessSpec & {/** The next process starts once this port is open. */ port?: number})[]
+  end?: ProcessSpec
 }
 
-/** How to call the tools of a node: an `env` command that runs where the node does, and the folder of the tools. */
-export interface Tools {
-  prefix: Words
+/** How to run a node's CLI tools: an `env` command that runs where the node does, and the directory of the tools. */
+export interface CliTools {
+  prefix: Argv
   bin: string
   env: Record<string, string>
-  /** whether the tools see the data folder and the loopback of this machine */
+  /** Whether the tools can access this machine's data directory and loopback interface. */
   isHere: boolean
 }
 
-export interface Ports {
+export interface NodePorts {
   amqp: number
   management: number
   stream: number
   distribution: number
-  /** the port of epmd, which the nodes of a cluster share */
+  /** Shared by the nodes of a cluster. */
   epmd: number
 }
 
-export interface Settings {
-  /** such as `rmqctl-x7f3Qa-1@localhost` */
+export interface NodeSettings {
+  /** The node name, such as `rmqctl-x7f3Qa-1@localhost`. */
   node: string
-  /** the data folder of the whole cluster, which has the cookie */
+  /** The data directory of the whole cluster, which contains the Erlang cookie. */
   home: string
-  /** the folder of the node below it, for its configuration and all that it writes */
-  folder: string
-  ports: Ports
-  /** Erlang's file of host names, for hosts that only Erlang can resolve */
+  /** The node's subdirectory of `home`, for its configuration and everything that it writes. */
+  directory: string
+  ports: NodePorts
+  /** The path of an Erlang inetrc file, for host names that only Erlang can resolve. */
   inetrc?: string
 }
 
-/** One node, or the nodes of a cluster. */
-export type Nodes = [Settings, ...Settings[]]
+/** The settings of a single node, or of each node of a cluster. */
+export type ClusterSettings = [NodeSettings, ...NodeSettings[]]
 
-/** An installed RabbitMQ that can start nodes. */
+/** A RabbitMQ installation that can start nodes. */
 export interface Installation {
-  /** the address that listeners bind; it must be reachable only from this machine */
-  listen: string
-  /** whether its nodes cannot reach each other */
-  isSingle?: boolean
-  /** such as `4.0.5`, if known before the start */
+  /** The address that listeners bind to. It must be reachable only from this machine. */
+  listenAddress: string
+  /** Whether its nodes are unable to reach each other. */
+  isSingleNodeOnly?: boolean
+  /** Such as `4.0.5`, if known before a node starts. */
   version?: string | undefined
-  /** the available plugins, if known */
+  /** The available plugins, if known. */
   plugins?: string[]
-  launch(nodes: Nodes): {plan: Plan /** of each node */; tools: Tools[]}
+  launch(nodes: ClusterSettings): {plan: Plan /** One per node. */; tools: CliTools[]}
 }

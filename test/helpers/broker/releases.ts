@@ -1,26 +1,34 @@
-/** A version of RabbitMQ, such as `4.0.5`, or any version of a series, such as `4.3`. */
-export type Release = string
+/** A RabbitMQ version, such as `4.0.5`, or a series, such as `4.3`, which stands for any of its versions. */
+export type BrokerVersion = string
 
 /** The versions of `npm run test:matrix`. */
-export const releases: readonly Release[] = ['3.10.8', '3.13.7', '4.0.5', '4.2.5', '4.3']
+export const matrixVersions: readonly BrokerVersion[] = ['3.10.8', '3.13.7', '4.0.5', '4.2.5', '4.3']
 
 /** The oldest series that rmqctl supports. */
-export const oldestRelease = '3.10'
+export const minSupportedVersion = '3.10'
 
 /** The version that `npm test` and `npm start` download if none is installed. */
-export const defaultRelease = '4.2.5'
+export const defaultVersion = '4.2.5'
 
-/** The versions whose command line tools test/parity/ compares rmqctl with. */
-export const comparedReleases = releases.filter((release) => release !== '3.13.7')
+/** The versions whose CLI tools are compared with rmqctl in test/parity/. */
+export const comparedReleases = matrixVersions.filter((version) => version !== '3.13.7')
 
-/** The Debian suite that has a version. Debian's unstable suite will move on, and 4.3 is then no longer available from it. */
-export const debianSuites: Partial<Record<Release, string>> = {'3.10.8': 'bookworm', '4.0.5': 'trixie', '4.3': 'sid'}
+/**
+ * The Debian suite that packages each version. Debian unstable will stop providing 4.3 when it moves to a newer
+ * version.
+ */
+export const debianSuites: Partial<Record<BrokerVersion, string>> = {
+  '3.10.8': 'bookworm',
+  '4.0.5': 'trixie',
+  '4.3': 'sid',
+}
 
-/** The versions that come from conda-forge. */
-export const condaReleases: readonly Release[] = ['3.13.7', '4.2.5']
+/** The versions that are installed from conda-forge. */
+export const condaVersions: readonly BrokerVersion[] = ['3.13.7', '4.2.5']
 
-/** Whether a version, such as `4.3.6`, belongs to a release, such as `4.3`. */
-export const isOf = (release: Release, version: string) => `${version}.`.startsWith(`${release}.`)
+/** Whether a version, such as `4.3.6`, equals the given version or belongs to the given series, such as `4.3`. */
+export const matchesVersion = (versionOrSeries: BrokerVersion, version: string) =>
+  `${version}.`.startsWith(`${versionOrSeries}.`)
 
-/** Whether a version is the same as another, or newer. */
-export const isSince = (oldest: Release, version: string) => version.localeCompare(oldest, 'en', {numeric: true}) >= 0
+export const meetsMinVersion = (minVersion: BrokerVersion, version: string) =>
+  version.localeCompare(minVersion, 'en', {numeric: true}) >= 0

@@ -1,37 +1,43 @@
 import {once} from 'node:events'
 import {connect as connectTcp, type Socket} from 'node:net'
 
-const string8 = (code: number, content: string) =>
+const encodeVariable8 = (code: number, content: string) =>
   Buffer.concat([Buffer.from([code, Buffer.byteLength(content)]), Buffer.from(content)])
-const symbol = (content: string) => string8(0xa3, content)
-const binary = (content: string) => string8(0xa0, content)
-const string = (content: string) => string8(0xa1, content)
-const nothing = Buffer.from([0x40])
-const smallUint = (value: number) => Buffer.from([0x52, value])
+const encodeSymbol = (content: string) => encodeVariable8(0xa3, content)
+const encodeBinary = (content: string) => encodeVariable8(0xa0, content)
+const encodeString = (content: string) => encodeVariable8(0xa1, content)
+const encodedNull = Buffer.from([0x40])
+const encodeSmallUint = (value: number) => Buffer.from([0x52, value])
 
 /** Encodes a frame that contains one list of fields. */
-function frame(type: number, descriptor: number, ...fields: Buffer[]) {
+function encodeFrame(type: number, descriptor: number, ...fields: Buffer[]) {
   const list = Buffer.concat(fields)
   const body = Buffer.concat([Buffer.from([0, 0x53, descriptor, 0xc0, list.length + 1, fields.length]), list])
-  const head = Buffer.from([0, 0, 0, body.length + 8, 2, type, 0, 0])
-  return Buffer.concat([head, body])
+  const header = Buffer.from([0, 0, 0, body.length + 8, 2, type, 0, 0])
+  return Buffer.concat([header, body])
 }
 
-const greeting = (protocol: number) => Buffer.concat([Buffer.from('AMQP'), Buffer.from([protocol, 1, 0, 0])])
-const [amqp, sasl] = [0, 3]
-const [init, open, begin] = [0x41, 0x10, 0x11]
+const encodeProtocolHeader = (protocol: number) =>
+  Buffer.concat([Buffer.from('AMQP'), Buffer.from([protocol, 1, 0, 0])])
+const [amqpProtocolId, saslProtocolId] = [0, 3]
+const [saslInitDescriptor, openDescriptor, beginDescriptor] = [0x41, 0x10, 0x11]
 
 /** Connects with AMQP 1.0 as guest, and begins a session. */
-export async function openAmqp10(port: number, container: string): Promise<Socket> {
+export async function openAmqp10(port: number, containerId: string): Promise<Socket> {
   const socket = connectTcp(port, '127.0.0.1').on('error', () => {})
   await once(socket, 'connect')
   const send = async (...parts: Buffer[]) => {
     socket.write(Buffer.concat(parts))
     await once(socket, 'data')
   }
-  await send(greeting(sasl))
-  await send(frame(1, init, symbol('PLAIN'), binary('\0guest\0guest')))
-  await send(greeting(amqp), frame(0, open, string(container), string('localhost')))
-  await send(frame(0, begin, nothing, smallUint(1), smallUint(100), smallUint(100)))
+  await send(encodeProtocolHeader(saslProtocolId))
+  await send(encodeFrame(1, saslInitDescriptor, encodeSymbol('PLAIN'), encodeBinary('\0guest\0guest')))
+  await send(
+    encodeProtocolHeader(amqpProtocolId),
+    encodeFrame(0, openDescriptor, encodeString(containerId), encodeString('localhost')),
+  )
+  await send(
+    encodeFrame(0, beginDescriptor, encodedNull, encodeSmallUint(1), encodeSmallUint(100), encodeSmallUint(100)),
+  )
   return socket
 }

@@ -5,13 +5,13 @@ import {type Broker, type Cluster, startCluster} from '../broker/index.js'
 let cluster: Promise<Cluster> | undefined
 
 /**
- * Returns the cluster of three nodes that all test files of a release share. It starts at the first call and ends with the
- * process. Each file must leave it without queues and without stopped nodes.
+ * Returns the three-node cluster shared by all test files of a version. It starts on the first call and stops when the
+ * process exits. Each file must leave it without queues and with all nodes running.
  *
- * @returns the nodes, and a function that waits until each accepts clients and sees the others
+ * @returns the nodes, and a function that waits until every node accepts clients and sees its peers
  */
-export async function clusterOfThree() {
-  cluster ??= startCluster({release: inject('release'), size: 3})
-  const {nodes, revive} = await cluster
-  return {nodes: nodes as [Broker, Broker, Broker], whole: () => revive()}
+export async function getSharedCluster() {
+  cluster ??= startCluster({version: inject('release'), size: 3})
+  const {nodes, restart} = await cluster
+  return {nodes: nodes as [Broker, Broker, Broker], waitForAllNodes: () => restart()}
 }

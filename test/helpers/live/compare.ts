@@ -3,46 +3,56 @@ import {isDeepStrictEqual} from 'node:util'
 
 import {beforeEach, expect, inject, it, TestRunner} from 'vitest'
 
-import type {Broker, Outcome} from '../broker/index.js'
-import type {Release} from '../broker/releases.js'
-import {asSet, difference, inKeyOrder, linkTo, noDifference, noteDifference, ours, theirs, words} from './tools.js'
-import {since} from './version.js'
+import type {Broker, CommandOutcome} from '../broker/index.js'
+import type {BrokerVersion} from '../broker/releases.js'
+import {
+  createToolLink,
+  diffRows,
+  noDifference,
+  normalizeKeyOrder,
+  normalizeStderr,
+  recordDifference,
+  runRabbitmqctl,
+  runRmqctl,
+  toSortedRows,
+} from './tools.js'
+import {isVersionAtLeast} from './version.js'
 
-/** Why the tools differ, and what rmqctl does instead. Everything that is not given must be the same. */
-export interface Difference {
+/** Why the tools differ, and what rmqctl does instead. Every omitted field must be equal. */
+export interface KnownDifference {
   reason: string
-  /** default: every release */
-  on?: Release | Release[]
+  /** The affected versions. Default: all. */
+  on?: BrokerVersion | BrokerVersion[]
   exitCode?: number
   stdout?: string | RegExp
   stderr?: RegExp
 }
 
-export interface Case {
-  /** default: rabbitmqctl */
+export interface ParityCase {
+  /** Default: `rabbitmqctl`. */
   tool?: string
   args: string[]
   stdin?: string
-  differs?: Difference
-  /** removes from stdout and stderr what changes each time, such as an age or a counter */
-  steady?: (text: string) => string
-  /** text that rmqctl must print, so that two empty lists do not pass as equal */
+  differs?: KnownDifference
+  /** Removes volatile text, such as an age or a counter, from stdout and stderr. */
+  normalize?: (text: string) => string
+  /** Text that rmqctl must print, so that two empty lists do not pass as equal. */
   contains?: string
 }
 
-const release = inject('release')
-const asIs = (text: string) => text
+const version = inject('release')
+const identity = (text: string) => text
 
-export const titleOf = ({tool, args, stdin}: Case) =>
+export const formatTitle = ({tool, args, stdin}: ParityCase) =>
   [...(tool ? [tool] : []), ...args, ...(stdin === undefined ? [] : [`< ${JSON.stringify(stdin)}`])].join(' ') ||
   'no words'
 
-/** Sorts the keys of JSON objects, for releases that print them in no order. Other text is not changed. */
-export function sortedJson(text: string): string {
+/** Sorts the keys of JSON objects, for versions that print them unordered. Other text is returned unchanged. */
+export function sortJsonKeys(text: string): string {
   try {
     return JSON.stringify(JSON.parse(text), (_, value) =>
       value && !Array.isArray(value) && typeof value === 'object'
-        ? Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)))
+        ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
         : value,
     )
   } catch {
@@ -50,61 +60,74 @@ export function sortedJson(text: string): string {
   }
 }
 
-/** Removes the usage line of an error, which differs between releases. */
-export const aboveUsage = (text: string) => text.split('\n\nUsage\n')[0] ?? ''
+/** Removes the usage section of an error message, which differs between versions. */
+export const stripUsage = (text: string) => text.split('\n\nUsage\n')[0] ?? ''
 
-/** Returns the difference, if it applies to this release. */
-function hereOf({differs}: Case): Partial<Difference> {
-  if (!differs || ![differs.on ?? release].flat().includes(release)) return {}
-  noteDifference(differs.reason)
+/**
+ * Records and returns the case's known difference if it applies to the version under test; otherwise an empty object.
+ */
+function findApplicableDifference({differs}: ParityCase): Partial<KnownDifference> {
+  if (!differs || ![differs.on ?? version].flat().includes(version)) return {}
+  recordDifference(differs.reason)
   return differs
 }
 
-const optionsOf = ({stdin}: Case) => (stdin === undefined ? {} : {stdin})
+const toToolOptions = ({stdin}: ParityCase) => (stdin === undefined ? {} : {stdin})
 
-const original = (broker: Broker, each: Case) =>
-  theirs(broker, each.args, {...(each.tool && {tool: each.tool}), ...optionsOf(each)})
+const runCaseWithRabbitmqctl = (broker: Broker, testCase: ParityCase) =>
+  runRabbitmqctl(broker, testCase.args, {...(testCase.tool && {tool: testCase.tool}), ...toToolOptions(testCase)})
 
-const own = (broker: Broker, each: Case) =>
-  ours(broker, each.args, {...optionsOf(each), ...(each.tool && {link: linkTo(each.tool)})})
+const runCaseWithRmqctl = (broker: Broker, testCase: ParityCase) =>
+  runRmqctl(broker, testCase.args, {
+    ...toToolOptions(testCase),
+    ...(testCase.tool && {link: createToolLink(testCase.tool)}),
+  })
 
-function expectText(text: string, wanted: string | RegExp) {
-  if (wanted instanceof RegExp) expect(text).toMatch(wanted)
-  else expect(inKeyOrder(text)).toBe(inKeyOrder(wanted))
+function expectText(text: string, expected: string | RegExp) {
+  if (expected instanceof RegExp) expect(text).toMatch(expected)
+  else expect(normalizeKeyOrder(text)).toBe(normalizeKeyOrder(expected))
 }
 
-function expectSame(each: Case, one: Outcome, other: Outcome) {
-  const {steady = asIs} = each
-  const [mine, its] = [one, other].map(({exitCode, stdout, stderr}) => ({
-    ...{exitCode, stdout: steady(stdout), stderr: steady(words(stderr))},
-  })) as [Outcome, Outcome]
-  const {reason, exitCode, stdout, stderr} = {...its, ...hereOf(each)} as Outcome & Difference
-  expectText(mine.stdout, stdout)
-  expect(mine.exitCode).toBe(exitCode)
-  expectText(mine.stderr, stderr)
-  if (reason) expect(mine, `no difference any more: ${reason}`).not.toEqual(its)
+function expectSame(testCase: ParityCase, rmqctlOutcome: CommandOutcome, rabbitmqctlOutcome: CommandOutcome) {
+  const {normalize = identity} = testCase
+  const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map(({exitCode, stdout, stderr}) => ({
+    ...{exitCode, stdout: normalize(stdout), stderr: normalize(normalizeStderr(stderr))},
+  })) as [CommandOutcome, CommandOutcome]
+  const {reason, exitCode, stdout, stderr} = {...expected, ...findApplicableDifference(testCase)} as CommandOutcome &
+    KnownDifference
+  expectText(actual.stdout, stdout)
+  expect(actual.exitCode).toBe(exitCode)
+  expectText(actual.stderr, stderr)
+  if (reason) expect(actual, `no difference any more: ${reason}`).not.toEqual(expected)
 }
 
-function expectSameRows(each: Case, one: Outcome, other: Outcome) {
-  const {args, steady = asIs} = each
+function expectSameRows(testCase: ParityCase, rmqctlOutcome: CommandOutcome, rabbitmqctlOutcome: CommandOutcome) {
+  const {args, normalize = identity} = testCase
   const formatter = args[args.indexOf('--formatter') + 1 || args.length]
-  const {reason, stdout, exitCode = other.exitCode, stderr} = hereOf(each)
-  const [mine, its] = [one, other].map((each) => asSet(steady(each.stdout), formatter)) as [string[], string[]]
-  if (stdout !== undefined) expectText(steady(one.stdout), stdout)
-  else expect(difference(mine, its)).toEqual(noDifference)
-  expect(one.exitCode).toBe(exitCode)
-  if (stderr) expect(one.stderr).toMatch(stderr)
-  if (reason) expect({...one, stdout: mine}, `no difference any more: ${reason}`).not.toEqual({...other, stdout: its})
+  const {reason, stdout, exitCode = rabbitmqctlOutcome.exitCode, stderr} = findApplicableDifference(testCase)
+  const [actual, expected] = [rmqctlOutcome, rabbitmqctlOutcome].map((testCase) =>
+    toSortedRows(normalize(testCase.stdout), formatter),
+  ) as [string[], string[]]
+  if (stdout !== undefined) expectText(normalize(rmqctlOutcome.stdout), stdout)
+  else expect(diffRows(actual, expected)).toEqual(noDifference)
+  expect(rmqctlOutcome.exitCode).toBe(exitCode)
+  if (stderr) expect(rmqctlOutcome.stderr).toMatch(stderr)
+  if (reason)
+    expect({...rmqctlOutcome, stdout: actual}, `no difference any more: ${reason}`).not.toEqual({
+      ...rabbitmqctlOutcome,
+      stdout: expected,
+    })
 }
 
-const onBoth = (broker: Broker, each: Case) => Promise.all([own(broker, each), original(broker, each)])
+const runCaseWithBoth = (broker: Broker, testCase: ParityCase) =>
+  Promise.all([runCaseWithRmqctl(broker, testCase), runCaseWithRabbitmqctl(broker, testCase)])
 
 /** Long enough for three refreshes of the statistics at RabbitMQ's default interval. */
 const pollTimeoutMs = 15_000
 
 /**
- * Polls a read-only comparison until its assertions hold: the original asks the node, while the API reports statistics that lag
- * behind. Unlike `vi.waitFor`, it lets a slow tool finish, and stops at any error that is not a failed assertion.
+ * Polls a read-only comparison until its assertions pass: rabbitmqctl queries the node, while the API reports lagging
+ * statistics. Unlike `vi.waitFor`, it lets a slow tool finish, and stops at any error other than a failed assertion.
  */
 export async function pollComparison<Result>(compare: () => Promise<Result>): Promise<Result> {
   const test = TestRunner.getCurrentTest()
@@ -128,95 +151,99 @@ export async function pollComparison<Result>(compare: () => Promise<Result>): Pr
  *
  * @returns the outcome of rmqctl
  */
-export async function compareOnce(broker: Broker, each: Case): Promise<Outcome> {
-  const [one, other] = await onBoth(broker, each)
-  expectSame(each, one, other)
-  expect(one.stdout).toContain(each.contains ?? '')
-  return one
+export async function compareOnce(broker: Broker, testCase: ParityCase): Promise<CommandOutcome> {
+  const [rmqctlOutcome, rabbitmqctlOutcome] = await runCaseWithBoth(broker, testCase)
+  expectSame(testCase, rmqctlOutcome, rabbitmqctlOutcome)
+  expect(rmqctlOutcome.stdout).toContain(testCase.contains ?? '')
+  return rmqctlOutcome
 }
 
-/** Polls `compareOnce`, so the command line must change nothing. */
-export const compareOn = (broker: Broker, each: Case) => pollComparison(() => compareOnce(broker, each))
+/** Polls `compareOnce`, so the command must be read-only. */
+export const compareOn = (broker: Broker, testCase: ParityCase) => pollComparison(() => compareOnce(broker, testCase))
 
 /**
- * Polls a command line that lists, and expects the same rows and exit code. The order of the rows does not matter.
+ * Polls a list command, and expects the same rows, in any order, and the same exit code.
  *
  * @returns the outcome of rmqctl
  */
-export const compareRowsOn = (broker: Broker, each: Case) =>
+export const compareRowsOn = (broker: Broker, testCase: ParityCase) =>
   pollComparison(async () => {
-    const [one, other] = await onBoth(broker, each)
-    expectSameRows(each, one, other)
-    expect(one.stdout).toContain(each.contains ?? '')
-    return one
+    const [rmqctlOutcome, rabbitmqctlOutcome] = await runCaseWithBoth(broker, testCase)
+    expectSameRows(testCase, rmqctlOutcome, rabbitmqctlOutcome)
+    expect(rmqctlOutcome.stdout).toContain(testCase.contains ?? '')
+    return rmqctlOutcome
   })
 
-/** Makes one test for each command line that changes nothing. */
-export function compareOutcomes(broker: Broker, cases: Case[]) {
-  for (const each of cases) it(titleOf(each), () => compareOn(broker, each))
+/** Defines one test for each read-only command line. */
+export function compareOutcomes(broker: Broker, cases: ParityCase[]) {
+  for (const testCase of cases) it(formatTitle(testCase), () => compareOn(broker, testCase))
 }
 
-/** Makes one test for each command line that lists. */
-export function compareRows(broker: Broker, cases: Case[]) {
-  for (const each of cases) it(titleOf(each), () => compareRowsOn(broker, each))
+/** Defines one test for each command line of a list command. */
+export function compareRows(broker: Broker, cases: ParityCase[]) {
+  for (const testCase of cases) it(formatTitle(testCase), () => compareRowsOn(broker, testCase))
 }
 
-/** From 4.2 on, the original crashes at a list in CSV, or prints it as characters. */
-export const printsListsAsCsv = !since('4.2')
+/** From 4.2 on, rabbitmqctl crashes on a list value in CSV output, or prints it as characters. */
+export const canPrintListsAsCsv = !isVersionAtLeast('4.2')
 
-export const csvOfLists: Difference = {
+export const csvListDifference: KnownDifference = {
   reason: 'from 4.2 on, the original cannot print a list as CSV',
   on: ['4.2.5', '4.3'],
   exitCode: 0,
   stdout: /^.*"\[.*\]".*$/m,
 }
 
-/** `prepare` creates the state that a change starts from, and `state` reads what it may change. */
-export interface Stage {
+/** `prepare` creates the state that a change starts from, and `state` reads whatever the change may modify. */
+export interface StateFixture {
   prepare: () => Promise<void>
   state: () => Promise<unknown>
 }
 
-/** Leaves out columns that the original cannot print as CSV from 4.2 on: tuples and lists. */
-export const withoutLists = (formatter: string, columns: string[]) =>
-  formatter === 'csv' && !printsListsAsCsv
+/** Omits the tuple and list columns, which rabbitmqctl cannot print as CSV from 4.2 on. */
+export const omitListColumns = (formatter: string, columns: string[]) =>
+  formatter === 'csv' && !canPrintListsAsCsv
     ? columns.filter((name) => !/^((peer_)?(host|addr)|client_properties|properties|protocol)$/.test(name))
     : columns
 
-/** Prepares a state again only after something has changed it: creating a virtual host takes longer than most commands. */
-export function thrifty({prepare, state}: Stage): Stage {
-  let prepared: unknown
+/**
+ * Skips `prepare` if the state is known to be unchanged, because creating a virtual host takes longer than most
+ * commands.
+ */
+export function skipRedundantPrepare({prepare, state}: StateFixture): StateFixture {
+  let preparedState: unknown
   let isUnchanged = false
   return {
     async prepare() {
       if (!isUnchanged) {
         await prepare()
-        prepared = await state()
+        preparedState = await state()
       }
-      // Unless somebody looks again, nobody knows what comes next.
+      // The state is unknown until it is read again.
       isUnchanged = false
     },
     async state() {
-      const now = await state()
-      isUnchanged = isDeepStrictEqual(now, prepared)
-      return now
+      const currentState = await state()
+      isUnchanged = isDeepStrictEqual(currentState, preparedState)
+      return currentState
     },
   }
 }
 
 /**
- * Makes one test for each command line that changes something. Both tools start from the same state and must leave the same.
+ * Defines one test for each command line that modifies state. Both tools start from the same state and must produce the
+ * same state.
  */
-export function compareChanges(broker: Broker, stage: Stage, cases: Case[]) {
-  const {prepare, state} = thrifty(stage)
+export function compareChanges(broker: Broker, fixture: StateFixture, cases: ParityCase[]) {
+  const {prepare, state} = skipRedundantPrepare(fixture)
   beforeEach(prepare)
-  for (const each of cases) {
-    it(titleOf(each), async () => {
-      const [other, left] = [await original(broker, each), await state()]
+  for (const testCase of cases) {
+    it(formatTitle(testCase), async () => {
+      const [rabbitmqctlOutcome, expectedState] = [await runCaseWithRabbitmqctl(broker, testCase), await state()]
       await prepare()
-      const one = await own(broker, each)
-      await expect.poll(state, {timeout: pollTimeoutMs}).toEqual(left)
-      expectSame(each, one, other)
+      const rmqctlOutcome = await runCaseWithRmqctl(broker, testCase)
+      await expect.poll(state, {timeout: pollTimeoutMs}).toEqual(expectedState)
+      expectSame(testCase, rmqctlOutcome, rabbitmqctlOutcome)
     })
   }
 }

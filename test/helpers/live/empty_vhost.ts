@@ -1,16 +1,23 @@
 import type {Broker} from '../broker/index.js'
-import {sendTo} from './send.js'
+import {sendRequest} from './send.js'
 
-const e = encodeURIComponent
+const encode = encodeURIComponent
 
-/** Deletes the parameters, limits, policies, queues and exchanges of a virtual host. That is faster than creating it again. */
+/**
+ * Deletes the parameters, limits, policies, queues and exchanges of a virtual host, which is faster than recreating it.
+ */
 export async function emptyVhost(broker: Broker, vhost: string): Promise<void> {
-  for (const each of await sendTo(broker, 'GET', '/parameters'))
-    if (each.vhost === vhost && each.component !== 'operator_policy')
-      await sendTo(broker, 'DELETE', `/parameters/${each.component}/${e(vhost)}/${e(each.name)}`)
+  for (const parameter of await sendRequest(broker, 'GET', '/parameters'))
+    if (parameter.vhost === vhost && parameter.component !== 'operator_policy')
+      await sendRequest(
+        broker,
+        'DELETE',
+        `/parameters/${parameter.component}/${encode(vhost)}/${encode(parameter.name)}`,
+      )
   for (const kind of ['policies', 'operator-policies', 'queues', 'exchanges']) {
-    const path = `/${kind}/${e(vhost)}`
-    for (const {name} of await sendTo(broker, 'GET', `${path}?columns=name&disable_stats=true`))
-      if (kind !== 'exchanges' || !/^(amq\.|$)/.test(name)) await sendTo(broker, 'DELETE', `${path}/${e(name)}`)
+    const path = `/${kind}/${encode(vhost)}`
+    for (const {name} of await sendRequest(broker, 'GET', `${path}?columns=name&disable_stats=true`))
+      if (kind !== 'exchanges' || !/^(amq\.|$)/.test(name))
+        await sendRequest(broker, 'DELETE', `${path}/${encode(name)}`)
   }
 }

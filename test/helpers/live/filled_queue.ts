@@ -6,8 +6,8 @@ import type {Broker} from '../broker/index.js'
 const connect = (broker: Broker, vhost: string) =>
   amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(vhost)}`, {noDelay: true})
 
-/** Publishes numbered messages, which can be told apart later. */
-export async function fill(
+/** Publishes messages whose payloads are consecutive numbers, starting at 0. */
+export async function fillQueue(
   broker: Broker,
   vhost: string,
   queue: string,
@@ -16,44 +16,44 @@ export async function fill(
 ): Promise<void> {
   const connection = await connect(broker, vhost)
   const channel = await connection.createConfirmChannel()
-  for (let at = 0; at < count; at++) {
-    channel.sendToQueue(queue, Buffer.from(`${at}`), {persistent: true, ...properties})
-    if (at % 1000 === 999) await channel.waitForConfirms()
+  for (let index = 0; index < count; index++) {
+    channel.sendToQueue(queue, Buffer.from(`${index}`), {persistent: true, ...properties})
+    if (index % 1000 === 999) await channel.waitForConfirms()
   }
   await channel.waitForConfirms()
   await connection.close()
 }
 
-/** Makes all messages of a queue dead letters. */
+/** Rejects `count` messages of a queue without requeueing, so that they are dead-lettered. */
 export async function rejectAll(broker: Broker, vhost: string, queue: string, count: number): Promise<void> {
   const connection = await connect(broker, vhost)
   const channel = await connection.createChannel()
-  for (let at = 0; at < count; ) {
+  for (let rejectedCount = 0; rejectedCount < count; ) {
     const message = await channel.get(queue)
     if (!message) continue
     channel.nack(message, false, false)
-    at++
+    rejectedCount++
   }
-  // The broker answers after it has seen all rejections.
+  // The broker responds only after it has received all rejections.
   await channel.checkQueue(queue)
   await channel.close()
   await connection.close()
 }
 
-/** Takes all messages of a queue, and returns their payloads in order. */
-export async function drain(broker: Broker, vhost: string, queue: string): Promise<string[]> {
+/** Consumes all messages of a queue, and returns their payloads in order. */
+export async function drainQueue(broker: Broker, vhost: string, queue: string): Promise<string[]> {
   const connection = await connect(broker, vhost)
   const channel = await connection.createChannel()
   const {messageCount} = await channel.checkQueue(queue)
   const payloads: string[] = []
   if (messageCount > 0)
     await new Promise<void>((resolve) => {
-      const take = (message: ConsumeMessage | null) => {
+      const onMessage = (message: ConsumeMessage | null) => {
         if (message) payloads.push(message.content.toString())
         if (payloads.length === messageCount) resolve()
       }
-      // A quorum queue may lose acknowledgements that come just before the end of a channel.
-      void channel.consume(queue, take, {noAck: true})
+      // A quorum queue may lose acknowledgements that are sent just before the channel closes.
+      void channel.consume(queue, onMessage, {noAck: true})
     })
   await channel.close()
   await connection.close()

@@ -4,16 +4,16 @@ import {type Cluster, type StartedBroker, type StartOptions, startBroker, startC
 
 type Options = Omit<StartOptions, 'hasDefaultIntervals'>
 
-/** Only the project decides on the statistics interval. Its version is the default. */
+/** The project always determines the statistics interval, and provides the default version. */
 const withProjectSettings = (options: Options): StartOptions => ({
-  release: inject('release'),
+  version: inject('release'),
   ...options,
   hasDefaultIntervals: inject('hasDefaultIntervals') ?? false,
 })
 
-/** Starts a node for a test file that cannot use the shared broker. The file has to stop it. */
+/** Starts a node for a test file that cannot use the shared broker. The file must stop it. */
 export const startNode = (options: Options = {}): Promise<StartedBroker> => startBroker(withProjectSettings(options))
 
-/** Like `startNode`, for a cluster, or for a single node that is killed and started again. */
+/** Like `startNode`, for a cluster, or for a single node that is killed and restarted. */
 export const startNodes = (size: number, options: Options = {}): Promise<Cluster> =>
   startCluster({...withProjectSettings(options), size})

@@ -1,20 +1,23 @@
 import {expect} from 'vitest'
 
-import {api} from '../broker/api.js'
+import {callApi} from '../broker/api.js'
 import type {Broker} from '../broker/index.js'
 
-/** Sends a request that has to succeed, and returns the body of the answer. */
-export async function sendTo(broker: Broker, method: string, path: string, body?: unknown) {
-  const {status, body: answer} = await api(broker, method, path, body)
-  if (status >= 300) expect.fail(`${method} ${path}: ${status} ${JSON.stringify(answer)}`)
-  return answer
+/** Sends a request that must succeed, and returns the response body. */
+export async function sendRequest(broker: Broker, method: string, path: string, body?: unknown) {
+  const {status, body: responseBody} = await callApi(broker, method, path, body)
+  if (status >= 300) expect.fail(`${method} ${path}: ${status} ${JSON.stringify(responseBody)}`)
+  return responseBody
 }
 
-/** Makes an empty virtual host in which these users may do everything. It replaces one that an earlier try has left. */
-export async function makeVhost(broker: Broker, vhost: string, users = ['guest']): Promise<void> {
+/**
+ * Creates an empty virtual host and grants the users full permissions. It replaces one left over from an earlier
+ * attempt.
+ */
+export async function createVhost(broker: Broker, vhost: string, users = ['guest']): Promise<void> {
   const segment = encodeURIComponent(vhost)
-  await api(broker, 'DELETE', `/vhosts/${segment}`)
-  await sendTo(broker, 'PUT', `/vhosts/${segment}`, {})
+  await callApi(broker, 'DELETE', `/vhosts/${segment}`)
+  await sendRequest(broker, 'PUT', `/vhosts/${segment}`, {})
   for (const user of users)
-    await sendTo(broker, 'PUT', `/permissions/${segment}/${user}`, {configure: '.*', write: '.*', read: '.*'})
+    await sendRequest(broker, 'PUT', `/permissions/${segment}/${user}`, {configure: '.*', write: '.*', read: '.*'})
 }

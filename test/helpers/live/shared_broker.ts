@@ -1,16 +1,16 @@
 import {inject} from 'vitest'
 
-import {type Broker, connect} from '../broker/index.js'
+import {attachBroker, type Broker} from '../broker/index.js'
 import {startNode} from './own_brokers.js'
 
-async function open(): Promise<Broker> {
-  const running = inject('broker')
-  if (running) return connect(running)
+async function attachOrStart(): Promise<Broker> {
+  const info = inject('broker')
+  if (info) return attachBroker(info)
   return startNode()
 }
 
 /**
- * The single node that test files share. `npm test` starts one for all workers, so the files of test/integration/ use it at
- * the same time. In the matrix each worker starts its own, which ends with the worker.
+ * The single node shared by test files. `npm test` starts one for all workers, so the files of test/integration/ use it
+ * concurrently. In the matrix, each worker starts its own, which stops with the worker.
  */
-export const broker: Broker = {...(await open()), isShared: true}
+export const broker: Broker = {...(await attachOrStart()), isShared: true}

@@ -1,11 +1,11 @@
 import {createHash} from 'node:crypto'
 
-import {api} from '../broker/api.js'
+import {callApi} from '../broker/api.js'
 import type {Broker} from '../broker/index.js'
-import {exportedByTheirs} from './tools.js'
+import {exportWithRabbitmqctl} from './tools.js'
 
-/** These tests create only objects whose names begin with this. */
-export const own = 'chg'
+/** These tests create only objects whose names start with this prefix. */
+export const namePrefix = 'chg'
 
 interface User {
   name: string
@@ -19,50 +19,56 @@ interface Vhost {
   metadata: {tags: string[] | string}
 }
 
-const isOwn = (name: string) => name.startsWith(own)
+const hasNamePrefix = (name: string) => name.startsWith(namePrefix)
 
 const passwords = ['s3cret', 'new s3cret', 's3cret ä "b"', '', 'hunter2', '-s3cret', 'bunny ä "b"']
 
-/** Finds the password of a hash. The hash itself is different each time because of its salt. */
-function passwordOf({password_hash: hash}: User): string {
+/** Finds the password that matches a user's hash. The hash itself is salted, so it differs on every run. */
+function findPassword({password_hash: hash}: User): string {
   if (hash === '') return 'none'
   const bytes = Buffer.from(hash, 'base64')
   const digest = (password: string) => createHash('sha256').update(bytes.subarray(0, 4)).update(password).digest()
-  const known = passwords.find((password) => digest(password).equals(bytes.subarray(4)))
-  return known === undefined ? 'unknown' : JSON.stringify(known)
+  const match = passwords.find((password) => digest(password).equals(bytes.subarray(4)))
+  return match === undefined ? 'unknown' : JSON.stringify(match)
 }
 
-/** The original of 3.10.8 stores the tags of a new virtual host as one text. Its API would split it. */
-const withTags = ({metadata, ...vhost}: Vhost) => ({
+/** rabbitmqctl 3.10.8 stores the tags of a new virtual host as one string, whereas the API splits it. */
+const normalizeTags = ({metadata, ...vhost}: Vhost) => ({
   ...vhost,
   metadata: {...metadata, tags: [metadata.tags].flat().flatMap((tags) => tags.split(',').filter(Boolean))},
 })
 
 /**
- * Reads users, virtual hosts and permissions of these tests, as rabbitmqctl exports them, with passwords instead of hashes.
+ * Reads the users, virtual hosts and permissions of these tests from rabbitmqctl's export, with passwords instead of
+ * hashes.
  */
-export async function snapshot(broker: Broker) {
-  const definitions = await exportedByTheirs(broker)
-  const users = (definitions.users as User[]).filter(({name}) => isOwn(name))
-  const vhosts = (definitions.vhosts as Vhost[]).filter(({name}) => isOwn(name)).map(withTags)
+export async function snapshotState(broker: Broker) {
+  const definitions = await exportWithRabbitmqctl(broker)
+  const users = (definitions.users as User[]).filter(({name}) => hasNamePrefix(name))
+  const vhosts = (definitions.vhosts as Vhost[]).filter(({name}) => hasNamePrefix(name)).map(normalizeTags)
   const permissions = (definitions.permissions as {user: string; vhost: string}[]).filter(
-    (grant) => isOwn(grant.user) || isOwn(grant.vhost),
+    (grant) => hasNamePrefix(grant.user) || hasNamePrefix(grant.vhost),
   )
-  const byText = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)
+  const compareAsJson = (a: unknown, b: unknown) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)
   return {
     users: users
-      .map(({password_hash: _, ...user}, i) => ({...user, password: passwordOf(users[i] as User)}))
-      .sort(byText),
-    vhosts: vhosts.sort(byText),
-    permissions: permissions.sort(byText),
+      .map(({password_hash: _, ...user}, i) => ({...user, password: findPassword(users[i] as User)}))
+      .sort(compareAsJson),
+    vhosts: vhosts.sort(compareAsJson),
+    permissions: permissions.sort(compareAsJson),
   }
 }
 
-/** Deletes everything that these tests have created, by the names in the API, since the tool of 3.10.8 garbles some. */
-export async function clear(broker: Broker, keep: string[] = []): Promise<void> {
+/**
+ * Deletes everything that these tests have created. The names come from the API, because rabbitmqctl 3.10.8 garbles
+ * some.
+ */
+export async function clearState(broker: Broker, keptNames: string[] = []): Promise<void> {
   for (const kind of ['vhosts', 'users']) {
-    const {body} = await api(broker, 'GET', `/${kind}?columns=name`)
-    const names = (body as {name: string}[]).map(({name}) => name).filter((name) => isOwn(name) && !keep.includes(name))
-    for (const name of names) await api(broker, 'DELETE', `/${kind}/${encodeURIComponent(name)}`)
+    const {body} = await callApi(broker, 'GET', `/${kind}?columns=name`)
+    const names = (body as {name: string}[])
+      .map(({name}) => name)
+      .filter((name) => hasNamePrefix(name) && !keptNames.includes(name))
+    for (const name of names) await callApi(broker, 'DELETE', `/${kind}/${encodeURIComponent(name)}`)
   }
 }

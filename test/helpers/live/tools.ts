@@ -8,50 +8,60 @@ import {stripVTControlCharacters} from 'node:util'
 import {parse, stringify} from 'lossless-json'
 import {inject, TestRunner} from 'vitest'
 
-import type {Broker, Outcome, ToolOptions} from '../broker/index.js'
-import {Residents} from '../broker/residents.js'
+import type {Broker, CommandOutcome, ToolOptions} from '../broker/index.js'
+import {PersistentCliPool} from '../broker/residents.js'
 import {program} from '../built.js'
-import {Resident} from '../resident.js'
-import {expectQuiet, searchOutcome, withTrace} from '../scan.js'
+import {PersistentProcess} from '../resident.js'
+import {assertQuietSuccess, scanOutcome, traceEnv} from '../scan.js'
 
-const isOld = inject('release').startsWith('3.')
+const isVersion3 = inject('release').startsWith('3.')
 
-const links = join(tmpdir(), `rmqctl-links-${process.pid}`)
+const linkDirectory = join(tmpdir(), `rmqctl-links-${process.pid}`)
 
-/** Makes a link with the name of one of the six tools. rmqctl acts as that tool when it is started through the link. */
-export function linkTo(name: string): string {
-  const link = join(links, name)
+/**
+ * Creates a symbolic link to rmqctl named after one of the six CLI tools. Invoked through the link, rmqctl acts as that
+ * tool.
+ */
+export function createToolLink(name: string): string {
+  const link = join(linkDirectory, name)
   if (!existsSync(link)) {
-    mkdirSync(links, {recursive: true})
+    mkdirSync(linkDirectory, {recursive: true})
     symlinkSync(program, link)
   }
   return link
 }
 
-/** Only if called by its own name, rmqctl prints warnings and notes. */
-export const ownName = {
-  // The links are removed after each file.
+/** Options that invoke the program as `rmqctl`. Only then does it print warnings and notes. */
+export const asRmqctl = {
+  // The links are removed after each test file.
   get link() {
-    return linkTo('rmqctl')
+    return createToolLink('rmqctl')
   },
 }
 
-type Options = ToolOptions & {link?: string}
-type TheirOptions = ToolOptions & {tool?: string}
+type RmqctlOptions = ToolOptions & {link?: string}
+type RabbitmqctlOptions = ToolOptions & {tool?: string}
 
-const environment = (broker: Broker, env: Record<string, string>) => ({
+const buildEnv = (broker: Broker, env: Record<string, string>) => ({
   ...{PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url},
   ...env,
 })
 
-/** Starts rmqctl as a script would start rabbitmqctl, with nothing but the URL of the broker. */
-export const spawnOurs = (broker: Broker, args: string[], {env = {}, link = linkTo('rabbitmqctl')}: Options = {}) =>
-  spawn(process.execPath, [link, ...args], {env: environment(broker, env), stdio: 'pipe'})
+/** Spawns rmqctl as a script would spawn rabbitmqctl, configured only with the broker's URL. */
+export const spawnRmqctl = (
+  broker: Broker,
+  args: string[],
+  {env = {}, link = createToolLink('rabbitmqctl')}: RmqctlOptions = {},
+) => spawn(process.execPath, [link, ...args], {env: buildEnv(broker, env), stdio: 'pipe'})
 
-/** Like `ours`, but always in a process of its own. */
-export async function startedOurs(broker: Broker, args: string[], options: Options = {}): Promise<Outcome> {
-  const {env = {}, stdin = '', link = linkTo('rabbitmqctl')} = options
-  const child = spawnOurs(broker, args, {...options, env: {...withTrace, ...env}})
+/** Like `runRmqctl`, but never reuses a process. */
+export async function runRmqctlInNewProcess(
+  broker: Broker,
+  args: string[],
+  options: RmqctlOptions = {},
+): Promise<CommandOutcome> {
+  const {env = {}, stdin = '', link = createToolLink('rabbitmqctl')} = options
+  const child = spawnRmqctl(broker, args, {...options, env: {...traceEnv, ...env}})
   const outcome = {stdout: '', stderr: '', exitCode: -1}
   child.stdout.setEncoding('utf8').on('data', (text) => {
     outcome.stdout += text
@@ -61,100 +71,109 @@ export async function startedOurs(broker: Broker, args: string[], options: Optio
   })
   child.stdin.on('error', () => {}).end(stdin)
   const [exitCode] = await once(child, 'close')
-  return expectQuiet(link, searchOutcome({...outcome, exitCode}, args, env))
+  return assertQuietSuccess(link, scanOutcome({...outcome, exitCode}, args, env))
 }
 
-const resident = new Resident(process.execPath)
-const residents = new Residents()
-/** Those of the shared broker outlive a test file, because starting one takes longer than most files. */
-const sharedResidents = new Residents()
+const rmqctlProcess = new PersistentProcess(process.execPath)
+const cliPool = new PersistentCliPool()
+/** The shared broker's CLI processes outlive a test file, because starting one takes longer than most files. */
+const sharedCliPool = new PersistentCliPool()
 
-/** Ends the processes that the tests of a file have started, and removes the links. */
+/** Stops the processes started by the tests of a file, and removes the links. */
 export async function closeProcesses(): Promise<void> {
-  await Promise.all([resident.close(), residents.close()])
-  rmSync(links, {recursive: true, force: true})
+  await Promise.all([rmqctlProcess.close(), cliPool.close()])
+  rmSync(linkDirectory, {recursive: true, force: true})
 }
 
-/** Whether the command line neither reads nor changes anything outside of its process, so that it can share one. */
-const isContained = (args: string[], {stdin, env = {}}: Options) =>
+/**
+ * Whether the command can run in a shared process: it needs no stdin, no other environment variables and no child
+ * process.
+ */
+const canShareProcess = (args: string[], {stdin, env = {}}: RmqctlOptions) =>
   stdin === undefined &&
   Object.keys(env).every((name) => /^(RMQCTL|RABBITMQ)_/.test(name) && name !== 'RMQCTL_VIA') &&
-  !args.some((word) => /^--via\b/.test(word))
+  !args.some((arg) => /^--via\b/.test(arg))
 
-/** Runs rmqctl, in a process that it shares with earlier command lines if that makes no difference. */
-export async function ours(broker: Broker, args: string[], options: Options = {}): Promise<Outcome> {
-  if (resident.isBusy || !isContained(args, options)) return startedOurs(broker, args, options)
-  const {link = linkTo('rabbitmqctl'), env = {}} = options
-  const outcome = await resident.run({program: link, args, env: environment(broker, {...withTrace, ...env})})
-  return expectQuiet(link, searchOutcome(outcome, args, env))
+/** Runs rmqctl, by default as `rabbitmqctl`. It reuses a persistent process if that cannot affect the outcome. */
+export async function runRmqctl(broker: Broker, args: string[], options: RmqctlOptions = {}): Promise<CommandOutcome> {
+  if (rmqctlProcess.isBusy || !canShareProcess(args, options)) return runRmqctlInNewProcess(broker, args, options)
+  const {link = createToolLink('rabbitmqctl'), env = {}} = options
+  const outcome = await rmqctlProcess.run({program: link, args, env: buildEnv(broker, {...traceEnv, ...env})})
+  return assertQuietSuccess(link, scanOutcome(outcome, args, env))
 }
 
 declare module 'vitest' {
   interface TaskMeta {
-    /** the command lines that the test ran with the original tools, with the tool as first word */
+    /** The command lines that the test ran with RabbitMQ's CLI tools, each starting with the name of the tool. */
     compared?: string[][]
-    /** the version of the broker that both tools ran on */
+    /** The version of the broker that both tools ran against. */
     version?: string
-    /** why rmqctl cannot do the same, or should not */
+    /** Why rmqctl cannot, or should not, behave the same. */
     reason?: string
   }
 }
 
-/** Notes in the running test that a command line ran with an original tool. */
-export function noteComparison(version: string, line: string[]) {
+/** Records in the current test's metadata that a command line ran with one of RabbitMQ's CLI tools. */
+export function recordComparison(version: string, argv: string[]) {
   const test = TestRunner.getCurrentTest()
-  if (test) Object.assign(test.meta, {compared: [...(test.meta.compared ?? []), line], version})
+  if (test) Object.assign(test.meta, {compared: [...(test.meta.compared ?? []), argv], version})
 }
 
 /**
- * Runs a command line with the release's own tool, and notes it as a comparison. The tool runs in an Erlang runtime that
- * stays up, unless the command line needs its own input or environment.
+ * Runs a command line with one of RabbitMQ's CLI tools, and records it as a comparison. The tool runs in a persistent
+ * Erlang runtime, unless the command needs stdin or environment variables.
  */
-export function theirs(broker: Broker, args: string[], {tool = 'rabbitmqctl', ...options}: TheirOptions = {}) {
-  noteComparison(broker.release, [tool, ...args])
-  return runTheirs(broker, tool, args, options)
+export function runRabbitmqctl(
+  broker: Broker,
+  args: string[],
+  {tool = 'rabbitmqctl', ...options}: RabbitmqctlOptions = {},
+) {
+  recordComparison(broker.release, [tool, ...args])
+  return runCliTool(broker, tool, args, options)
 }
 
-function runTheirs(broker: Broker, tool: string, args: string[], options: ToolOptions = {}) {
+function runCliTool(broker: Broker, tool: string, args: string[], options: ToolOptions = {}) {
   if (Object.keys(options).length > 0) return broker.tool(tool, args, options)
-  return (broker.isShared ? sharedResidents : residents).run(broker, tool, args)
+  return (broker.isShared ? sharedCliPool : cliPool).run(broker, tool, args)
 }
 
-/** Exports the whole state with the release's own tool, which also includes data that the API lacks. */
-export async function exportedByTheirs(broker: Broker) {
-  const {stdout} = await runTheirs(broker, 'rabbitmqctl', ['export_definitions', '-q', '-'])
+/** Exports the definitions with rabbitmqctl, which includes data that the API omits. */
+export async function exportWithRabbitmqctl(broker: Broker) {
+  const {stdout} = await runCliTool(broker, 'rabbitmqctl', ['export_definitions', '-q', '-'])
   return JSON.parse(stdout)
 }
 
-/** Evaluates an Erlang expression on a node, without noting a comparison. @returns the result as rabbitmqctl prints it */
-export async function evaluate(broker: Broker, expression: string): Promise<string> {
-  const {exitCode, stdout, stderr} = await runTheirs(broker, 'rabbitmqctl', ['eval', `${expression}.`])
+/**
+ * Evaluates an Erlang expression on a node without recording a comparison. Returns the result as rabbitmqctl prints it.
+ */
+export async function evalErlang(broker: Broker, expression: string): Promise<string> {
+  const {exitCode, stdout, stderr} = await runCliTool(broker, 'rabbitmqctl', ['eval', `${expression}.`])
   if (exitCode !== 0) throw new Error(`eval failed: ${stderr}`)
   return stdout.trim()
 }
 
-/** Notes in the running test why the tools differ. docs/parity.md prints these reasons. */
-export function noteDifference(reason: string) {
+/** Records in the current test's metadata why the tools differ. docs/parity.md lists these reasons. */
+export function recordDifference(reason: string) {
   const test = TestRunner.getCurrentTest()
   if (test) test.meta.reason = reason
 }
 
 /**
- * Removes from stderr the bold headings and log lines of 3.10.8, and the warnings of Elixir on 4.x about the original's own
- * code.
+ * Removes from stderr the bold formatting and log lines of 3.10.8, and Elixir's warnings about rabbitmqctl's code on
+ * 4.x.
  */
-export const words = (stderr: string) =>
+export const normalizeStderr = (stderr: string) =>
   stripVTControlCharacters(stderr)
     .replace(/^\n?\d\d:\d\d:\d\d\.\d+ \[\w+\].*\n/gm, '')
     .replace(/^warning: .*\n( +\((elixir|rabbitmqctl) .*\n)+\n/gm, '')
 
-/** Sorts the keys of JSON objects from 4.x on, where they have no order. The output of 3.10.8 is not changed. */
-export const inKeyOrder = (text: string) => (isOld ? text : text.split('\n').map(sortedLine).join('\n'))
+/** Sorts the keys of JSON objects from 4.x on, where they are unordered. The output of 3.x is returned unchanged. */
+export const normalizeKeyOrder = (text: string) => (isVersion3 ? text : text.split('\n').map(sortKeysInLine).join('\n'))
 
-function sortedLine(line: string) {
+function sortKeysInLine(line: string) {
   if (!/^[[{].*[\]}]$/.test(line)) return line
   try {
-    return stringify(parse(line, (_, value) => (isObject(value) ? sorted(value) : value))) ?? line
+    return stringify(parse(line, (_, value) => (isObject(value) ? sortKeys(value) : value))) ?? line
   } catch {
     return line
   }
@@ -163,27 +182,27 @@ function sortedLine(line: string) {
 const isObject = (value: unknown): value is object =>
   value !== null && Object.getPrototypeOf(value) === Object.prototype
 
-const sorted = (object: object) => Object.fromEntries(Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1)))
+const sortKeys = (object: object) => Object.fromEntries(Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1)))
 
 /**
- * Splits output into a sorted list of rows, because the original has no order. A row of Erlang terms may have several lines,
- * and a list for each connection.
+ * Splits output into a sorted list of rows, because rabbitmqctl prints them unordered. With the Erlang formatter, a row
+ * may span several lines, and there may be one list per connection.
  */
-export function asSet(stdout: string, formatter = 'table'): string[] {
+export function toSortedRows(stdout: string, formatter = 'table'): string[] {
   if (formatter !== 'erlang')
     return stdout
       .split('\n')
-      .map((row) => inKeyOrder(row.replace(/^,(?=\{)/, '')))
+      .map((row) => normalizeKeyOrder(row.replace(/^,(?=\{)/, '')))
       .sort()
   const terms = stdout.replace(/^\[\[/m, ' [').replace(/\]\n$/, '')
   return terms.split(/,?\n(?= \[\[?\{)/).sort()
 }
 
-/** Lists the rows that only one of the two outputs has. */
-export function difference(ours: string[], theirs: string[]) {
-  const lack = (one: string[], other: string[]) => one.filter((row) => !other.includes(row))
-  const isEqual = JSON.stringify(ours) === JSON.stringify(theirs)
-  return {isEqual, ours: lack(ours, theirs), theirs: lack(theirs, ours)}
+/** Lists the rows that appear in only one of the two outputs. */
+export function diffRows(actual: string[], expected: string[]) {
+  const subtract = (rows: string[], excluded: string[]) => rows.filter((row) => !excluded.includes(row))
+  const isEqual = JSON.stringify(actual) === JSON.stringify(expected)
+  return {isEqual, ours: subtract(actual, expected), theirs: subtract(expected, actual)}
 }
 
 export const noDifference = {isEqual: true, ours: [], theirs: []}

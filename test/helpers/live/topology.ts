@@ -1,14 +1,14 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import amqp, {type Channel, type ChannelModel} from 'amqplib'
 
-import {api} from '../broker/api.js'
-import type {Broker, Outcome} from '../broker/index.js'
+import {callApi} from '../broker/api.js'
+import type {Broker, CommandOutcome} from '../broker/index.js'
 
-/** Every layer escapes some of these characters in its own way. */
-export const awkwardVhost = 'ä/b "c"'
+/** Each layer escapes some of these characters differently. */
+export const specialVhost = 'ä/b "c"'
 
-/** These names must pass unchanged through command line, path, JSON and table. */
-export const awkwardNames = [
+/** These names must pass unchanged through the command line, URL paths, JSON and tables. */
+export const specialNames = [
   'ä/b "c"',
   'tab\there',
   "it's",
@@ -28,38 +28,38 @@ export const awkwardNames = [
 ]
 
 /** Makes amqplib write the value with the given type. */
-const typed = (type: string, value: unknown) => ({'!': type, value})
+const typedValue = (type: string, value: unknown) => ({'!': type, value})
 
 /**
- * Arguments of every AMQP 0-9-1 type that the broker keeps, sorted by name. The original prints them in the order of their
- * declaration, which the API does not have.
+ * Arguments of every AMQP 0-9-1 type that the broker stores, sorted by name. rabbitmqctl prints them in declaration
+ * order, which the API does not preserve.
  */
-export const everyType = {
+export const argumentsOfEveryType = {
   'x-array': [1, 'two', true, {three: 3}, []],
-  'x-byte': typed('byte', -5),
-  'x-double': typed('double', 1.5),
+  'x-byte': typedValue('byte', -5),
+  'x-double': typedValue('double', 1.5),
   'x-empty': '',
   'x-false': false,
-  'x-float': typed('float', 0.5),
-  'x-int': typed('int', 70000),
-  'x-long': typed('long', 5_000_000_000),
-  'x-short': typed('short', 300),
+  'x-float': typedValue('float', 0.5),
+  'x-int': typedValue('int', 70000),
+  'x-long': typedValue('long', 5_000_000_000),
+  'x-short': typedValue('short', 300),
   'x-string': 'text "quoted" \\ ä日',
   'x-table': {deeper: {leaf: 'x', ключ: true}, empty: {}, inner: 1},
-  'x-timestamp': typed('timestamp', 1_700_000_000),
+  'x-timestamp': typedValue('timestamp', 1_700_000_000),
   'x-true': true,
   'x-void': null,
-  'x-whole-double': typed('double', 2),
+  'x-whole-double': typedValue('double', 2),
   'x-ключ': 'non-Latin key',
 }
 
-/** Arguments whose types can be told apart in JSON. */
-export const plainTypes = {
+/** Arguments whose types can be distinguished in JSON. */
+export const jsonSafeArguments = {
   'x-flag': true,
-  'x-max-length': typed('long', 10),
+  'x-max-length': typedValue('long', 10),
   'x-note': 'ä "b"',
   'x-overflow': 'reject-publish',
-  'x-rate': typed('double', 0.25),
+  'x-rate': typedValue('double', 0.25),
 }
 
 interface User {
@@ -77,12 +77,12 @@ const users: User[] = [
 ]
 
 /**
- * Creates objects of every kind that lists print: names, arguments, queue types, message states, users, permissions,
+ * Creates everything that the list commands print: names, arguments, queue types, message states, users, permissions,
  * policies and limits. The returned connection holds the exclusive queue and the unacknowledged messages.
  */
 export async function buildTopology(broker: Broker): Promise<ChannelModel> {
-  const e = encodeURIComponent
-  const vhost = e(awkwardVhost)
+  const encode = encodeURIComponent
+  const vhost = encode(specialVhost)
   await put(broker, `/vhosts/${vhost}`, {description: 'Awkward "ä"\tone', tags: 'sbs,two words'})
   await put(broker, '/vhosts/sbs_empty', {default_queue_type: 'quorum'})
   for (const name of ['sbs_arguments', 'sbs_unsorted']) {
@@ -92,10 +92,10 @@ export async function buildTopology(broker: Broker): Promise<ChannelModel> {
   await put(broker, '/users/sbs_nogrants', {password: 's3cret', tags: ''})
   await put(broker, `/permissions/${vhost}/guest`, {configure: '.*', write: '.*', read: '.*'})
   for (const {name, password, hash, tags} of users) {
-    await put(broker, `/users/${e(name)}`, {tags, ...(password ? {password} : {password_hash: hash})})
-    await put(broker, `/permissions/${vhost}/${e(name)}`, {configure: '^\\d+\t"x"$', write: '', read: 'ä|日'})
+    await put(broker, `/users/${encode(name)}`, {tags, ...(password ? {password} : {password_hash: hash})})
+    await put(broker, `/permissions/${vhost}/${encode(name)}`, {configure: '^\\d+\t"x"$', write: '', read: 'ä|日'})
   }
-  await put(broker, `/policies/${vhost}/${e('p/ä "1"')}`, {
+  await put(broker, `/policies/${vhost}/${encode('p/ä "1"')}`, {
     pattern: '^tab',
     definition: {'max-length': 5, overflow: 'reject-publish'},
     'apply-to': 'queues',
@@ -108,7 +108,7 @@ export async function buildTopology(broker: Broker): Promise<ChannelModel> {
   })
   await put(broker, `/vhost-limits/${vhost}/max-queues`, {value: 1000})
 
-  const declarations = {sbs_arguments: plainTypes, sbs_unsorted: {'x-z': 1, 'x-a': 2}}
+  const declarations = {sbs_arguments: jsonSafeArguments, sbs_unsorted: {'x-z': 1, 'x-a': 2}}
   for (const [name, args] of Object.entries(declarations)) {
     const declarer = await amqp.connect(`${broker.amqpUrl}/${name}`)
     await (await declarer.createChannel()).assertQueue('declared', {arguments: args})
@@ -117,8 +117,8 @@ export async function buildTopology(broker: Broker): Promise<ChannelModel> {
 
   const connection = await amqp.connect(`${broker.amqpUrl}/${vhost}`)
   const channel = await connection.createConfirmChannel()
-  for (const name of awkwardNames) await channel.assertQueue(name, {durable: true})
-  await channel.assertQueue('arguments', {arguments: everyType})
+  for (const name of specialNames) await channel.assertQueue(name, {durable: true})
+  await channel.assertQueue('arguments', {arguments: argumentsOfEveryType})
   await channel.assertQueue('transient', {durable: false, autoDelete: true})
   await channel.assertQueue('exclusive', {exclusive: true})
   await channel.assertQueue('quorum', {arguments: {'x-queue-type': 'quorum'}})
@@ -133,79 +133,79 @@ export async function buildTopology(broker: Broker): Promise<ChannelModel> {
   await channel.prefetch(2)
   await channel.consume('busy', () => {}, {consumerTag: 'holds two'})
   await channel.consume('tagged', () => {}, {consumerTag: 'the only one', exclusive: true})
-  await statistics(broker)
+  await waitForQueueStatistics(broker)
   return connection
 }
 
-/** Waits until the broker has counted every queue, message and acknowledgement. */
-const statistics = (broker: Broker) =>
-  until(broker, `/queues/${encodeURIComponent(awkwardVhost)}`, (queues) =>
+/** Waits until the statistics include every queue, message and acknowledgement. */
+const waitForQueueStatistics = (broker: Broker) =>
+  pollUntil(broker, `/queues/${encodeURIComponent(specialVhost)}`, (queues) =>
     queues.every(
-      ({name, messages, consumers, message_bytes: bytes, messages_unacknowledged: held}) =>
+      ({name, messages, consumers, message_bytes: bytes, messages_unacknowledged: unacknowledged}) =>
         messages !== undefined &&
         consumers !== undefined &&
-        (name !== 'busy' || held === 2) &&
-        // Messages and their bytes are counted at different times.
+        (name !== 'busy' || unacknowledged === 2) &&
+        // Message counts and byte counts are updated at different times.
         (!['busy', "it's", 'quorum', 'a b'].includes(String(name)) || (Number(messages) > 0 && Number(bytes) > 0)),
     ),
   )
 
 export async function removeTopology(broker: Broker): Promise<void> {
-  for (const vhost of [awkwardVhost, 'sbs_empty', 'sbs_arguments', 'sbs_unsorted']) {
-    await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(vhost)}`)
+  for (const vhost of [specialVhost, 'sbs_empty', 'sbs_arguments', 'sbs_unsorted']) {
+    await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(vhost)}`)
   }
   for (const name of [...users.map((user) => user.name), 'sbs_nogrants']) {
-    await api(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
+    await callApi(broker, 'DELETE', `/users/${encodeURIComponent(name)}`)
   }
 }
 
 /** Virtual hosts with exchanges, bindings, consumers and policies. */
-export const routing = {
-  awkward: 'rte ä/b "c"',
-  /** This one has only arguments whose types can be told apart in JSON. */
+export const routingVhosts = {
+  special: 'rte ä/b "c"',
+  /** Has only arguments whose types can be distinguished in JSON. */
   plain: 'rte_plain',
   empty: 'rte_empty',
-  /** No API path can contain this name, so the release's own tool creates the virtual host. */
+  /** No API path can contain this name, so rabbitmqctl creates the virtual host. */
   unaddressable: '..',
 }
 
-/** Policies have more targets from 3.12 on. */
-const targets = (release: string) => [
+/** Policies have more `apply-to` targets from 3.12 on. */
+const listPolicyTargets = (version: string) => [
   ...['all', 'queues', 'exchanges'],
-  ...(Number.parseInt(release, 10) >= 4 ? ['classic_queues', 'quorum_queues', 'streams'] : []),
+  ...(Number.parseInt(version, 10) >= 4 ? ['classic_queues', 'quorum_queues', 'streams'] : []),
 ]
 
-/** Creates what the lists of exchanges, bindings, consumers and policies print. */
+/** Creates the exchanges, bindings, consumers and policies that the list commands print. */
 export async function buildRouting(broker: Broker): Promise<ChannelModel[]> {
-  const e = encodeURIComponent
-  await succeed(broker.rabbitmqctl('add_vhost', routing.unaddressable))
-  for (const name of [routing.awkward, routing.plain, routing.empty]) {
-    await put(broker, `/vhosts/${e(name)}`, {})
-    await put(broker, `/permissions/${e(name)}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  const encode = encodeURIComponent
+  await assertSuccess(broker.rabbitmqctl('add_vhost', routingVhosts.unaddressable))
+  for (const name of [routingVhosts.special, routingVhosts.plain, routingVhosts.empty]) {
+    await put(broker, `/vhosts/${encode(name)}`, {})
+    await put(broker, `/permissions/${encode(name)}/guest`, {configure: '.*', write: '.*', read: '.*'})
   }
   await putPolicies(broker)
-  const connections = [await routeAwkwardly(broker), await routePlainly(broker)]
+  const connections = [await declareSpecialRouting(broker), await declarePlainRouting(broker)]
   for (const [name, count] of [
-    [routing.awkward, 12],
-    [routing.plain, 1],
+    [routingVhosts.special, 12],
+    [routingVhosts.plain, 1],
   ] as const) {
-    await until(broker, `/consumers/${e(name)}`, (consumers) => consumers.length === count)
+    await pollUntil(broker, `/consumers/${encode(name)}`, (consumers) => consumers.length === count)
   }
   return connections
 }
 
 export async function removeRouting(broker: Broker): Promise<void> {
-  await broker.rabbitmqctl('delete_vhost', routing.unaddressable)
-  for (const name of [routing.awkward, routing.plain, routing.empty]) {
-    await api(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
+  await broker.rabbitmqctl('delete_vhost', routingVhosts.unaddressable)
+  for (const name of [routingVhosts.special, routingVhosts.plain, routingVhosts.empty]) {
+    await callApi(broker, 'DELETE', `/vhosts/${encodeURIComponent(name)}`)
   }
 }
 
 async function putPolicies(broker: Broker): Promise<void> {
-  const vhost = encodeURIComponent(routing.awkward)
-  const names = [...awkwardNames, 'über-policy', 'политика', '策略']
+  const vhost = encodeURIComponent(routingVhosts.special)
+  const names = [...specialNames, 'über-policy', 'политика', '策略']
   for (const [i, name] of names.entries()) {
-    const kinds = targets(broker.release)
+    const kinds = listPolicyTargets(broker.release)
     const target = kinds[i % kinds.length]
     await put(broker, `/policies/${vhost}/${encodeURIComponent(name)}`, {
       pattern: ['', '^x\\.', 'ä|"\\d+"\t', '^(?!amq\\.).*$'][i % 4],
@@ -218,17 +218,18 @@ async function putPolicies(broker: Broker): Promise<void> {
     })
   }
   const policy = ['only ä', '^q', '{"max-length":5}', '--priority', '-1', '--apply-to', 'queues']
-  await succeed(broker.rabbitmqctl('set_policy', '-p', routing.unaddressable, ...policy))
+  await assertSuccess(broker.rabbitmqctl('set_policy', '-p', routingVhosts.unaddressable, ...policy))
 }
 
 /**
- * Creates objects with unusual names, and all types, properties and arguments. The returned connection holds the consumers.
+ * Creates objects with special names and all types, properties and arguments. The returned connection holds the
+ * consumers.
  */
-async function routeAwkwardly(broker: Broker): Promise<ChannelModel> {
-  const connection = await amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(routing.awkward)}`)
+async function declareSpecialRouting(broker: Broker): Promise<ChannelModel> {
+  const connection = await amqp.connect(`${broker.amqpUrl}/${encodeURIComponent(routingVhosts.special)}`)
   const channel = await connection.createChannel()
   const types = ['direct', 'fanout', 'topic', 'headers']
-  for (const [i, name] of awkwardNames.entries()) {
+  for (const [i, name] of specialNames.entries()) {
     await channel.assertExchange(name, types[i % 4] as string, {
       durable: i % 3 !== 0,
       autoDelete: i % 5 === 0,
@@ -237,17 +238,17 @@ async function routeAwkwardly(broker: Broker): Promise<ChannelModel> {
     await channel.assertQueue(name, {durable: true})
     await channel.bindQueue(name, name, '', {})
     await channel.bindQueue(name, name, name, {'x-match': 'any', [name]: name})
-    await channel.bindExchange(name, awkwardNames[i - 1] ?? 'amq.topic', '#.ä.*', {})
+    await channel.bindExchange(name, specialNames[i - 1] ?? 'amq.topic', '#.ä.*', {})
   }
-  await channel.assertExchange('alternate', 'direct', {alternateExchange: awkwardNames[0] as string})
-  await channel.assertExchange('arguments', 'headers', {arguments: everyType})
-  await channel.bindQueue('a b', 'arguments', 'k', {...everyType, 'x-match': 'all'})
+  await channel.assertExchange('alternate', 'direct', {alternateExchange: specialNames[0] as string})
+  await channel.assertExchange('arguments', 'headers', {arguments: argumentsOfEveryType})
+  await channel.bindQueue('a b', 'arguments', 'k', {...argumentsOfEveryType, 'x-match': 'all'})
   await channel.bindQueue('a b', 'arguments', 'k', {'x-match': 'any-with-x'})
-  await consumeAwkwardly(channel)
+  await startSpecialConsumers(channel)
   return connection
 }
 
-async function consumeAwkwardly(channel: Channel): Promise<void> {
+async function startSpecialConsumers(channel: Channel): Promise<void> {
   const queues = {
     single: {'x-single-active-consumer': true},
     quorum: {'x-queue-type': 'quorum'},
@@ -261,9 +262,9 @@ async function consumeAwkwardly(channel: Channel): Promise<void> {
   await consume('a b', 'no prefetch')
   await channel.prefetch(7)
   await consume('a b', 'ä\t"b" ключ', {noAck: true})
-  await consume('a b', 'high', {arguments: {'x-priority': typed('long', 5)}})
-  await consume('a b', 'low', {arguments: {'x-priority': typed('long', -5)}})
-  await consume('tagged', 'arguments', {arguments: everyType})
+  await consume('a b', 'high', {arguments: {'x-priority': typedValue('long', 5)}})
+  await consume('a b', 'low', {arguments: {'x-priority': typedValue('long', -5)}})
+  await consume('tagged', 'arguments', {arguments: argumentsOfEveryType})
   await consume('exclusive', 'alone', {exclusive: true})
   await consume('single', 'active')
   await consume('single', 'waits')
@@ -274,30 +275,33 @@ async function consumeAwkwardly(channel: Channel): Promise<void> {
   await consume('..x', '')
 }
 
-async function routePlainly(broker: Broker): Promise<ChannelModel> {
-  const connection = await amqp.connect(`${broker.amqpUrl}/${routing.plain}`)
+async function declarePlainRouting(broker: Broker): Promise<ChannelModel> {
+  const connection = await amqp.connect(`${broker.amqpUrl}/${routingVhosts.plain}`)
   const channel = await connection.createChannel()
-  await channel.assertExchange('x', 'headers', {arguments: plainTypes})
+  await channel.assertExchange('x', 'headers', {arguments: jsonSafeArguments})
   await channel.assertQueue('q')
-  await channel.bindQueue('q', 'x', '', plainTypes)
-  await channel.consume('q', () => {}, {consumerTag: 't', arguments: {'x-priority': typed('long', 2), 'x-rate': true}})
+  await channel.bindQueue('q', 'x', '', jsonSafeArguments)
+  await channel.consume('q', () => {}, {
+    consumerTag: 't',
+    arguments: {'x-priority': typedValue('long', 2), 'x-rate': true},
+  })
   return connection
 }
 
 async function put(broker: Broker, path: string, body: unknown): Promise<void> {
-  const {status} = await api(broker, 'PUT', path, body)
+  const {status} = await callApi(broker, 'PUT', path, body)
   if (status >= 300) throw new Error(`PUT ${path} was answered ${status}`)
 }
 
-async function succeed(outcome: Promise<Outcome>): Promise<void> {
+async function assertSuccess(outcome: Promise<CommandOutcome>): Promise<void> {
   const {exitCode, stderr} = await outcome
   if (exitCode !== 0) throw new Error(stderr)
 }
 
-/** Waits until an answer of the API is as expected, since statistics are some seconds old. */
-async function until(broker: Broker, path: string, isReady: (items: Record<string, unknown>[]) => boolean) {
+/** Polls an API path until the response is as expected, because statistics lag by a few seconds. */
+async function pollUntil(broker: Broker, path: string, isReady: (items: Record<string, unknown>[]) => boolean) {
   for (const deadline = Date.now() + 30_000; Date.now() < deadline; await sleep(200)) {
-    if (isReady((await api(broker, 'GET', path)).body)) return
+    if (isReady((await callApi(broker, 'GET', path)).body)) return
   }
   throw new Error(`the broker did not count what ${path} shows`)
 }

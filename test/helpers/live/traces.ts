@@ -5,17 +5,23 @@ import {fileURLToPath} from 'node:url'
 
 import {expect, vi} from 'vitest'
 
-import {processesOf} from '../broker/processes.js'
-import type {Release} from '../broker/releases.js'
+import {findProcesses} from '../broker/processes.js'
+import type {BrokerVersion} from '../broker/releases.js'
 
-export const isGone = async (folder: string) => {
-  await vi.waitFor(() => expect([processesOf(folder), existsSync(folder)]).toEqual([[], false]), {timeout: 20_000})
+/** Waits until a broker's processes have exited and its data directory is removed. */
+export const waitForCleanup = async (directory: string) => {
+  await vi.waitFor(() => expect([findProcesses(directory), existsSync(directory)]).toEqual([[], false]), {
+    timeout: 20_000,
+  })
 }
 
-/** Runs a process that starts a broker or a cluster, prints where it is, and ends in the given way. */
-export async function runThatEnds(how: 'return' | 'throw' | 'wait', release: Release, size = 1) {
+/**
+ * Spawns a process that starts a broker or a cluster, prints its data directory, and ends as `exitMode` says without
+ * stopping it.
+ */
+export async function spawnAbandoningProcess(exitMode: 'return' | 'throw' | 'wait', version: BrokerVersion, size = 1) {
   const script = fileURLToPath(new URL('../broker/run.ts', import.meta.url))
-  const args = ['--import', 'tsx', script, how, release, String(size)]
+  const args = ['--import', 'tsx', script, exitMode, version, String(size)]
   const run = spawn(process.execPath, args, {stdio: ['ignore', 'pipe', 'ignore']})
   const exited = once(run, 'exit')
   const [line] = await once(run.stdout.setEncoding('utf8'), 'data')

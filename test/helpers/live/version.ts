@@ -1,6 +1,6 @@
 import {inject} from 'vitest'
 
-import {isSince, type Release} from '../broker/releases.js'
+import {type BrokerVersion, meetsMinVersion} from '../broker/releases.js'
 
-/** Whether the version under test is this one or newer. */
-export const since = (oldest: Release) => isSince(oldest, inject('release'))
+/** Whether the version under test is `minVersion` or newer. */
+export const isVersionAtLeast = (minVersion: BrokerVersion) => meetsMinVersion(minVersion, inject('release'))

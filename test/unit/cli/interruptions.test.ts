@@ -5,7 +5,7 @@ import type {Readable, Writable} from 'node:stream'
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {program} from '../../helpers/built.js'
-import {json} from '../../helpers/connections.js'
+import {brokerHeaders} from '../../helpers/connections.js'
 import {Servers} from '../../helpers/servers.js'
 
 const servers = new Servers()
@@ -30,8 +30,9 @@ beforeEach(() => {
 
 const broker = async () => {
   const vhosts = ['a', 'b', 'c', 'd', 'e'].map((name) => ({name}))
-  const port = await servers.client(({method, url = ''}, response) => {
-    if (method === 'GET') return response.writeHead(200, json).end(JSON.stringify(url.includes('vhosts') ? vhosts : {}))
+  const port = await servers.http(({method, url = ''}, response) => {
+    if (method === 'GET')
+      return response.writeHead(200, brokerHeaders).end(JSON.stringify(url.includes('vhosts') ? vhosts : {}))
     changes.push(url)
     return changes.length < stuckAt ? response.writeHead(201).end() : stuck.resolve()
   })
@@ -87,7 +88,7 @@ describe.skipIf(process.platform === 'win32')('an interruption', () => {
 
   it('of a list prints nothing', async () => {
     const asked = latch()
-    const port = await servers.client(asked.resolve)
+    const port = await servers.http(asked.resolve)
     const child = start(['list_users', '--url', `http://127.0.0.1:${port}`])
     const ended = outcomeOf(child)
     await asked.promise

@@ -1,9 +1,9 @@
 import {afterEach, describe, expect, it} from 'vitest'
 
 import {runProcess} from '../../helpers/process.js'
-import {startProxy} from '../../helpers/proxy.js'
+import {startForwardProxy} from '../../helpers/proxy.js'
 import {Servers} from '../../helpers/servers.js'
-import {temporaryFile} from '../../helpers/stub_broker.js'
+import {writeTemporaryFile} from '../../helpers/stub_broker.js'
 
 const servers = new Servers()
 afterEach(() => servers.close())
@@ -15,7 +15,7 @@ const withoutUndiciTimeouts = `
 
 /** Runs rmqctl with a timeout of one second. */
 function run(args: string[]) {
-  const NODE_OPTIONS = `--require ${JSON.stringify(temporaryFile('preload.cjs', withoutUndiciTimeouts))}`
+  const NODE_OPTIONS = `--require ${JSON.stringify(writeTemporaryFile('preload.cjs', withoutUndiciTimeouts))}`
   return runProcess(['list_users', '-t', '1', ...args], {env: {NODE_OPTIONS, RMQCTL_PASSWORD: 's3cret'}})
 }
 
@@ -38,7 +38,7 @@ describe('the timeout ends the program at once', () => {
     ],
     [
       'a TLS handshake in a tunnel',
-      async () => ['--url', 'https://mq.example', '--proxy', await startProxy(servers, await silent())],
+      async () => ['--url', 'https://mq.example', '--proxy', await startForwardProxy(servers, await silent())],
     ],
   ] as Array<[string, () => Promise<string[]>]>) {
     it(`when ${name} is silent`, async () => expect(await run(await route())).toMatchObject(timedOut))

@@ -7,7 +7,7 @@ import {join} from 'node:path'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {program} from '../../helpers/built.js'
-import {json} from '../../helpers/connections.js'
+import {brokerHeaders} from '../../helpers/connections.js'
 import {Servers} from '../../helpers/servers.js'
 import {runVia} from '../../helpers/via.js'
 
@@ -27,8 +27,8 @@ describe('a start of list_queues', () => {
   beforeAll(async () => {
     const file = join(folder, 'recorder.cjs')
     writeFileSync(file, recorder)
-    const port = await servers.client((_request, response) => {
-      response.writeHead(200, json).end('[{"name":"orders","messages":1}]')
+    const port = await servers.http((_request, response) => {
+      response.writeHead(200, brokerHeaders).end('[{"name":"orders","messages":1}]')
     })
     const LOADED = join(folder, 'loaded.json')
     const env = {HOME: folder, RMQCTL_URL: `http://127.0.0.1:${port}`, LOADED}

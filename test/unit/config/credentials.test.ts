@@ -6,13 +6,13 @@ import {afterAll, describe, expect, it} from 'vitest'
 import type {Target} from '../../../src/client/http/options.js'
 import type {ConnectionFlags} from '../../../src/config/options.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
-import {Authority} from '../../helpers/certificates.js'
-import {testContext} from '../../helpers/context.js'
+import {CertificateAuthority} from '../../helpers/certificates.js'
+import {createTestContext} from '../../helpers/context.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-credentials-'))
-const ca = new Authority()
+const ca = new CertificateAuthority()
 const client = ca.sign('client', 'DNS:client')
-afterAll(() => [folder, ca.folder].forEach((each) => void rmSync(each, {recursive: true})))
+afterAll(() => [folder, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
 
 interface Said {
   url?: string
@@ -34,7 +34,7 @@ async function resolve(
   const env = Object.entries(said.environment ?? {}).map(([key, value]) => [`RMQCTL_${key.toUpperCase()}`, value])
   return resolveSettings(
     {config, ...flags, ...(url && {url: [url]}), ...(said['--profile'] && {profile: ['named']}), ...more.flags},
-    testContext({...Object.fromEntries(env), ...more.env}),
+    createTestContext({...Object.fromEntries(env), ...more.env}),
   )
 }
 

@@ -6,8 +6,8 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {HttpClient} from '../../../src/client/http/client.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
-import {json} from '../../helpers/connections.js'
-import {testContext} from '../../helpers/context.js'
+import {brokerHeaders} from '../../helpers/connections.js'
+import {createTestContext} from '../../helpers/context.js'
 import {findUnusedPort, Servers} from '../../helpers/servers.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))
@@ -17,9 +17,9 @@ writeFileSync(join(folder, 'secret'), 's3cret\n')
 const servers = new Servers()
 let sent: Array<[name: string, authorization: string]> = []
 const startRecorder = (name: string) =>
-  servers.client(({headers}, response) => {
+  servers.http(({headers}, response) => {
     sent.push([name, headers.authorization ?? ''])
-    response.writeHead(200, json).end('{}')
+    response.writeHead(200, brokerHeaders).end('{}')
   })
 const here = `127.0.0.1:${await startRecorder('here')}`
 const there = `127.0.0.1:${await startRecorder('there')}`
@@ -53,7 +53,7 @@ async function sendRequest(said: Partial<Record<LayerName, Values>>): Promise<vo
   )
   const settings = await resolveSettings(
     {config, ...others, ...(url && {url: [url].flat()}), ...(said['--profile'] && {profile: ['upper']})},
-    testContext({...Object.fromEntries(env), ...(said.RMQCTL_PROFILE && {RMQCTL_PROFILE: 'lower'})}),
+    createTestContext({...Object.fromEntries(env), ...(said.RMQCTL_PROFILE && {RMQCTL_PROFILE: 'lower'})}),
   )
   const client = HttpClient.connect({...settings, retries: 0})
   await client.get('/overview').finally(() => client.close())

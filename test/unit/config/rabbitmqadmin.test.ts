@@ -6,17 +6,17 @@ import {afterAll, afterEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../src/client/http/client.js'
 import type {ConnectionFlags} from '../../../src/config/options.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
-import {Authority, contents} from '../../helpers/certificates.js'
-import {json} from '../../helpers/connections.js'
-import {testContext} from '../../helpers/context.js'
+import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
+import {brokerHeaders} from '../../helpers/connections.js'
+import {createTestContext} from '../../helpers/context.js'
 import {Servers} from '../../helpers/servers.js'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-admin-'))
-const ca = new Authority()
+const ca = new CertificateAuthority()
 const servers = new Servers()
 afterAll(async () => {
   await servers.close()
-  for (const folder of [home, ca.folder]) rmSync(folder, {recursive: true})
+  for (const folder of [home, ca.directory]) rmSync(folder, {recursive: true})
 })
 
 const said: string[] = []
@@ -25,7 +25,7 @@ afterAll(() => vi.restoreAllMocks())
 afterEach(() => void said.splice(0))
 
 /** A warning is printed once for all settings that a command line resolves. */
-const context = testContext({HOME: home, RMQCTL_CONFIG: join(home, 'config.toml')})
+const context = createTestContext({HOME: home, RMQCTL_CONFIG: join(home, 'config.toml')})
 
 /** Reads the settings from a profile in rabbitmqadmin's file. */
 async function resolved(text: string, flags: ConnectionFlags = {profile: ['x']}, toml = '') {
@@ -86,7 +86,7 @@ describe('a profile of rabbitmqadmin 1', () => {
   it('finds its files from the working directory', async () => {
     const pair = ca.sign('client', 'DNS:client')
     const text = `[x]\nssl=True\nssl_insecure=True\nssl_key_file=${pair.key}\nssl_cert_file=${pair.cert}\nssl_ca_cert_file=${ca.cert}`
-    const {cert, key} = contents(pair)
+    const {cert, key} = readPair(pair)
     expect((await resolved(text)).target?.tls).toEqual({
       rejectUnauthorized: false,
       ca: expect.stringContaining('CERTIFICATE'),
@@ -99,8 +99,8 @@ describe('a profile of rabbitmqadmin 1', () => {
   })
 
   it('may trust a certificate for another host', async () => {
-    const port = await servers.https(contents(ca.sign('other', 'DNS:other')), (_request, response) =>
-      response.writeHead(200, json).end('{}'),
+    const port = await servers.https(readPair(ca.sign('other', 'DNS:other')), (_request, response) =>
+      response.writeHead(200, brokerHeaders).end('{}'),
     )
     const text = `[x]\nhostname=127.0.0.1\nport=${port}\nssl=True\nssl_ca_cert_file=${ca.cert}\n`
     const ask = async (more: string) => {
@@ -164,9 +164,9 @@ describe('a profile of rabbitmqadmin 2', () => {
 
   it('puts its path prefix in place of /api', async () => {
     const asked: string[] = []
-    const port = await servers.client(({url = ''}, response) => {
+    const port = await servers.http(({url = ''}, response) => {
       asked.push(url)
-      response.writeHead(200, json).end('{}')
+      response.writeHead(200, brokerHeaders).end('{}')
     })
     for (const prefix of ['/mq/v1', '/mq/api', '/']) {
       const {targets, ...settings} = await resolved(`[x]\nhostname="127.0.0.1"\nport=${port}\npath_prefix="${prefix}"`)

@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {ToolError} from '../../../src/lib/errors.js'
-import {testContext} from '../../helpers/context.js'
+import {createTestContext} from '../../helpers/context.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-commands-'))
 afterAll(() => rmSync(folder, {recursive: true}))
@@ -25,7 +25,7 @@ function resolve(keys: string, env: NodeJS.ProcessEnv = {}, mode = 0o600) {
   writeFileSync(config, `[default]\n${keys}\n`)
   chmodSync(config, mode)
   rmSync(trail, {force: true})
-  return resolveSettings({}, testContext({RMQCTL_CONFIG: config, ...env}))
+  return resolveSettings({}, createTestContext({RMQCTL_CONFIG: config, ...env}))
 }
 
 const runs = () => (existsSync(trail) ? readFileSync(trail, 'utf8').split('\n').length - 1 : 0)

@@ -5,26 +5,26 @@ import type {TLSSocket} from 'node:tls'
 
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
-import {Authority, contents} from '../../helpers/certificates.js'
-import {Resident} from '../../helpers/resident.js'
+import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
+import {PersistentProcess} from '../../helpers/resident.js'
 import {Servers} from '../../helpers/servers.js'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))
-const ca = new Authority()
+const ca = new CertificateAuthority()
 const server = ca.sign('server', 'IP:127.0.0.1')
 const client = ca.sign('s3cret-client', 'DNS:client')
 const servers = new Servers()
-const resident = new Resident(process.execPath)
+const resident = new PersistentProcess(process.execPath)
 afterAll(async () => {
   await resident.close()
   await servers.close()
-  for (const folder of [home, ca.folder]) rmSync(folder, {recursive: true})
+  for (const folder of [home, ca.directory]) rmSync(folder, {recursive: true})
 })
 
 /** Two hosts that record the credentials that they get. */
 const hosts = {here: {url: '', received: [] as string[]}, there: {url: '', received: [] as string[]}}
 beforeAll(async () => {
-  const options = {...contents(server), ca: contents(ca).cert, requestCert: true, rejectUnauthorized: false}
+  const options = {...readPair(server), ca: readPair(ca).cert, requestCert: true, rejectUnauthorized: false}
   for (const host of [hosts.here, hosts.there]) {
     const port = await servers.https(options, ({socket, headers, url = ''}, response) => {
       const [scheme, words = ''] = (headers.authorization ?? '').split(' ')

@@ -6,12 +6,12 @@ import {afterAll, describe, expect, it} from 'vitest'
 import type {ConnectionFlags} from '../../../src/config/options.js'
 import {resolveSettings, type Settings} from '../../../src/config/resolve.js'
 import {ToolError} from '../../../src/lib/errors.js'
-import {Authority} from '../../helpers/certificates.js'
-import {testContext} from '../../helpers/context.js'
+import {CertificateAuthority} from '../../helpers/certificates.js'
+import {createTestContext} from '../../helpers/context.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-settings-'))
-const ca = new Authority()
-afterAll(() => [folder, ca.folder].forEach((each) => void rmSync(each, {recursive: true})))
+const ca = new CertificateAuthority()
+afterAll(() => [folder, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
 
 const write = (name: string, text: string) => {
   const path = join(folder, name)
@@ -21,7 +21,7 @@ const write = (name: string, text: string) => {
 
 /** Reads the settings with this config file. */
 const resolve = (flags: ConnectionFlags, env: NodeJS.ProcessEnv = {}, toml = '') =>
-  resolveSettings(flags, testContext({HOME: '/nope', RMQCTL_CONFIG: write('config.toml', toml), ...env}))
+  resolveSettings(flags, createTestContext({HOME: '/nope', RMQCTL_CONFIG: write('config.toml', toml), ...env}))
 
 const failure = async (promise: Promise<Settings>) => {
   const error = await promise.catch((thrown: unknown) => thrown)
@@ -34,7 +34,7 @@ const short = hostname().split('.')[0]
 
 describe('settings', () => {
   it('are those of a broker on this machine by default', async () => {
-    expect(await resolveSettings({}, testContext({HOME: '/nope'}))).toEqual({
+    expect(await resolveSettings({}, createTestContext({HOME: '/nope'}))).toEqual({
       targets: [
         {
           url: new URL('http://localhost:15672'),
@@ -146,7 +146,7 @@ describe('a config file', () => {
       mkdirSync(join(home, path, 'rmqctl'), {recursive: true})
       writeFileSync(join(home, path, 'rmqctl', 'config.toml'), `[default]\nvhost = "${vhost}"`)
     }
-    const vhost = async (env: NodeJS.ProcessEnv) => (await resolveSettings({}, testContext(env))).vhost
+    const vhost = async (env: NodeJS.ProcessEnv) => (await resolveSettings({}, createTestContext(env))).vhost
     expect(await vhost({HOME: home})).toBe('home')
     expect(await vhost({HOME: home, XDG_CONFIG_HOME: join(home, 'xdg')})).toBe('xdg')
     expect(await vhost({HOME: home, XDG_CONFIG_HOME: 'xdg'})).toBe('home')

@@ -5,14 +5,14 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 import {loadTls} from '../../../src/config/tls.js'
 import {ConfigError} from '../../../src/lib/errors.js'
-import {Authority, encryptKey} from '../../helpers/certificates.js'
-import {testContext} from '../../helpers/context.js'
+import {CertificateAuthority, encryptKey} from '../../helpers/certificates.js'
+import {createTestContext} from '../../helpers/context.js'
 
-const ca = new Authority()
+const ca = new CertificateAuthority()
 const client = ca.sign('client', 'DNS:client')
 const other = ca.sign('other', 'DNS:other')
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-tls-'))
-afterAll(() => [ca.folder, folder].forEach((each) => void rmSync(each, {recursive: true})))
+afterAll(() => [ca.directory, folder].forEach((each) => void rmSync(each, {recursive: true})))
 
 const file = (value: string, source: string) => ({value, source})
 const write = (name: string, ...parts: string[]) => {
@@ -23,8 +23,8 @@ const write = (name: string, ...parts: string[]) => {
 
 describe('TLS', () => {
   it('verifies the server unless --insecure is set', async () => {
-    expect(await loadTls({insecure: false}, testContext())).toEqual({rejectUnauthorized: true})
-    expect(await loadTls({insecure: true}, testContext())).toEqual({rejectUnauthorized: false})
+    expect(await loadTls({insecure: false}, createTestContext())).toEqual({rejectUnauthorized: true})
+    expect(await loadTls({insecure: true}, createTestContext())).toEqual({rejectUnauthorized: false})
   })
 
   it('reads CA certificates, the certificate and its key', async () => {
@@ -35,7 +35,7 @@ describe('TLS', () => {
         key: file(client.key, '--key'),
         insecure: false,
       },
-      testContext(),
+      createTestContext(),
     )
     const text = (path: string) => readFileSync(path, 'utf8')
     expect(tls).toEqual({
@@ -48,7 +48,7 @@ describe('TLS', () => {
 
   it('finds the key in the file of the certificate', async () => {
     const both = write('both.pem', readFileSync(client.cert, 'utf8'), readFileSync(client.key, 'utf8'))
-    const tls = await loadTls({cert: file(both, '--cert'), insecure: false}, testContext())
+    const tls = await loadTls({cert: file(both, '--cert'), insecure: false}, createTestContext())
     expect(tls.key).toContain('PRIVATE KEY')
   })
 
@@ -58,7 +58,7 @@ describe('TLS', () => {
     const passphrase = file('s3cret', 'RMQCTL_KEY_PASSPHRASE')
     const tls = await loadTls(
       {cert: file(client.cert, ''), key: file(encrypted, ''), passphrase, insecure: false},
-      testContext(),
+      createTestContext(),
     )
     expect(tls).toMatchObject({key: readFileSync(encrypted, 'utf8'), passphrase: 's3cret'})
   })
@@ -106,7 +106,7 @@ describe('TLS', () => {
   ]
   for (const [name, files, message] of cases) {
     it(`refuses ${name}`, async () => {
-      const error = await loadTls({...files, insecure: false}, testContext()).catch((thrown: unknown) => thrown)
+      const error = await loadTls({...files, insecure: false}, createTestContext()).catch((thrown: unknown) => thrown)
       expect(error).toBeInstanceOf(ConfigError)
       expect((error as Error).message).toMatch(message)
       expect((error as Error).message).not.toMatch(/s3cret|wr0ng/)

@@ -14,11 +14,11 @@ import {dirname, join} from 'node:path'
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {installOnce} from '../../helpers/broker/cache.js'
-import {createDebianTree} from '../../helpers/broker/chroot.js'
-import {locate, NoInstallation} from '../../helpers/broker/locate.js'
-import {cacheFolder, type Machine} from '../../helpers/broker/machine.js'
-import type {Nodes} from '../../helpers/broker/plan.js'
-import type {Release} from '../../helpers/broker/releases.js'
+import {createDebianChroot} from '../../helpers/broker/chroot.js'
+import {InstallationNotFound, locateInstallation} from '../../helpers/broker/locate.js'
+import {getCacheDirectory, type Machine} from '../../helpers/broker/machine.js'
+import type {ClusterSettings} from '../../helpers/broker/plan.js'
+import type {BrokerVersion} from '../../helpers/broker/releases.js'
 
 let root: string
 let machine: Machine
@@ -32,8 +32,8 @@ beforeEach(({skip}) => {
     path: join(root, 'bin'),
     isRoot: false,
     osRelease: 'ID=debian\nVERSION_CODENAME=bookworm\n',
-    packaged: [join(root, 'packaged/sbin')],
-    cache: join(root, 'cache'),
+    packageDirectories: [join(root, 'packaged/sbin')],
+    cacheDirectory: join(root, 'cache'),
   }
 })
 
@@ -76,17 +76,17 @@ function apt(version = '3.10.8') {
 }
 
 const say = (line: string) => said.push(line)
-const locateHere = (release?: Release) => locate(say, release, machine)
-const toolsOf = (release?: Release) => locateHere(release).launch(nodes()).tools[0]
+const locateHere = (release?: BrokerVersion) => locateInstallation(say, release, machine)
+const toolsOf = (release?: BrokerVersion) => locateHere(release).launch(nodes()).tools[0]
 const log = () => readFileSync(join(root, 'log'), 'utf8').trimEnd().split('\n')
 
 const nodes = (size = 1) =>
   Array.from({length: size}, (_, i) => ({
     node: `rmqctl-x7f3-${i + 1}@localhost`,
     home: '/tmp/rmqctl-x7f3',
-    folder: `/tmp/rmqctl-x7f3/rmqctl-x7f3-${i + 1}`,
+    directory: `/tmp/rmqctl-x7f3/rmqctl-x7f3-${i + 1}`,
     ports: {amqp: 1, management: 2, stream: 3, distribution: 4 + i, epmd: 9},
-  })) as Nodes
+  })) as ClusterSettings
 
 describe('any version', () => {
   it('is the one on the PATH, before that of a package and any download', () => {
@@ -112,7 +112,7 @@ describe('any version', () => {
     rmSync(join(root, 'bin/micromamba'))
     expect(locateHere().version).toBe('4.2.5')
     expect(log()).toEqual([
-      `${machine.cache}/conda-forge-rabbitmq-4.2.5@${process.pid}/root --override-channels -c conda-forge rabbitmq-server=4.2.5`,
+      `${machine.cacheDirectory}/conda-forge-rabbitmq-4.2.5@${process.pid}/root --override-channels -c conda-forge rabbitmq-server=4.2.5`,
     ])
     expect(said).toEqual([expect.stringContaining(join(root, 'cache'))])
   })
@@ -127,16 +127,16 @@ describe('any version', () => {
     })
     expect(log()).toEqual(['libsctp1 erlang-base rabbitmq-server'])
     expect(readFileSync(join(entry, 'usr/lib/erlang/bin/erl'), 'utf8')).toContain(`ROOTDIR="${entry}@`)
-    expect(readdirSync(machine.cache).filter((name) => name.startsWith('conda'))).toEqual([])
+    expect(readdirSync(machine.cacheDirectory).filter((name) => name.startsWith('conda'))).toEqual([])
   })
 
   it('comes from Docker last, on loopback, with a name to stop the container by', () => {
     tool('bin/docker', `echo "$@" >>${root}/log; [ $1 != image ]`)
-    const {listen, launch} = locateHere()
+    const {listenAddress, launch} = locateHere()
     const {plan, tools} = launch(nodes())
     expect(log()).toEqual(['version', expect.stringContaining('image inspect'), 'pull rabbitmq:4.2.5-management'])
     expect(said).toEqual(['Pulling the Docker image rabbitmq:4.2.5-management …'])
-    expect(listen).toBe('0.0.0.0')
+    expect(listenAddress).toBe('0.0.0.0')
     expect(plan.processes.map(({words}) => words.join(' '))).toEqual([
       'docker run --rm --name rmqctl-x7f3 --env RABBITMQ_NODENAME=rmqctl-x7f3-1@localhost' +
         ' --volume /tmp/rmqctl-x7f3/rmqctl-x7f3-1/rabbitmq.conf:/etc/rabbitmq/rabbitmq.conf' +
@@ -153,14 +153,14 @@ describe('any version', () => {
     tool('bin/docker', 'exit 1')
     const reasons =
       'rabbitmq-server is not installed; micromamba is not installed; found RabbitMQ 3.9.13; Docker is not running'
-    expect(locateHere).toThrow(NoInstallation)
+    expect(locateHere).toThrow(InstallationNotFound)
     expect(locateHere).toThrow(new RegExp(`^Cannot start RabbitMQ: ${reasons}.\nInstall .*\n.*npm run test:unit$`))
   })
 
   it('names a cache that cannot be written as the reason', () => {
     micromamba()
-    machine.cache = '/dev/null/cache'
-    expect(locateHere).toThrow(NoInstallation)
+    machine.cacheDirectory = '/dev/null/cache'
+    expect(locateHere).toThrow(InstallationNotFound)
     expect(locateHere).toThrow("ENOTDIR: not a directory, mkdir '/dev/null/cache'")
   })
 })
@@ -219,7 +219,7 @@ describe('a Debian tree', () => {
   })
 
   function install(suite = 'trixie', release = '4.0.5') {
-    createDebianTree(suite, say, machine)
+    createDebianChroot(suite, say, machine)
     return locateHere(release)
   }
 
@@ -253,7 +253,7 @@ describe('a Debian tree', () => {
   it('may have any patch version if its Debian suite moves on, but of the same series', () => {
     const in43 = (version: string) => () => {
       debootstrap(`mkdir -p $4/${made}-${version}`)
-      rmSync(machine.cache, {recursive: true, force: true})
+      rmSync(machine.cacheDirectory, {recursive: true, force: true})
       return install('sid', '4.3')
     }
     for (const version of ['4.3.6', '4.3.12']) expect(in43(version)().version).toBe(version)
@@ -286,13 +286,13 @@ describe('an entry of the cache', () => {
       fill('second')(directory)
     })
     expect(content()).toBe('first')
-    expect(readdirSync(machine.cache)).toEqual(['thing'])
+    expect(readdirSync(machine.cacheDirectory)).toEqual(['thing'])
   })
 })
 
 it('downloads are stored below XDG_CACHE_HOME if that is an absolute path', () => {
-  expect(cacheFolder({XDG_CACHE_HOME: '/var/cache/me'})).toBe('/var/cache/me/rmqctl')
+  expect(getCacheDirectory({XDG_CACHE_HOME: '/var/cache/me'})).toBe('/var/cache/me/rmqctl')
   for (const env of [{}, {XDG_CACHE_HOME: ''}, {XDG_CACHE_HOME: 'here'}]) {
-    expect(cacheFolder(env)).toBe(join(homedir(), '.cache/rmqctl'))
+    expect(getCacheDirectory(env)).toBe(join(homedir(), '.cache/rmqctl'))
   }
 })

@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest'
 import {management} from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/mocked.js'
 import {run, runAs} from '../../helpers/run.js'
-import {findSecret, search, searchOutcome} from '../../helpers/scan.js'
+import {assertNoSecrets, findSecret, scanOutcome} from '../../helpers/scan.js'
 
 mockNetwork()
 
@@ -39,7 +39,7 @@ describe('a secret of the tests', () => {
   })
 
   it('causes an error that says where it was, but not what', () => {
-    const found = () => search({stdout: 'a\n', stderr: 'b\nalice:s3cret\n'})
+    const found = () => assertNoSecrets({stdout: 'a\n', stderr: 'b\nalice:s3cret\n'})
     expect(found).toThrow(/^line 2 of stderr holds a secret of the tests, as it is$/)
     expect(found).not.toThrow(/alice/)
   })
@@ -79,13 +79,13 @@ describe('the trace', () => {
   it('is removed from the other output', () => {
     const line = 'GET http://127.0.0.1:1/api/overview ECONNREFUSED 3 ms\n'
     const outcome = {stdout: line, stderr: `Warning: a\n${line}${line}Error: b\n`}
-    expect(searchOutcome(outcome, ['list_users'], {})).toEqual({stdout: line, stderr: 'Warning: a\nError: b\n'})
+    expect(scanOutcome(outcome, ['list_users'], {})).toEqual({stdout: line, stderr: 'Warning: a\nError: b\n'})
   })
 
   it('is counted for the test', ({task}) => {
     const before = task.meta.searched ?? 0
-    searchOutcome({stdout: '', stderr: ''}, [], {})
-    searchOutcome({stdout: '', stderr: ''}, [], {RMQCTL_TRACE_HTTP: ''})
+    scanOutcome({stdout: '', stderr: ''}, [], {})
+    scanOutcome({stdout: '', stderr: ''}, [], {RMQCTL_TRACE_HTTP: ''})
     expect(task.meta.searched).toBe(before + 1)
   })
 })

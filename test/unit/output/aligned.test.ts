@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import {rows, value} from '../../../src/output/aligned.js'
 import {type Columns, fields, shownAs} from '../../../src/output/columns.js'
 import type {FormatOptions} from '../../../src/output/formatters/formatter.js'
-import {atom, float, hostile, map, onTerminal, row} from './terms.js'
+import {atom, float, map, row, terminalOptions, unsafeText} from './terms.js'
 
 const list = [
   row({name: '日本 queue', messages: 12, state: atom('running')}),
@@ -19,7 +19,7 @@ const columns = {
 } satisfies Columns<Record<string, unknown>>
 
 const wide = (width: number, banner?: string): FormatOptions => ({
-  ...onTerminal,
+  ...terminalOptions,
   list: {width, isAscii: false, columns, isChosen: false, key: ['name'], banner},
 })
 
@@ -47,7 +47,7 @@ describe('aligned', () => {
   })
 
   it('leaves out the column names if asked', () => {
-    expect(rows([row({name: 'q', messages: 1})], {...onTerminal, headers: false})).toBe('q  1\n')
+    expect(rows([row({name: 'q', messages: 1})], {...terminalOptions, headers: false})).toBe('q  1\n')
   })
 
   it('colours states and alarms, dims empty cells, and prints column names in bold', () => {
@@ -55,7 +55,7 @@ describe('aligned', () => {
       row({state: atom('running'), mem_alarm: true, name: 'running'}),
       row({state: atom('crashed'), mem_alarm: false, name: ''}),
     ]
-    expect(rows(states, {...onTerminal, color: true})).toBe(
+    expect(rows(states, {...terminalOptions, color: true})).toBe(
       '\u001b[1mstate\u001b[22m    \u001b[1mmem_alarm\u001b[22m  \u001b[1mname\u001b[22m\n' +
         '\u001b[32mrunning\u001b[39m  \u001b[31mtrue\u001b[39m       running\n' +
         '\u001b[31mcrashed\u001b[39m  false      \u001b[2m-\u001b[22m\n',
@@ -63,14 +63,14 @@ describe('aligned', () => {
   })
 
   it('escapes control characters on a terminal', () => {
-    expect(rows([row({name: hostile})], onTerminal)).toBe(
+    expect(rows([row({name: unsafeText})], terminalOptions)).toBe(
       'name\na\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\\u{9}e\\u{a}f\n',
     )
   })
 
   it('prints text as the table does, and a map as a row', () => {
-    expect(value('two\nlines', onTerminal)).toBe('two\nlines\n')
-    expect(value(map({name: 'q', messages: 1}), onTerminal)).toBe('name  messages\nq            1\n')
+    expect(value('two\nlines', terminalOptions)).toBe('two\nlines\n')
+    expect(value(map({name: 'q', messages: 1}), terminalOptions)).toBe('name  messages\nq            1\n')
   })
 })
 

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {management, notFound, overview} from '../../helpers/management.js'
+import {management, mockOverview, notFound} from '../../helpers/management.js'
 import {mockNetwork} from '../../helpers/mocked.js'
 import {run, runAs} from '../../helpers/run.js'
 
@@ -61,7 +61,7 @@ describe('a batch', () => {
       management()
         .delete(`/api/users/${encodeURIComponent(name)}`)
         .reply(404, notFound)
-    overview('3.10.8', names.length)
+    mockOverview('3.10.8', names.length)
     const {stderr} = await run('-q', 'batch', '--keep-going', '--parallel', '1', file)
     expect(stderr).not.toMatch(obeyed)
     for (const name of shown) expect(stderr).toContain(`User "${name}" does not exist`)

@@ -6,10 +6,10 @@ import {describe, expect, it} from 'vitest'
 import {decodeText, NotText} from '../../../src/output/input.js'
 import {readTextLines} from '../../../src/output/input_streams.js'
 import {root} from '../../helpers/built.js'
-import {runProcess, sharedProcess} from '../../helpers/process.js'
-import {stubBroker, temporaryFile} from '../../helpers/stub_broker.js'
+import {runProcess, useSharedProcess} from '../../helpers/process.js'
+import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
 
-const runShared = sharedProcess()
+const runShared = useSharedProcess()
 
 type Encode = (text: string) => Buffer
 
@@ -82,7 +82,7 @@ interface Source {
 
 const printFile = 'process.stdout.write(fs.readFileSync(process.argv[1]))'
 const withCommand = (file: string, url: string) =>
-  temporaryFile(
+  writeTemporaryFile(
     'config.toml',
     `[default]\nurl = "${url}"\nusername = "app"\npassword_command = ${JSON.stringify([process.execPath, '-e', printFile, file])}\n`,
   )
@@ -109,7 +109,7 @@ const sources: Record<string, Source> = {
     text: () => `${secret}\r\n`,
     args: (file) => [
       'apply',
-      temporaryFile('users.yaml', `users: [{name: app, password: '\${file:${file}}', tags: []}]`),
+      writeTemporaryFile('users.yaml', `users: [{name: app, password: '\${file:${file}}', tags: []}]`),
     ],
     refused: 65,
   },
@@ -140,9 +140,9 @@ const responses = {'GET /users': [], 'GET /user-limits': [], 'POST /exchanges/%2
 
 describe.each(Object.entries(sources))('%s', (_, {text, args, refused}) => {
   async function run(encode: Encode) {
-    const {url, env, requests} = await stubBroker(responses)
+    const {url, env, requests} = await startStubBroker(responses)
     const stdin = encode(text(url))
-    const outcome = await runShared(args(temporaryFile('input', stdin), url), {env, stdin})
+    const outcome = await runShared(args(writeTemporaryFile('input', stdin), url), {env, stdin})
     const sent = requests.flatMap(({body, authorization = ''}) => [
       body,
       `${Buffer.from(authorization.replace('Basic ', ''), 'base64')}"`.replace(':', '"'),
@@ -163,7 +163,7 @@ describe.each(Object.entries(sources))('%s', (_, {text, args, refused}) => {
 
 describe('a message payload', () => {
   it.each([[['-']], [['-', '--each-line']]])('stays bytes: publish_message %j', async (args) => {
-    const {env, writes} = await stubBroker(responses)
+    const {env, writes} = await startStubBroker(responses)
     const stdin = utf16('ä')
     await runProcess(['publish_message', '--routing-key', 'q', ...args], {env, stdin})
     expect(writes().map(({body}) => JSON.parse(body).payload)).toEqual([stdin.toString('base64')])

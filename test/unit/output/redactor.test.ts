@@ -1,11 +1,11 @@
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
 
 import {Redactor} from '../../../src/output/redactor.js'
-import {testContext} from '../../helpers/context.js'
-import {sharedProcess} from '../../helpers/process.js'
-import {stubBroker, temporaryFile} from '../../helpers/stub_broker.js'
+import {createTestContext} from '../../helpers/context.js'
+import {useSharedProcess} from '../../helpers/process.js'
+import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
 
-const runShared = sharedProcess()
+const runShared = useSharedProcess()
 
 let secrets: Redactor
 beforeEach(() => {
@@ -51,25 +51,25 @@ describe('a hidden text', () => {
   ] as const)('is redacted in %s', (_, method, stream) => {
     const written = vi.spyOn(process[stream], 'write').mockReturnValue(true)
     onTestFinished(() => written.mockRestore())
-    const {io} = testContext()
+    const {io} = createTestContext()
     io.redactor.add('hunter2')
     io[method]('the broker refused "hunter2"')
     expect(written.mock.calls.join('').trimEnd()).toBe('the broker refused "****"')
   })
 
   it('is forgotten when another command line begins', () => {
-    testContext().io.redactor.add('abcd')
-    expect(testContext().io.redactor.text('abcd')).toBe('abcd')
+    createTestContext().io.redactor.add('abcd')
+    expect(createTestContext().io.redactor.text('abcd')).toBe('abcd')
   })
 })
 
 describe('the secrets of a definitions file', () => {
-  const withPassword = () => temporaryFile('users.yaml', "users: [{name: app, password: '${env:PW}', tags: []}]")
+  const withPassword = () => writeTemporaryFile('users.yaml', "users: [{name: app, password: '${env:PW}', tags: []}]")
   const empty = {'GET /users': [], 'GET /user-limits': []}
 
   it.each([[[]], [['--formatter', 'json']]])('do not alter the export of a later line of a batch %j', async (more) => {
     const queues = [{name: 'billing.invoices', vhost: '/', arguments: {}}]
-    const {env} = await stubBroker({'GET /definitions': {queues}, 'GET /vhosts': []})
+    const {env} = await startStubBroker({'GET /definitions': {queues}, 'GET /vhosts': []})
     const stdin = `validate ${withPassword()}\nexport_definitions -`
     const args = ['batch', '-', '--parallel', '1', ...more]
     const {exitCode, stdout} = await runShared(args, {env: {...env, PW: 'billing'}, stdin})
@@ -77,7 +77,7 @@ describe('the secrets of a definitions file', () => {
   })
 
   it.each(['change', 'create', 'user', 'action'])('do not alter keys and keywords: %s', async (PW) => {
-    const {env} = await stubBroker(empty)
+    const {env} = await startStubBroker(empty)
     const diff = async (...args: string[]) =>
       (await runShared(['diff', withPassword(), '--formatter', ...args], {env: {...env, PW}})).stdout
     const plan = {changes: [{action: 'create', kind: 'user', name: 'app'}]}
@@ -99,8 +99,8 @@ describe('the secrets of a definitions file', () => {
     'batch - --formatter json',
     'explain batch -',
   ])('are redacted by %s', async (line) => {
-    const {env} = await stubBroker(empty)
-    const file = temporaryFile('users.yaml', "users: [{name: 'app-${env:PW}', password: bunny, tags: []}]")
+    const {env} = await startStubBroker(empty)
+    const file = writeTemporaryFile('users.yaml', "users: [{name: 'app-${env:PW}', password: bunny, tags: []}]")
     const args = line.replace('FILE', file).split(' ')
     const {stdout, stderr} = await runShared(args, {env: {...env, PW: 's3cret'}, stdin: `apply ${file}`})
     expect(stdout).toContain('app-${env:PW}')

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {cellForTerminal, escapeInQuotes, fold, forTerminal} from '../../../src/output/terminal.js'
-import {hostile} from './terms.js'
+import {unsafeText} from './terms.js'
 
 const unsafe = [
   ...[0, 8, 11, 13, 27, 31, 127, 128, 155, 159],
@@ -24,7 +24,7 @@ describe('text for a terminal', () => {
   it('keeps line feeds and tabs in a text, but not in a cell', () => {
     expect(forTerminal('a\n\tb')).toBe('a\n\tb')
     expect(cellForTerminal('a\n\tb')).toBe('a\\u{a}\\u{9}b')
-    expect(forTerminal(hostile)).not.toContain('\u001b')
+    expect(forTerminal(unsafeText)).not.toContain('\u001b')
   })
 })
 

@@ -10,8 +10,8 @@ export const pair = (key: string, value: Term) => tuple(atom(key), value)
 export const row = (columns: Record<string, Term>): Row => Object.entries(columns)
 export const range = (from: number, to: number) => Array.from({length: to - from + 1}, (_, index) => from + index)
 
-export const piped: FormatOptions = {headers: true, padToHeader: false, terminal: false, color: false}
-export const onTerminal: FormatOptions = {...piped, terminal: true}
+export const pipeOptions: FormatOptions = {headers: true, padToHeader: false, terminal: false, color: false}
+export const terminalOptions: FormatOptions = {...pipeOptions, terminal: true}
 
-/** A terminal would clear the screen, ring, change the direction of text, and break the line. */
-export const hostile = 'a\u001b[2Jb\u0007\u009bc\u007f\u202ed\u061c\te\nf'
+/** Text that would make a terminal clear the screen, ring the bell, change the text direction, and break the line. */
+export const unsafeText = 'a\u001b[2Jb\u0007\u009bc\u007f\u202ed\u061c\te\nf'

@@ -7,7 +7,7 @@ import {promisify} from 'node:util'
 import {expect, it, onTestFinished} from 'vitest'
 
 import {root} from '../../helpers/built.js'
-import {stubBroker} from '../../helpers/stub_broker.js'
+import {startStubBroker} from '../../helpers/stub_broker.js'
 
 it('bin/dev.js runs a command in a clone that was never built', {timeout: 180_000}, async () => {
   const clone = mkdtempSync(join(tmpdir(), 'rmqctl-dev-'))
@@ -15,7 +15,7 @@ it('bin/dev.js runs a command in a clone that was never built', {timeout: 180_00
   for (const name of ['bin', 'scripts', 'src', 'package.json', 'tsconfig.json'])
     cpSync(join(root, name), join(clone, name), {recursive: true})
   symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'), 'junction')
-  const {env} = await stubBroker({'GET /vhosts': [{name: 'orders'}]})
+  const {env} = await startStubBroker({'GET /vhosts': [{name: 'orders'}]})
   const args = [join(clone, 'bin/dev.js'), 'list_vhosts', '--silent']
 
   // The variables give tsx a cache that is deleted with the clone.

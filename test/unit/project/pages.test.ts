@@ -3,9 +3,9 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 
 import {expect, it} from 'vitest'
-import {Authority} from '../../helpers/certificates.js'
+import {CertificateAuthority} from '../../helpers/certificates.js'
 import {blockNetwork} from '../../helpers/mocked.js'
-import {blocksOf, pages} from '../../helpers/pages.js'
+import {pages, parseCodeBlocks} from '../../helpers/pages.js'
 import {run} from '../../helpers/run.js'
 import {manifest} from '../../helpers/sources.js'
 
@@ -75,11 +75,11 @@ it('docs/rabbitmqadmin.md has command lines of rmqctl that are complete', async 
 })
 
 it('docs/configuration.md shows a config file without mistakes', async () => {
-  const {folder, cert} = new Authority()
-  const example = blocksOf(pages['docs/configuration.md'] ?? '').find(({language}) => language === 'toml')
-  writeFileSync(join(folder, 'config.toml'), example?.text ?? '', {mode: 0o600})
-  writeFileSync(join(folder, 'alice.password'), 'hunter2', {mode: 0o600})
-  expect(cert).toBe(join(folder, 'ca.pem'))
-  expect(await run('--config', join(folder, 'config.toml'), 'config', 'check')).toMatchObject({exitCode: 0})
-  rmSync(folder, {recursive: true})
+  const {directory, cert} = new CertificateAuthority()
+  const example = parseCodeBlocks(pages['docs/configuration.md'] ?? '').find(({language}) => language === 'toml')
+  writeFileSync(join(directory, 'config.toml'), example?.text ?? '', {mode: 0o600})
+  writeFileSync(join(directory, 'alice.password'), 'hunter2', {mode: 0o600})
+  expect(cert).toBe(join(directory, 'ca.pem'))
+  expect(await run('--config', join(directory, 'config.toml'), 'config', 'check')).toMatchObject({exitCode: 0})
+  rmSync(directory, {recursive: true})
 })

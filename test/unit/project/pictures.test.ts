@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {svgOf} from '../../../scripts/pictures/svg.js'
+import {renderSvg} from '../../../scripts/pictures/svg.js'
 
 it('the picture below a command in README shows that command', () => {
   const read = (file: string) => readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
@@ -13,7 +13,7 @@ it('the picture below a command in README shows that command', () => {
 
 describe('the picture of a screen', () => {
   it('has each word at its column, in its colour', () => {
-    const svg = svgOf('\u001b[1mname\u001b[0m    state\na<b     \u001b[31mdown\u001b[39m', 'A <list>')
+    const svg = renderSvg('\u001b[1mname\u001b[0m    state\na<b     \u001b[31mdown\u001b[39m', 'A <list>')
     expect(svg).toContain('<title id="title">A &#60;list&#62;</title>')
     expect(svg).toContain('<text x="16.0" y="30" textLength="33.6" font-weight="bold">name</text>')
     expect(svg).toContain('<text x="83.2" y="30" textLength="42.0">state</text>')
@@ -22,7 +22,7 @@ describe('the picture of a screen', () => {
   })
 
   it('swaps the colours of reversed text', () => {
-    const svg = svgOf('\u001b[7mon\u001b[0m', 'x')
+    const svg = renderSvg('\u001b[7mon\u001b[0m', 'x')
     expect(svg).toContain('<rect x="16.0" y="16" width="16.8" height="19" fill="#e6edf3"/>')
     expect(svg).toContain('<text x="16.0" y="30" textLength="16.8" fill="#161b22">on</text>')
   })

@@ -4,8 +4,8 @@ import type {AddressInfo} from 'node:net'
 
 import nock from 'nock'
 import {describe, expect, it, vi} from 'vitest'
-import {fakeClock} from '../../../helpers/clock.js'
-import {management, overview} from '../../../helpers/management.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {management, mockOverview} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {run, runAs} from '../../../helpers/run.js'
 
@@ -29,7 +29,7 @@ describe('a timeout', () => {
   }
 
   it('limits the wait for an answer, and is shared by all requests of a command', async () => {
-    fakeClock()
+    useFakeClock()
     // nock leaves a socket open when a request is given up, so this uses a real server.
     nock.restore()
     const server = createServer((request, response) => {
@@ -58,7 +58,7 @@ describe('a timeout', () => {
   })
 
   it('can come from the environment, below the flag', async () => {
-    fakeClock()
+    useFakeClock()
     const env = {RMQCTL_TIMEOUT: '0'}
     expect(await runAs('rmqctl', env, 'list_users')).toMatchObject({exitCode: 75})
     expect(await runAs('rmqctl', env, 'list_users', '-t', '1', '--dry-run')).toMatchObject({exitCode: 0})
@@ -124,7 +124,7 @@ describe('the settings', () => {
 describe('--trace-http', () => {
   it('shows method, URL, status and time on stderr, and no credentials', async () => {
     management().delete('/api/users/alice').reply(404, {error: 'Object Not Found', reason: 'Not Found'})
-    overview()
+    mockOverview()
     const {stdout, stderr} = await run('-q', 'delete_user', 'alice', '--trace-http', '--password', 'S3cret')
     expect(stdout).toBe('')
     expect(stderr).toMatch(

@@ -2,10 +2,11 @@ import {writeFileSync} from 'node:fs'
 
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {configFile} from '../../../helpers/config_file.js'
+import {useConfigFile} from '../../../helpers/config_file.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {management, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
-import {brokerWith, classic, definitionsFile} from '../../../helpers/provisioning.js'
+import {createClassicQueue, mockBroker} from '../../../helpers/provisioning.js'
 import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()
@@ -20,7 +21,7 @@ const onTerminal = (out: boolean, err: boolean) => {
 beforeEach(() => onTerminal(true, true))
 afterEach(() => onTerminal(usual.out, usual.err))
 
-const config = configFile()
+const config = useConfigFile()
 const deletion = () => management().delete('/api/vhosts/orders').reply(204)
 
 describe('a change', () => {
@@ -88,13 +89,15 @@ it('names a virtual host that may be meant, but not under the name of the origin
 })
 
 it('diff says how to see what no file lists, if --prune would delete it', async () => {
-  const file = definitionsFile('queues: [{name: a}]')
+  const file = writeDefinitionsFile('queues: [{name: a}]')
   const noteWith = async (other: object) => {
-    brokerWith([classic('a'), other])
+    mockBroker([createClassicQueue('a'), other])
     return (await run('diff', file)).stderr
   }
-  expect(await noteWith(classic('b'))).toBe('Note: add --prune to see what is on the broker and not in the files.\n')
-  expect(await noteWith(classic('b', {auto_delete: true}))).toBe('')
+  expect(await noteWith(createClassicQueue('b'))).toBe(
+    'Note: add --prune to see what is on the broker and not in the files.\n',
+  )
+  expect(await noteWith(createClassicQueue('b', {auto_delete: true}))).toBe('')
 })
 
 it('names the command that checks a connection, with its options', async () => {

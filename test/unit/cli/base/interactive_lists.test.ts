@@ -1,7 +1,7 @@
 import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
-import {configFile} from '../../../helpers/config_file.js'
-import {management, notFound, overview} from '../../../helpers/management.js'
+import {useConfigFile} from '../../../helpers/config_file.js'
+import {management, mockOverview, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {runAs} from '../../../helpers/run.js'
 
@@ -87,7 +87,7 @@ describe('a list on a terminal', () => {
       ...{upstream: 'office', upstream_exchange: 'prices', id: '5c', uri: 'amqp://a', timestamp: '2026-11-22 9:05:07'},
     }
     const list = async (tool: string) => {
-      overview()
+      mockOverview()
       management().get('/api/federation-links').reply(200, [link])
       whoami()
       return (await runAs(tool, plain, '-q', 'federation_status')).stdout
@@ -120,7 +120,7 @@ describe('a list on a terminal', () => {
   })
 
   it('names the profile that was chosen', async () => {
-    const config = configFile()
+    const config = useConfigFile()
     config.write('[prod]\nurl = "http://localhost:15672"\n[default]\nurl = "http://localhost:15672"\n')
     const list = async (profile: string) => {
       management()

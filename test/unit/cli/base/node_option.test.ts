@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {parse} from 'shell-quote'
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {management, nodes, origin, overview} from '../../../helpers/management.js'
+import {management, mockNodes, mockOverview, origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {commands} from '../../../helpers/node_words.js'
 import {run, runAs} from '../../../helpers/run.js'
@@ -39,8 +39,8 @@ const refusal = (node: string, source = '--node') =>
 
 /** Mocks the requests that find out whether a node is in the cluster. */
 const clusterOfOne = (columns?: string) => {
-  overview()
-  nodes({'rabbit@one': true}, columns)
+  mockOverview()
+  mockNodes({'rabbit@one': true}, columns)
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-node-'))
@@ -64,7 +64,7 @@ describe('a node of another cluster', () => {
           .get('/api/overview')
           .query({columns: 'node,listeners.node,listeners.protocol'})
           .reply(200, {node: 'rabbit@one'})
-        nodes({'rabbit@one': true})
+        mockNodes({'rabbit@one': true})
       },
     },
     'diagnostics:check_running': {arrange: () => clusterOfOne('name')},
@@ -125,15 +125,15 @@ describe('a node of another cluster', () => {
 
 describe('a node of the cluster', () => {
   it('is checked once for a whole batch', async () => {
-    overview()
+    mockOverview()
     for (const user of ['alice', 'bob']) management().delete(`/api/users/${user}`).reply(204)
     const outcome = await batch(['delete_user alice', 'delete_user bob -n rabbit'], '-n', 'rabbit@one')
     expect(outcome).toEqual({exitCode: 0, stdout: '', stderr: ''})
   })
 
   it('may be another one than the one that answers', async () => {
-    overview()
-    nodes({'rabbit@one': true, 'rabbit@two': true})
+    mockOverview()
+    mockNodes({'rabbit@one': true, 'rabbit@two': true})
     management().delete('/api/users/alice').reply(204)
     const outcome = await run('-q', 'delete_user', 'alice', '--url', origin, '-n', 'rabbit@two')
     expect(outcome).toEqual({exitCode: 0, stdout: '', stderr: ''})
@@ -141,7 +141,7 @@ describe('a node of the cluster', () => {
 
   it('is found by the virtual hosts for a user with few permissions, or not at all', async () => {
     const hidden = (vhosts: object[]) => {
-      overview()
+      mockOverview()
       management().get('/api/nodes').query(true).reply(401, {error: 'not_authorised', reason: 'Not monitor user'})
       management().get('/api/vhosts').query({columns: 'name,cluster_state', disable_stats: 'true'}).reply(200, vhosts)
     }

@@ -1,14 +1,14 @@
 import {describe, expect, it} from 'vitest'
 
 import {runProcess} from '../../../helpers/process.js'
-import {stubBroker, temporaryFile} from '../../../helpers/stub_broker.js'
+import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.js'
 
 // The prompts at a terminal are tested in test/system/prompts.test.ts.
 describe('in a pipe', () => {
   it.skipIf(process.platform === 'win32')('runs the password command of a profile without our stdin', async () => {
-    const {url, requests} = await stubBroker()
+    const {url, requests} = await startStubBroker()
     const keys = [`url = "${url}"`, 'username = "alice"', `password_command = "sh -c 'cat; echo s3cret'"`]
-    const config = temporaryFile('config.toml', ['[default]', ...keys].join('\n'))
+    const config = writeTemporaryFile('config.toml', ['[default]', ...keys].join('\n'))
     const outcome = await runProcess(['list_vhosts', '-s', '--config', config], {stdin: 'a list of somebody else'})
     expect(outcome).toMatchObject({exitCode: 0, stdout: '/\n'})
     expect(requests.map(({authorization}) => authorization)).toEqual([`Basic ${btoa('alice:s3cret')}`])

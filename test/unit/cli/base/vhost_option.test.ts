@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, overview, whoami} from '../../../helpers/management.js'
+import {management, mockOverview, mockWhoami} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {run, runAs} from '../../../helpers/run.js'
 
@@ -31,7 +31,7 @@ describe('--vhost', () => {
   })
 
   it('selects the shovels of one virtual host', async () => {
-    overview()
+    mockOverview()
     const shovel = {type: 'dynamic', state: 'running', node: 'rabbit@one', timestamp: '2026-01-02 3:04:05'}
     management()
       .get('/api/shovels')
@@ -39,7 +39,7 @@ describe('--vhost', () => {
         {...shovel, name: 'a', vhost: 'orders'},
         {...shovel, name: 'b', vhost: '/'},
       ])
-    whoami(['monitoring'])
+    mockWhoami(['monitoring'])
     const {stdout} = await run('shovel_status', '-p', 'orders', '--formatter', 'json')
     expect(JSON.parse(stdout)).toMatchObject([{name: 'a', vhost: 'orders'}])
   })

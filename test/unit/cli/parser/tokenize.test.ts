@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {describe, expect, it} from 'vitest'
 import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
 import {readValues} from '../../../../src/cli/parser/values.js'
-import {management, notFound, vhostCreator} from '../../../helpers/management.js'
+import {management, mockVhostCreationChecks, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {run} from '../../../helpers/run.js'
 
@@ -184,7 +184,7 @@ describe('a command line', () => {
   ]) {
     it(`creates the vhost v with the description text, written as ${typed.join(' ')}`, async () => {
       management().get('/api/vhosts/v').query({disable_stats: 'true'}).reply(404, notFound)
-      vhostCreator()
+      mockVhostCreationChecks()
       management()
         .post('/api/definitions', /"name":"v","description":"text"/)
         .reply(204)

@@ -6,11 +6,11 @@ import {connection, consent, general} from '../../../../src/cli/parser/flags.js'
 import {withoutVariable} from '../../../../src/cli/parser/variables.js'
 import {settingKeys} from '../../../../src/config/layers.js'
 import {pages} from '../../../helpers/pages.js'
-import {runProcess, sharedProcess} from '../../../helpers/process.js'
-import {stubBroker, temporaryFile} from '../../../helpers/stub_broker.js'
+import {runProcess, useSharedProcess} from '../../../helpers/process.js'
+import {startStubBroker, writeTemporaryFile} from '../../../helpers/stub_broker.js'
 import {writeRecorder} from '../../../helpers/via.js'
 
-const runShared = sharedProcess()
+const runShared = useSharedProcess()
 
 /** Runs a command line against a stub broker. */
 async function run(
@@ -19,7 +19,7 @@ async function run(
   stdin = '',
   start: typeof runShared | typeof runProcess = runShared,
 ) {
-  const {env, writes, requests} = await stubBroker({
+  const {env, writes, requests} = await startStubBroker({
     'GET /users': [{name: 'app', tags: []}],
     'GET /queues/%2F/q': {name: 'q'},
   })
@@ -52,7 +52,7 @@ describe('RMQCTL_DRY_RUN', () => {
   it.skipIf(process.platform === 'win32').each(['reset', 'delete_queue q --via-always'])(
     "reaches the node's own tool: %s",
     async (line) => {
-      const RMQCTL_VIA = writeRecorder(dirname(temporaryFile('empty', '')))
+      const RMQCTL_VIA = writeRecorder(dirname(writeTemporaryFile('empty', '')))
       expect(JSON.parse((await run(line, {...dry, RMQCTL_VIA}, '', runProcess)).stdout).words).toContain('--dry-run')
     },
   )
@@ -145,14 +145,14 @@ describe('consent', () => {
   })
 
   it.each(['yes', 'allow_data_loss', 'dry_run'])('does not come from a profile: %s', async (key) => {
-    const RMQCTL_CONFIG = temporaryFile('config.toml', `[default]\n${key} = true\n`)
+    const RMQCTL_CONFIG = writeTemporaryFile('config.toml', `[default]\n${key} = true\n`)
     expect(await run('purge_queue --match q', {RMQCTL_CONFIG})).toMatchObject({exitCode: 78, writes: []})
   })
 
   it.each(['purge_queue --match q --yes', 'convert_queues --allow-data-loss'])(
     'does not come from an alias: %s',
     async (line) => {
-      const RABBITMQ_CLI_ALIASES_FILE = temporaryFile('aliases', `tidy = ${line}\n`)
+      const RABBITMQ_CLI_ALIASES_FILE = writeTemporaryFile('aliases', `tidy = ${line}\n`)
       const stderr = expect.stringContaining('must be on the command line')
       expect(await run('tidy', {RABBITMQ_CLI_ALIASES_FILE})).toMatchObject({exitCode: 78, stderr, requests: []})
     },

@@ -7,10 +7,10 @@ import {afterEach, expect, it} from 'vitest'
 
 import {globals as flags} from '../../../../src/cli/parser/flags.js'
 import type {Entry} from '../../../../src/cli/parser/manifest.js'
-import {fakeClock} from '../../../helpers/clock.js'
+import {useFakeClock} from '../../../helpers/clock.js'
 import {notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
-import {text} from '../../../helpers/names.js'
+import {arbitraryName} from '../../../helpers/names.js'
 import {runAs} from '../../../helpers/run.js'
 import {manifest} from '../../../helpers/sources.js'
 
@@ -39,7 +39,7 @@ const apartOptions = [
 ]
 
 /** An argument cannot contain NUL. */
-const hostile = text.map((name) => name.replaceAll('\0', ''))
+const hostile = arbitraryName.map((name) => name.replaceAll('\0', ''))
 const known = fc.oneof(
   fc.constantFrom(
     '',
@@ -145,7 +145,7 @@ function answerAll([status, body]: (typeof answers)[number]) {
 }
 
 it('no command line causes a stack trace, an internal error or an undocumented exit code', async () => {
-  fakeClock()
+  useFakeClock()
   const holds = async (words: string[], given: (typeof answers)[number]) => {
     nock.cleanAll()
     answerAll(given)

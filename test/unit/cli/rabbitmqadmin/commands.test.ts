@@ -1,6 +1,6 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 
-import {accessRefused, FakeBroker, numbered} from '../../../helpers/fake_broker.js'
+import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {runAs} from '../../../helpers/run.js'
 
@@ -9,7 +9,7 @@ mockNetwork()
 let broker: FakeBroker
 beforeEach(() => {
   broker = new FakeBroker()
-  broker.addQueue('orders', numbered(2))
+  broker.addQueue('orders', createMessages(2))
 })
 
 const admin = (line: string) => runAs('rabbitmqadmin', {HOME: '/nonexistent'}, ...line.split(' '))
@@ -38,14 +38,14 @@ describe('rabbitmqadmin', () => {
   it('publishes a message, and says if it is unroutable', async () => {
     expect((await admin('publish routing_key=orders payload=m3')).stdout).toBe('Message published\n')
     expect((await admin('publish routing_key=other payload=m4')).stdout).toBe('Message published but NOT routed\n')
-    expect(broker.payloadsOf('orders')).toEqual(['m1', 'm2', 'm3'])
+    expect(broker.getPayloads('orders')).toEqual(['m1', 'm2', 'm3'])
   })
 
   it('gets a message, and removes it only if asked to', async () => {
     expect((await admin('-f kvp get queue=orders')).stdout).toContain('payload="m1"')
-    expect(broker.payloadsOf('orders')).toEqual(['m1', 'm2'])
+    expect(broker.getPayloads('orders')).toEqual(['m1', 'm2'])
     expect((await admin('-f kvp get queue=orders ackmode=ack_requeue_false')).stdout).toContain('payload="m1"')
-    expect(broker.payloadsOf('orders')).toEqual(['m2'])
+    expect(broker.getPayloads('orders')).toEqual(['m2'])
   })
 
   it.each([

@@ -11,28 +11,28 @@ import {dumps, str} from '../../../../src/cli/rabbitmqadmin/python.js'
 import {Float} from '../../../../src/lib/float.js'
 import type {Json} from '../../../../src/lib/json.js'
 import {program} from '../../../helpers/built.js'
-import {Authority, contents} from '../../../helpers/certificates.js'
-import {json} from '../../../helpers/connections.js'
-import {searchOutcome, withTrace} from '../../../helpers/scan.js'
+import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
+import {brokerHeaders} from '../../../helpers/connections.js'
+import {scanOutcome, traceEnv} from '../../../helpers/scan.js'
 import {findUnusedPort, Servers} from '../../../helpers/servers.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-admin-tool-'))
-const ca = new Authority()
+const ca = new CertificateAuthority()
 const servers = new Servers()
 afterEach(() => servers.close())
 afterAll(() => {
-  for (const each of [folder, ca.folder]) rmSync(each, {recursive: true})
+  for (const each of [folder, ca.directory]) rmSync(each, {recursive: true})
 })
 
 /** Runs rmqctl as rabbitmqadmin, in a process of its own, with nothing in its environment but what is given. */
 async function admin(args: string[], env: Record<string, string> = {}, stdin: string | Buffer = '') {
   const child = spawn(process.execPath, [program, '--script-name', 'rabbitmqadmin', ...args], {
     cwd: folder,
-    env: {XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...withTrace, ...env},
+    env: {XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0', ...traceEnv, ...env},
   })
   child.stdin.on('error', () => {}).end(stdin)
   const [stdout, stderr, [exitCode]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')])
-  return searchOutcome({stdout, stderr, exitCode: exitCode as number}, args, env)
+  return scanOutcome({stdout, stderr, exitCode: exitCode as number}, args, env)
 }
 
 /** A management API that notes its requests as `METHOD path user:password body`. */
@@ -46,13 +46,13 @@ function api(answer: (request: IncomingMessage, response: ServerResponse) => voi
   return {requests, listener}
 }
 
-const empty = () => api((_, response) => response.writeHead(200, json).end('[]'))
+const empty = () => api((_, response) => response.writeHead(200, brokerHeaders).end('[]'))
 const done = () => api((_, response) => response.writeHead(204).end())
 
 describe('rabbitmqadmin connects', () => {
   it('with the settings of rmqctl, if neither options nor its file say where', async () => {
     const {requests, listener} = empty()
-    const url = `http://127.0.0.1:${await servers.client(listener)}/prefix`
+    const url = `http://127.0.0.1:${await servers.http(listener)}/prefix`
     const env = {RMQCTL_URL: url, RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret', RMQCTL_VHOST: 'o/1'}
     expect(await admin(['list', 'exchanges', 'name'], env)).toEqual({stdout: 'No items\n', stderr: '', exitCode: 0})
     await admin(['-u', 'bob', '-p', 's3cret 2', '-V', 'x', 'list', 'exchanges', 'name'], env)
@@ -64,7 +64,7 @@ describe('rabbitmqadmin connects', () => {
 
   it('without them, if an option or its file says where', async () => {
     const {requests, listener} = empty()
-    const port = String(await servers.client(listener))
+    const port = String(await servers.http(listener))
     const unused = `http://127.0.0.1:${await findUnusedPort()}`
     const others = {RMQCTL_URL: unused, RMQCTL_USERNAME: 'alice', RMQCTL_PASSWORD: 's3cret', RMQCTL_VHOST: 'o'}
     const env = {...others, HTTP_PROXY: unused, HOME: folder}
@@ -80,7 +80,7 @@ describe('rabbitmqadmin connects', () => {
 
   it('to the next endpoint if one does not answer', async () => {
     const {requests, listener} = done()
-    const urls = [await findUnusedPort(), await servers.client(listener)].map((port) => `http://127.0.0.1:${port}`)
+    const urls = [await findUnusedPort(), await servers.http(listener)].map((port) => `http://127.0.0.1:${port}`)
     const {stdout} = await admin(['declare', 'exchange', 'name=e', 'type=topic'], {RMQCTL_URL: urls.join()})
     expect(stdout).toBe('exchange declared\n')
     expect(requests).toHaveLength(1)
@@ -88,7 +88,9 @@ describe('rabbitmqadmin connects', () => {
 
   it('by TLS, with the options of its own', async () => {
     const server = (name: string) =>
-      servers.https(contents(ca.sign(name, `DNS:${name}`)), (_, response) => response.writeHead(200, json).end('[]'))
+      servers.https(readPair(ca.sign(name, `DNS:${name}`)), (_, response) =>
+        response.writeHead(200, brokerHeaders).end('[]'),
+      )
     const [right, wrong] = [await server('localhost'), await server('elsewhere')]
     const list = (port: number, ...options: string[]) => admin(['-sP', String(port), ...options, 'list', 'users'])
     const trust = ['--ssl-ca-cert-file', ca.cert]
@@ -111,7 +113,7 @@ describe('rabbitmqadmin connects', () => {
 describe('rabbitmqadmin changes only what was named', () => {
   it('refuses names that a path cannot carry', async () => {
     const {requests, listener} = done()
-    const port = String(await servers.client(listener))
+    const port = String(await servers.http(listener))
     for (const args of [
       ['delete', 'queue', 'name='],
       ['delete', 'queue', 'name=..'],
@@ -128,7 +130,7 @@ describe('rabbitmqadmin changes only what was named', () => {
 
   it('refuses to send a name through a gateway that would change it', async () => {
     const {requests, listener} = empty()
-    const port = String(await servers.decoding(listener))
+    const port = String(await servers.decodingProxy(listener))
     const {stderr, exitCode} = await admin(['-P', port, 'delete', 'queue', 'name=a/b'])
     expect({stderr, exitCode}).toEqual({exitCode: 1, stderr: expect.stringContaining('*** the gateway at')})
     expect(requests.filter((request) => !request.startsWith('GET'))).toEqual([])
@@ -136,7 +138,7 @@ describe('rabbitmqadmin changes only what was named', () => {
 
   it('never repeats a message whose answer is lost', async () => {
     const {requests, listener} = api((request) => request.socket.destroy())
-    const port = String(await servers.client(listener))
+    const port = String(await servers.http(listener))
     const args = ['-P', port, '-V', 'v', 'publish', 'routing_key=a', 'payload=b']
     const {stderr, exitCode} = await admin(args, {RMQCTL_RETRIES: '2'})
     expect(exitCode).toBe(1)
@@ -146,7 +148,7 @@ describe('rabbitmqadmin changes only what was named', () => {
 
   it('does not take a message that it could not write', async () => {
     const {requests, listener} = empty()
-    const port = String(await servers.client(listener))
+    const port = String(await servers.http(listener))
     const get = (file: string) => admin(['-P', port, '-V', 'v', 'get', 'queue=q', `payload_file=${file}`])
     expect(await get('/nonexistent/file')).toMatchObject({
       exitCode: 1,
@@ -162,16 +164,16 @@ describe('rabbitmqadmin keeps bytes', () => {
   const bytes = Buffer.from([0, 255, 10, 13, 195, 40])
 
   it('from stdin', async () => {
-    const {requests, listener} = api((_, response) => response.writeHead(200, json).end('{"routed":true}'))
-    const port = String(await servers.client(listener))
+    const {requests, listener} = api((_, response) => response.writeHead(200, brokerHeaders).end('{"routed":true}'))
+    const port = String(await servers.http(listener))
     await admin(['-P', port, '-V', 'v', 'publish', 'routing_key=a'], {}, bytes)
     expect(requests.join()).toContain(`"payload":"${bytes.toString('base64')}"`)
   })
 
   it('in a file', async () => {
     const message = {payload: bytes.toString('base64'), payload_encoding: 'base64', payload_bytes: 6, exchange: 'e'}
-    const {listener} = api((_, response) => response.writeHead(200, json).end(JSON.stringify([message])))
-    const port = String(await servers.client(listener))
+    const {listener} = api((_, response) => response.writeHead(200, brokerHeaders).end(JSON.stringify([message])))
+    const port = String(await servers.http(listener))
     const {stdout} = await admin(['-P', port, '-V', 'v', '-f', 'kvp', 'get', 'queue=q', 'payload_file=bytes'])
     expect(readFileSync(join(folder, 'bytes'))).toEqual(bytes)
     expect(stdout).toBe('routing_key="" exchange="e" message_count="" payload_bytes="6" redelivered=""\n')
@@ -179,8 +181,8 @@ describe('rabbitmqadmin keeps bytes', () => {
 
   it.skipIf(process.platform === 'win32')('of exported definitions, for their owner alone', async () => {
     const definitions = '{"users":[],"a":1.0,"b":12345678901234567890}'
-    const {listener} = api((_, response) => response.writeHead(200, json).end(definitions))
-    await admin(['-P', String(await servers.client(listener)), 'export', 'definitions.json'])
+    const {listener} = api((_, response) => response.writeHead(200, brokerHeaders).end(definitions))
+    await admin(['-P', String(await servers.http(listener)), 'export', 'definitions.json'])
     expect(readFileSync(join(folder, 'definitions.json'), 'utf8')).toBe(definitions)
     expect(statSync(join(folder, 'definitions.json')).mode & 0o777).toBe(0o600)
   })

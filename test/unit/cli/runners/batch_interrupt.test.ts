@@ -16,7 +16,7 @@ describe.skipIf(process.platform === 'win32')('a batch that is interrupted', {ti
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     it(`by ${signal} waits for the running commands, and says what was done`, async () => {
       const held: ServerResponse[] = []
-      const url = `http://127.0.0.1:${await servers.client((_, response) => void held.push(response))}`
+      const url = `http://127.0.0.1:${await servers.http((_, response) => void held.push(response))}`
       const args = ['batch', '-', '-q', '--parallel', '1', '--url', url]
       const child = spawn(process.execPath, [program, ...args], {env, stdio: 'pipe'})
       child.stdin.end(['a', 'b', 'c'].map((user) => `set_permissions ${user} '' '' ''`).join('\n'))

@@ -7,13 +7,13 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {type Given, runVia, start, writeRecorder} from '../../../helpers/via.js'
+import {type RecordedInvocation, runVia, spawnVia, writeRecorder} from '../../../helpers/via.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-via-'))
 afterAll(() => rmSync(folder, {recursive: true}))
 const tell = writeRecorder(folder)
 
-async function given(words: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<Given> {
+async function given(words: string[], env: NodeJS.ProcessEnv = {}, stdin = ''): Promise<RecordedInvocation> {
   const {stdout, stderr, exitCode} = await runVia(words, {RMQCTL_VIA: tell, ...env}, stdin)
   expect({stderr, exitCode}).toEqual({stderr: '', exitCode: 0})
   return JSON.parse(stdout)
@@ -236,7 +236,7 @@ describe.skipIf(process.platform === 'win32')('--via', () => {
         console.log('ready')
         setInterval(() => {}, 1000)`,
       )
-      const child = start(['reset'], {RMQCTL_VIA: `${process.execPath} ${program}`})
+      const child = spawnVia(['reset'], {RMQCTL_VIA: `${process.execPath} ${program}`})
       const closed = once(child, 'close')
       let stdout = ''
       child.stdout.setEncoding('utf8').on('data', (text) => {
@@ -248,7 +248,7 @@ describe.skipIf(process.platform === 'win32')('--via', () => {
   }
 
   it('passes data through a pipe in both directions at once', async () => {
-    const child = start(
+    const child = spawnVia(
       ['remote_shell'].flatMap((name) => ['diagnostics', name]),
       {RMQCTL_VIA: 'sh -c cat'},
     )

@@ -1,16 +1,16 @@
 import {describe, expect, it} from 'vitest'
 
 import * as connections from '../../../../src/client/api/connections.js'
-import {connections as clients, json} from '../../../helpers/connections.js'
+import {brokerHeaders, useConnections as clients} from '../../../helpers/connections.js'
 
 const {servers, open} = clients()
 
 /** Returns the bytes of the header X-Reason that a broker of this release gets, as characters up to U+00FF. */
 async function headerOn(release: string, explanation: string) {
   const headers: unknown[] = []
-  const port = await servers.client((request, response) => {
+  const port = await servers.http((request, response) => {
     if (request.method === 'DELETE') headers.push(request.headers['x-reason'])
-    response.writeHead(200, json).end(JSON.stringify({node: 'rabbit@one', rabbitmq_version: release}))
+    response.writeHead(200, brokerHeaders).end(JSON.stringify({node: 'rabbit@one', rabbitmq_version: release}))
   })
   const client = open(`http://127.0.0.1:${port}`)
   const reason = await connections.toCloseReason(client, explanation)

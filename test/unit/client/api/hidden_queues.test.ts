@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 
-import {fakeClock} from '../../../helpers/clock.js'
-import {definitionsFile} from '../../../helpers/definitions_file.js'
-import {FakeBroker, type FakeQueue, numbered} from '../../../helpers/fake_broker.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
+import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {run} from '../../../helpers/run.js'
 
@@ -14,18 +14,18 @@ const outage = "queue 'remote' in vhost '/' is down on node rabbit@two"
 let broker: FakeBroker
 let remote: FakeQueue
 beforeEach(() => {
-  fakeClock()
+  useFakeClock()
   broker = new FakeBroker('3.10.8')
   broker.addExchange('events', 'fanout')
-  broker.addQueue('local', numbered(3), {'x-dead-letter-exchange': 'events'})
+  broker.addQueue('local', createMessages(3), {'x-dead-letter-exchange': 'events'})
   remote = broker.addQueue('remote')
-  remote.reported = {node: 'rabbit@two'}
+  remote.overrides = {node: 'rabbit@two'}
   broker.bind('events', 'remote')
 })
 
 /** Does what 3.10.8 does when the node of a classic queue stops. test/safety/degraded_cluster.test.ts shows it on a real cluster. */
 function stopNode(): void {
-  remote.reported.state = 'down'
+  remote.overrides.state = 'down'
   broker.bindings = broker.bindings.filter(({destination}) => destination !== 'remote')
 }
 
@@ -36,20 +36,20 @@ const replaceExchange = () =>
     '/',
     '--replace',
     '--allow-data-loss',
-    definitionsFile('{"exchanges":[{"name":"events","type":"topic"}]}'),
+    writeDefinitionsFile('{"exchanges":[{"name":"events","type":"topic"}]}'),
   )
 
 describe('a classic queue on another node, before 3.13', () => {
   it('gets the messages of a move', async () => {
     expect(await run('move_messages', 'local', 'remote')).toMatchObject({exitCode: 0})
-    expect(broker.payloadsOf('remote')).toEqual(all)
+    expect(broker.getPayloads('remote')).toEqual(all)
     expect(broker.leftovers).toEqual([])
   })
 
   it('leaves them in the source if it stops during the move', async () => {
     broker.on(/^POST \/definitions/, stopNode)
     expect(await run('move_messages', 'local', 'remote')).toMatchObject({exitCode: 3})
-    expect(broker.payloadsOf('local')).toEqual(all)
+    expect(broker.getPayloads('local')).toEqual(all)
     expect(broker.leftovers).toEqual([])
   })
 
@@ -61,20 +61,20 @@ describe('a classic queue on another node, before 3.13', () => {
   it('gets them through a direct exchange, which rmqctl can copy', async () => {
     broker.addExchange('events', 'direct')
     expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
-    expect(broker.payloadsOf('remote')).toEqual(all)
+    expect(broker.getPayloads('remote')).toEqual(all)
   })
 
   it('gets them through an exchange if it has a synchronised mirror', async () => {
-    remote.reported.synchronised_slave_nodes = ['rabbit@three']
+    remote.overrides.synchronised_slave_nodes = ['rabbit@three']
     expect(await run('move_messages', 'local', 'events', '--to-exchange')).toMatchObject({exitCode: 0})
-    expect(broker.payloadsOf('remote')).toEqual(all)
+    expect(broker.getPayloads('remote')).toEqual(all)
   })
 
   it('may be the dead-letter queue while it is down', async () => {
     stopNode()
     const outcome = await run('get_messages', 'local', '--reject')
     expect(outcome).toMatchObject({exitCode: 69, stderr: expect.stringContaining(outage)})
-    expect(broker.payloadsOf('local')).toEqual(all)
+    expect(broker.getPayloads('local')).toEqual(all)
   })
 
   it('prevents the replacement of an exchange while it is down', async () => {

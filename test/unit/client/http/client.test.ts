@@ -4,9 +4,9 @@ import {inspect} from 'node:util'
 import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {path} from '../../../../src/client/http/client.js'
 import {InvalidName} from '../../../../src/lib/errors.js'
-import {connections, failure, json} from '../../../helpers/connections.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 
-const {servers, seen, open, client} = connections()
+const {servers, seen, open, client} = useConnections()
 
 describe('path', () => {
   it('encodes every segment', () => {
@@ -52,14 +52,14 @@ describe('requests', () => {
 
   it('check the prefix if something is missing below it', async () => {
     const missing = '{"error":"Object Not Found","reason":"Not Found"}'
-    const port = await servers.client(({url = ''}, response) => {
+    const port = await servers.http(({url = ''}, response) => {
       const isThere = /^\/right\/api\/(overview|whoami)/.test(url)
-      response.writeHead(isThere ? 200 : 404, json).end(isThere ? '{}' : missing)
+      response.writeHead(isThere ? 200 : 404, brokerHeaders).end(isThere ? '{}' : missing)
     })
     const wrong = open(`http://127.0.0.1:${port}/wrong`)
-    expect((await failure(wrong.get('/users/alice'))).message).toMatch(/not a management API.*path prefix/)
+    expect((await expectToolError(wrong.get('/users/alice'))).message).toMatch(/not a management API.*path prefix/)
     const right = open(`http://127.0.0.1:${port}/right`)
-    expect(await failure(right.get('/users/alice'))).toMatchObject({status: 404})
+    expect(await expectToolError(right.get('/users/alice'))).toMatchObject({status: 404})
   })
 
   it('send user and password in UTF-8, or those of another user', async () => {
@@ -77,7 +77,7 @@ describe('requests', () => {
     const http = await client({status: 401, body}, '', {
       getCredentials: async () => ({token: 's3cret', source: '--token'}),
     })
-    const {exit, message} = await failure(http.get('/whoami'))
+    const {exit, message} = await expectToolError(http.get('/whoami'))
     expect(seen.map(({authorization}) => authorization)).toEqual(['Bearer s3cret'])
     expect(exit).toBe('noPermission')
     expect(message).toMatch(
@@ -87,7 +87,7 @@ describe('requests', () => {
 
   it('reuse the connection, also for another user', async () => {
     let accepted = 0
-    const port = await servers.client((_request, response) => response.writeHead(200, json).end('{}'))
+    const port = await servers.http((_request, response) => response.writeHead(200, brokerHeaders).end('{}'))
     const proxy = await servers.tcp((socket) => {
       accepted++
       socket.pipe(connect(port, '127.0.0.1')).pipe(socket)
@@ -100,10 +100,10 @@ describe('requests', () => {
 
   it('share their sockets, which all close with the client', async () => {
     const sockets = new Set<unknown>()
-    const port = await servers.client(({socket}, response) => {
+    const port = await servers.http(({socket}, response) => {
       sockets.add(socket)
       socket.once('close', () => sockets.delete(socket))
-      response.writeHead(200, json).end('{}')
+      response.writeHead(200, brokerHeaders).end('{}')
     })
     const client = open(`http://127.0.0.1:${port}`)
     await Promise.all([client.get('/a'), client.get('/b'), client.get('/c')])
@@ -125,7 +125,7 @@ describe('a secret', () => {
     const shown: unknown[] = []
     for (const status of [200, 301, 400, 401, 403, 404, 500]) {
       const http = await client({status, headers: {}, body: ''}, '', secret)
-      const error = await failure(http.get('/overview'))
+      const error = await expectToolError(http.get('/overview'))
       shown.push(error, error.message, error.report, http, {...http}, http.url)
     }
     const text = inspect(shown, {depth: 10, showHidden: true})
@@ -134,7 +134,7 @@ describe('a secret', () => {
 
   it('is not sent at all if the user name has a colon', async () => {
     const http = (await client()).withCredentials({username: 'a:b', password: 's3cret'})
-    expect(await failure(http.get('/overview'))).toMatchObject({
+    expect(await expectToolError(http.get('/overview'))).toMatchObject({
       exit: 'config',
       message: expect.stringMatching(/colon/),
     })
@@ -158,7 +158,7 @@ describe('--trace-http', () => {
   })
 
   it('prints the error of a connection that fails', async () => {
-    await failure(open('http://127.0.0.1:1', {traceHttp: true}).get('/overview'))
+    await expectToolError(open('http://127.0.0.1:1', {traceHttp: true}).get('/overview'))
     expect(lines()).toEqual([
       expect.stringMatching(/^GET http:\/\/127\.0\.0\.1:1\/api\/overview ECONNREFUSED \d+ ms\n$/),
     ])

@@ -8,15 +8,15 @@ import {afterAll, beforeEach, describe, expect, it, vi} from 'vitest'
 import {orderEndpoints} from '../../../../src/config/endpoint_order.js'
 import {createFlagLayer, type SourcedValue} from '../../../../src/config/layers.js'
 import {HttpError, TimedOut} from '../../../../src/lib/errors.js'
-import {Authority, contents} from '../../../helpers/certificates.js'
-import {fakeClock, nextDiagnostic} from '../../../helpers/clock.js'
-import {connections, failure, json} from '../../../helpers/connections.js'
+import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
+import {useFakeClock, waitForDiagnostic} from '../../../helpers/clock.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 import {findUnusedPort} from '../../../helpers/servers.js'
 
-const {servers, open} = connections()
-const ca = new Authority()
+const {servers, open} = useConnections()
+const ca = new CertificateAuthority()
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-endpoints-'))
-afterAll(() => [folder, ca.folder].forEach((each) => void rmSync(each, {recursive: true})))
+afterAll(() => [folder, ca.directory].forEach((each) => void rmSync(each, {recursive: true})))
 
 /** The requests that each endpoint got, in order. */
 let arrived: string[] = []
@@ -27,13 +27,13 @@ beforeEach(() => {
 type Behaviour = (name: string) => Promise<string>
 
 const replies =
-  (status: number, body = '{}', headers: Record<string, string> = json): Behaviour =>
+  (status: number, body = '{}', headers: Record<string, string> = brokerHeaders): Behaviour =>
   async (name) => {
     const listener: RequestListener = ({method}, response) => {
       arrived.push(`${method} ${name}`)
       response.writeHead(status, headers).end(body)
     }
-    return `http://127.0.0.1:${await servers.client(listener)}`
+    return `http://127.0.0.1:${await servers.http(listener)}`
   }
 
 const behaves =
@@ -99,9 +99,9 @@ describe('several endpoints', () => {
 
   it('are tried again from the beginning if the last one fails', async () => {
     const [a, b] = await urls(good, good)
-    const dying = await servers.client((_request, response) => {
+    const dying = await servers.http((_request, response) => {
       arrived.push('dying')
-      if (arrived.length === 1) response.writeHead(200, json).end('{}')
+      if (arrived.length === 1) response.writeHead(200, brokerHeaders).end('{}')
       else response.destroy()
     })
     const client = open([`http://127.0.0.1:${await findUnusedPort()}`, `http://127.0.0.1:${dying}`, `${a}`, `${b}`])
@@ -113,9 +113,9 @@ describe('several endpoints', () => {
   it('are not skipped because of an untrusted certificate', async () => {
     const [second = ''] = await urls(good)
     const pair = ca.sign('server', 'IP:127.0.0.1')
-    const port = await servers.https(contents(pair), (_request, response) => response.end('{}'))
+    const port = await servers.https(readPair(pair), (_request, response) => response.end('{}'))
     for (const ask of ['get', 'delete'] as const) {
-      const error = await failure(open([`https://127.0.0.1:${port}`, second])[ask]('/x'))
+      const error = await expectToolError(open([`https://127.0.0.1:${port}`, second])[ask]('/x'))
       expect(error).toMatchObject({exit: 'config', message: expect.stringMatching(/is not trusted/)})
     }
     expect(arrived).toEqual([])
@@ -123,7 +123,7 @@ describe('several endpoints', () => {
 
   it('are all named in one error if all fail', async () => {
     const [a, b, c] = await urls(refuses, unknown, gateway(503))
-    const error = await failure(open([a ?? '', b ?? '', c ?? '']).get('/overview'))
+    const error = await expectToolError(open([a ?? '', b ?? '', c ?? '']).get('/overview'))
     expect(error).toMatchObject({exit: 'unavailable'})
     expect(error).not.toBeInstanceOf(HttpError)
     // Without a name server, the code is EAI_AGAIN.
@@ -144,7 +144,7 @@ describe('several endpoints', () => {
 })
 
 describe('the time of several endpoints', () => {
-  beforeEach(() => void fakeClock())
+  beforeEach(() => void useFakeClock())
 
   it('is divided, so that a silent endpoint leaves time for the next', async () => {
     await open(await urls(behaves('silent'), good), {timeout: 1}).get('/overview')
@@ -155,23 +155,23 @@ describe('the time of several endpoints', () => {
   })
 
   it('is not divided after an endpoint may have received a change', async () => {
-    const slow = await servers.client((_request, response) => {
+    const slow = await servers.http((_request, response) => {
       vi.advanceTimersByTime(700)
       response.end('{}')
     })
     const [b = ''] = await urls(good)
     await open([`http://127.0.0.1:${slow}`, b], {timeout: 1}).put('/x', {})
     expect(arrived).toEqual([])
-    const error = await failure(open(await urls(behaves('silent'), good), {timeout: 1}).put('/x', {}))
+    const error = await expectToolError(open(await urls(behaves('silent'), good), {timeout: 1}).put('/x', {}))
     expect(error.cause).toBeInstanceOf(TimedOut)
     expect(arrived).toEqual(['PUT a'])
   })
 
   it('is not divided after an endpoint has begun to answer', async () => {
-    const hasBegun = nextDiagnostic('undici:request:headers')
-    const slow = await servers.client(async ({url}, response) => {
+    const hasBegun = waitForDiagnostic('undici:request:headers')
+    const slow = await servers.http(async ({url}, response) => {
       if (url?.endsWith('/drips')) {
-        response.writeHead(200, json).write('[')
+        response.writeHead(200, brokerHeaders).write('[')
         await hasBegun
       }
       if (!url?.endsWith('/first')) vi.advanceTimersByTime(700)
@@ -186,7 +186,7 @@ describe('the time of several endpoints', () => {
   })
 
   it('keeps a change from an endpoint that accepts it too late', async () => {
-    const pair = contents(ca.sign('late', 'IP:127.0.0.1'))
+    const pair = readPair(ca.sign('late', 'IP:127.0.0.1'))
     const tls = await servers.https(pair, ({method}, response) => {
       arrived.push(`${method} late`)
       response.end()
@@ -200,7 +200,7 @@ describe('the time of several endpoints', () => {
     const client = open([`https://127.0.0.1:${late}`, next], {timeout: 1, tls: {rejectUnauthorized: false}})
     await client.put('/x', {})
 
-    const isConnected = nextDiagnostic('undici:client:connected')
+    const isConnected = waitForDiagnostic('undici:client:connected')
     const relay = connect(tls, '127.0.0.1')
     // The server has read all that the client sent before the relay closes.
     const isClosed = once(relay, 'close').catch(() => {})
@@ -216,7 +216,7 @@ describe('the time of several endpoints', () => {
 
   it('runs out with exit code 75, also if only one endpoint was late', async () => {
     const [a, b] = await urls(refuses, behaves('silent'))
-    const error = await failure(open([b ?? '', a ?? ''], {timeout: 1}).get('/overview'))
+    const error = await expectToolError(open([b ?? '', a ?? ''], {timeout: 1}).get('/overview'))
     expect(error.exit).toBe('temporary')
     expect(error.message).toBe(
       `None of the endpoints answered the request: ${b} did not answer within 0.5 seconds; ${a} refused the connection.`,

@@ -2,9 +2,9 @@ import {gzipSync} from 'node:zlib'
 
 import {describe, expect, it} from 'vitest'
 
-import {connections, failure, json} from '../../../helpers/connections.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 
-const {servers, open} = connections()
+const {servers, open} = useConnections()
 const value = {name: 'ä'.repeat(1000)}
 const packed = gzipSync(JSON.stringify(value))
 
@@ -15,9 +15,9 @@ const packed = gzipSync(JSON.stringify(value))
  */
 async function compressed(bytes: Uint8Array, limits: {maxResponseBytes?: number} = {}, host = '0.0.0.0') {
   const asked: unknown[] = []
-  const port = await servers.client((request, response) => {
+  const port = await servers.http((request, response) => {
     asked.push(request.headers['accept-encoding'])
-    response.writeHead(200, {...json, 'content-encoding': 'gzip'}).end(bytes)
+    response.writeHead(200, {...brokerHeaders, 'content-encoding': 'gzip'}).end(bytes)
   })
   return {http: open(`http://${host}:${port}`, {}, limits), asked}
 }
@@ -40,17 +40,20 @@ describe('a compressed answer', () => {
 
   it('may contain an error of the broker', async () => {
     const body = gzipSync(JSON.stringify({error: 'bad_request', reason: 'No way'}))
-    const port = await servers.client((_request, response) => {
-      response.writeHead(400, {...json, 'content-encoding': 'gzip'}).end(body)
+    const port = await servers.http((_request, response) => {
+      response.writeHead(400, {...brokerHeaders, 'content-encoding': 'gzip'}).end(body)
     })
-    expect(await failure(open(`http://127.0.0.1:${port}`).get('/x'))).toMatchObject({status: 400, reason: 'No way'})
+    expect(await expectToolError(open(`http://127.0.0.1:${port}`).get('/x'))).toMatchObject({
+      status: 400,
+      reason: 'No way',
+    })
   })
 
   it('is limited by its decompressed size', async () => {
     const bomb = gzipSync(Buffer.alloc(1_000_000, 'x'))
     expect(bomb.length).toBeLessThan(10_000)
     const {http: client, asked} = await compressed(bomb, {maxResponseBytes: 10_000})
-    const error = await failure(client.get('/queues'))
+    const error = await expectToolError(client.get('/queues'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.01 MB/)})
     expect(asked).toHaveLength(1)
   })
@@ -62,7 +65,7 @@ describe('a compressed answer', () => {
     ['empty', Buffer.alloc(0)],
   ] as const) {
     it(`that is ${name} is an error`, async () => {
-      const error = await failure((await compressed(bytes)).http.get('/queues'))
+      const error = await expectToolError((await compressed(bytes)).http.get('/queues'))
       expect(error).toMatchObject({
         exit: 'unavailable',
         message: expect.stringMatching(/broke off its answer|not a management/),

@@ -5,20 +5,20 @@ import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {loadTls} from '../../../../src/config/tls.js'
-import {Authority, contents, encryptKey} from '../../../helpers/certificates.js'
-import {connections, failure} from '../../../helpers/connections.js'
-import {testContext} from '../../../helpers/context.js'
+import {CertificateAuthority, encryptKey, readPair} from '../../../helpers/certificates.js'
+import {expectToolError, useConnections} from '../../../helpers/connections.js'
+import {createTestContext} from '../../../helpers/context.js'
 
-const ca = new Authority()
-const stranger = new Authority()
+const ca = new CertificateAuthority()
+const stranger = new CertificateAuthority()
 const good = ca.sign('good', 'IP:127.0.0.1,DNS:localhost')
 const misnamed = ca.sign('misnamed', 'DNS:other.example')
 const expired = ca.sign('expired', 'IP:127.0.0.1', -1)
 const client = ca.sign('client', 'DNS:client')
 const unknownClient = stranger.sign('client', 'DNS:client')
-afterAll(() => [ca, stranger].forEach(({folder}) => void rmSync(folder, {recursive: true})))
+afterAll(() => [ca, stranger].forEach(({directory}) => void rmSync(directory, {recursive: true})))
 
-const {servers, open} = connections()
+const {servers, open} = useConnections()
 
 describe('TLS', () => {
   const serve = (options: ServerOptions) => servers.https(options, (_request, response) => response.end('{}'))
@@ -28,22 +28,22 @@ describe('TLS', () => {
     tls: Omit<Parameters<typeof loadTls>[0], 'insecure'>,
     insecure = false,
     host = '127.0.0.1',
-  ) => open(`https://${host}:${port}`, {tls: await loadTls({...tls, insecure}, testContext())}).get('/overview')
+  ) => open(`https://${host}:${port}`, {tls: await loadTls({...tls, insecure}, createTestContext())}).get('/overview')
   const cacert = file(ca.cert)
 
   it('accepts a certificate of the given CA, for an address and for a name', async () => {
-    const port = await serve(contents(good))
+    const port = await serve(readPair(good))
     expect(await ask(port, {cacert})).toEqual({})
     expect(await ask(port, {cacert}, false, 'localhost')).toEqual({})
   })
 
   it('accepts any certificate only with --insecure', async () => {
-    const port = await serve(contents(misnamed))
+    const port = await serve(readPair(misnamed))
     expect(await ask(port, {}, true)).toEqual({})
     const before = process.env.NODE_TLS_REJECT_UNAUTHORIZED
     process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
     try {
-      expect((await failure(ask(port, {}))).exit).toBe('config')
+      expect((await expectToolError(ask(port, {}))).exit).toBe('config')
     } finally {
       if (before === undefined) delete process.env.NODE_TLS_REJECT_UNAUTHORIZED
       else process.env.NODE_TLS_REJECT_UNAUTHORIZED = before
@@ -51,15 +51,15 @@ describe('TLS', () => {
   })
 
   const refused: Array<[string, ServerOptions, Omit<Parameters<typeof loadTls>[0], 'insecure'>, RegExp]> = [
-    ['signed by nobody known', contents(good), {}, /is not trusted \(UNABLE_TO_VERIFY_LEAF_SIGNATURE\): .*--cacert/],
-    ['signed by another than the given CA', contents(good), {cacert: file(stranger.cert)}, /is not trusted .*--cacert/],
-    ['signed by itself', contents(ca), {}, /is not trusted \(DEPTH_ZERO_SELF_SIGNED_CERT\): .*--cacert/],
-    ['for another name', contents(misnamed), {cacert}, /is not for 127\.0\.0\.1 but for DNS:other\.example/],
-    ['that has expired', contents(expired), {cacert}, /has expired/],
+    ['signed by nobody known', readPair(good), {}, /is not trusted \(UNABLE_TO_VERIFY_LEAF_SIGNATURE\): .*--cacert/],
+    ['signed by another than the given CA', readPair(good), {cacert: file(stranger.cert)}, /is not trusted .*--cacert/],
+    ['signed by itself', readPair(ca), {}, /is not trusted \(DEPTH_ZERO_SELF_SIGNED_CERT\): .*--cacert/],
+    ['for another name', readPair(misnamed), {cacert}, /is not for 127\.0\.0\.1 but for DNS:other\.example/],
+    ['that has expired', readPair(expired), {cacert}, /has expired/],
   ]
   for (const [name, options, tls, message] of refused) {
     it(`refuses a certificate ${name}`, async () => {
-      const error = await failure(ask(await serve(options), tls))
+      const error = await expectToolError(ask(await serve(options), tls))
       expect(error).toMatchObject({exit: 'config', message: expect.stringMatching(message)})
     })
   }
@@ -67,49 +67,51 @@ describe('TLS', () => {
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
     it(`sends a client certificate if the server asks for one, ${maxVersion}`, async () => {
       const options = {
-        ...contents(good),
-        ca: contents(ca).cert,
+        ...readPair(good),
+        ca: readPair(ca).cert,
         requestCert: true,
         rejectUnauthorized: true,
         maxVersion,
       }
       const port = await serve(options)
       expect(await ask(port, {cacert, cert: file(client.cert), key: file(client.key)})).toEqual({})
-      const none = await failure(ask(port, {cacert}))
+      const none = await expectToolError(ask(port, {cacert}))
       expect(none.message).toMatch(/asks for a client certificate/)
-      const wrong = await failure(ask(port, {cacert, cert: file(unknownClient.cert), key: file(unknownClient.key)}))
+      const wrong = await expectToolError(
+        ask(port, {cacert, cert: file(unknownClient.cert), key: file(unknownClient.key)}),
+      )
       expect(wrong.message).toMatch(/client certificate/)
     })
   }
 
   it('opens an encrypted key with its passphrase', async () => {
-    const key = join(ca.folder, 'locked.key')
+    const key = join(ca.directory, 'locked.key')
     encryptKey(client.key, 'opens', key)
-    const port = await serve({...contents(good), ca: contents(ca).cert, requestCert: true, rejectUnauthorized: true})
+    const port = await serve({...readPair(good), ca: readPair(ca).cert, requestCert: true, rejectUnauthorized: true})
     const files = {cacert, cert: file(client.cert), key: file(key), passphrase: file('opens')}
     expect(await ask(port, files)).toEqual({})
   })
 
   it('suggests http if the port does not use TLS', async () => {
-    const port = await servers.client((_request, response) => response.end('{}'))
-    const error = await failure(open(`https://127.0.0.1:${port}`).get('/overview'))
+    const port = await servers.http((_request, response) => response.end('{}'))
+    const error = await expectToolError(open(`https://127.0.0.1:${port}`).get('/overview'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/does not speak TLS: try http:/)})
   })
 
   it('suggests https if only the port uses TLS', async () => {
-    const port = await serve(contents(good))
-    const error = await failure(open(`http://127.0.0.1:${port}`).get('/overview'))
+    const port = await serve(readPair(good))
+    const error = await expectToolError(open(`http://127.0.0.1:${port}`).get('/overview'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/https:\/\//)})
   })
 
   it('reports a version that is too old', async () => {
     const port = await serve({
-      ...contents(good),
+      ...readPair(good),
       maxVersion: 'TLSv1.1',
       minVersion: 'TLSv1',
       ciphers: 'DEFAULT@SECLEVEL=0',
     })
-    const error = await failure(ask(port, {cacert}))
+    const error = await expectToolError(ask(port, {cacert}))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/share no TLS version/)})
   })
 })

@@ -4,17 +4,17 @@ import {beforeEach, describe, expect, it, vi} from 'vitest'
 import type {HttpClient} from '../../../../src/client/http/client.js'
 import {recoverChange} from '../../../../src/client/http/unknown_outcomes.js'
 import {TimedOut, ToolError, UnknownOutcome} from '../../../../src/lib/errors.js'
-import {fakeClock} from '../../../helpers/clock.js'
-import {connections, failure, json} from '../../../helpers/connections.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 
-const {servers, open} = connections()
+const {servers, open} = useConnections()
 
 /** The requests in order, and the ways in which their answers are lost. */
 let arrived: string[] = []
 let losses: RequestListener[] = []
 let sleeps: number[]
 beforeEach(() => {
-  sleeps = fakeClock()
+  sleeps = useFakeClock()
   arrived = []
 })
 
@@ -29,13 +29,13 @@ async function openLosing(losses_: RequestListener[], status = 204, more = {}): 
   losses = [...losses_]
   const urls = await Promise.all(
     ['a', 'b'].map(async (name) => {
-      const port = await servers.client((request, response) => {
+      const port = await servers.http((request, response) => {
         arrived.push(`${request.method} ${name}`)
-        if (request.method === 'GET') return response.writeHead(200, json).end('{}')
+        if (request.method === 'GET') return response.writeHead(200, brokerHeaders).end('{}')
         const lose = losses.shift()
         return lose
           ? lose(request, response)
-          : response.writeHead(status, json).end(status === 204 ? '' : '{"error":"x"}')
+          : response.writeHead(status, brokerHeaders).end(status === 204 ? '' : '{"error":"x"}')
       })
       return `http://127.0.0.1:${port}`
     }),
@@ -45,10 +45,10 @@ async function openLosing(losses_: RequestListener[], status = 204, more = {}): 
 
 describe('a node that is about to stop', () => {
   it('answers 404 to every path, so the next endpoint is asked, and is not taken for a gateway', async () => {
-    const unknown = {...json, vary: 'accept-encoding'}
-    const stopping = await servers.client((_request, response) => response.writeHead(404, unknown).end('{"error":"x"}'))
-    const port = await servers.client(({url}, response) =>
-      response.writeHead(url?.endsWith('whoami%2F') ? 400 : 200, json).end('{}'),
+    const unknown = {...brokerHeaders, vary: 'accept-encoding'}
+    const stopping = await servers.http((_request, response) => response.writeHead(404, unknown).end('{"error":"x"}'))
+    const port = await servers.http(({url}, response) =>
+      response.writeHead(url?.endsWith('whoami%2F') ? 400 : 200, brokerHeaders).end('{}'),
     )
     const client = open([`http://127.0.0.1:${stopping}`, `http://127.0.0.1:${port}`])
     expect(await client.delete('/queues/%2F/a')).toBe(200)
@@ -71,11 +71,11 @@ describe('a change whose answer is lost', () => {
 
   it('counts as done if it was a deletion and nothing is left', async () => {
     expect(await (await openLosing([drop], 404)).delete('/x')).toBe(204)
-    expect(await failure((await openLosing([], 404)).delete('/x'))).toMatchObject({status: 404})
+    expect(await expectToolError((await openLosing([], 404)).delete('/x'))).toMatchObject({status: 404})
   })
 
   it('fails if the broker refuses it the second time', async () => {
-    expect(await failure((await openLosing([drop], 400)).put('/x', {}))).toMatchObject({status: 400})
+    expect(await expectToolError((await openLosing([drop], 400)).put('/x', {}))).toMatchObject({status: 400})
     expect(arrived).toEqual(['PUT a', 'PUT b'])
   })
 
@@ -89,7 +89,9 @@ describe('a change whose answer is lost', () => {
     losses = [drop]
     expect(await client.put('/x', {}, {outcomeIfLost: looked('undone')})).toBe(204)
     losses = [drop]
-    expect(await failure(client.delete('/x', {outcomeIfLost: looked('unknown')}))).toBeInstanceOf(UnknownOutcome)
+    expect(await expectToolError(client.delete('/x', {outcomeIfLost: looked('unknown')}))).toBeInstanceOf(
+      UnknownOutcome,
+    )
     expect(arrived).toEqual(['PUT a', 'GET b', 'PUT b', 'GET a', 'PUT a', 'DELETE a', 'GET b'])
   })
 
@@ -101,7 +103,7 @@ describe('a change whose answer is lost', () => {
   ]
   for (const [name, lost, change, more] of doubtful) {
     it(`stays in doubt if ${name}`, async () => {
-      const error = await failure(change(await openLosing(lost, 204, more)))
+      const error = await expectToolError(change(await openLosing(lost, 204, more)))
       expect(error).toBeInstanceOf(UnknownOutcome)
       expect(error.message).toMatch(/ (PUT|POST) \/api\/x was sent but not answered, so it may have taken effect\.$/)
       expect(arrived).toHaveLength(1)
@@ -113,13 +115,13 @@ describe('a change whose answer is lost', () => {
     const late = async () => {
       throw new TimedOut('deadline', 'x')
     }
-    expect(await failure(recoverChange(lost, {method: 'PUT', waitAndFailOver: late, resend: late}))).toBe(lost)
+    expect(await expectToolError(recoverChange(lost, {method: 'PUT', waitAndFailOver: late, resend: late}))).toBe(lost)
   })
 
   it('is given up if no answer ever comes, within its time limit', async () => {
-    expect(await failure((await openLosing(Array(99).fill(drop), 204, {timeout: 1})).put('/x', {}))).toBeInstanceOf(
-      UnknownOutcome,
-    )
+    expect(
+      await expectToolError((await openLosing(Array(99).fill(drop), 204, {timeout: 1})).put('/x', {})),
+    ).toBeInstanceOf(UnknownOutcome)
     expect(sleeps).toEqual([100, 200, 400, 300])
     expect(arrived).toEqual(['PUT a', 'PUT b', 'PUT a', 'PUT b'])
   })

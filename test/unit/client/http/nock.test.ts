@@ -2,15 +2,15 @@ import nock from 'nock'
 import {expect, it} from 'vitest'
 
 import {HttpClient, path} from '../../../../src/client/http/client.js'
-import {json} from '../../../helpers/connections.js'
+import {brokerHeaders} from '../../../helpers/connections.js'
 import {blockNetwork} from '../../../helpers/mocked.js'
-import {settings} from '../../../helpers/settings.js'
+import {createSettings} from '../../../helpers/settings.js'
 
 blockNetwork()
 
 it('nock sees the requests of the client', async () => {
-  nock('http://mq:15672').get('/api/vhosts/orders%2Feu').reply(200, {name: 'orders/eu'}, json)
-  const client = HttpClient.connect(settings('http://mq:15672'))
+  nock('http://mq:15672').get('/api/vhosts/orders%2Feu').reply(200, {name: 'orders/eu'}, brokerHeaders)
+  const client = HttpClient.connect(createSettings('http://mq:15672'))
   expect(await client.get(path`/vhosts/${'orders/eu'}`)).toEqual({name: 'orders/eu'})
   expect(nock.isDone()).toBe(true)
   await client.close()

@@ -5,16 +5,16 @@ import type {ServerOptions} from 'node:https'
 import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {loadTls} from '../../../../src/config/tls.js'
-import {Authority, contents} from '../../../helpers/certificates.js'
-import {connections, failure, json} from '../../../helpers/connections.js'
-import {testContext} from '../../../helpers/context.js'
-import {startProxy} from '../../../helpers/proxy.js'
+import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
+import {createTestContext} from '../../../helpers/context.js'
+import {startForwardProxy} from '../../../helpers/proxy.js'
 import {findUnusedPort} from '../../../helpers/servers.js'
 
-const {servers, open} = connections()
-const ca = new Authority()
+const {servers, open} = useConnections()
+const ca = new CertificateAuthority()
 const pair = ca.sign('server', 'DNS:mq.example')
-afterAll(() => rmSync(ca.folder, {recursive: true}))
+afterAll(() => rmSync(ca.directory, {recursive: true}))
 
 let seen: string[] = []
 beforeEach(() => {
@@ -28,13 +28,17 @@ async function proxied(port: number, manner: {status?: number; pair?: ServerOpti
   const note = ({method, url, headers}: IncomingMessage) => {
     seen.push(`${method} ${url}${headers['proxy-authorization'] === authorization ? ' as proxyuser' : ''}`)
   }
-  return {url: new URL(await startProxy(servers, port, {...manner, note})), authorization, source: 'HTTP_PROXY'}
+  return {
+    url: new URL(await startForwardProxy(servers, port, {...manner, onRequest: note})),
+    authorization,
+    source: 'HTTP_PROXY',
+  }
 }
 
 const broker = () =>
-  servers.client(({method, url, headers}, response) => {
+  servers.http(({method, url, headers}, response) => {
     seen.push(`${method} ${url} ${headers.host} ${headers['proxy-authorization'] ?? ''}`.trim())
-    response.writeHead(200, json).end('{"node":"x"}')
+    response.writeHead(200, brokerHeaders).end('{"node":"x"}')
   })
 
 describe('a request through a proxy', () => {
@@ -51,33 +55,36 @@ describe('a request through a proxy', () => {
   })
 
   it('for https goes through a tunnel, in which the certificate is verified', async () => {
-    const port = await servers.https(contents(pair), ({method, url}, response) => {
+    const port = await servers.https(readPair(pair), ({method, url}, response) => {
       seen.push(`${method} ${url}`)
-      response.writeHead(200, json).end('{}')
+      response.writeHead(200, brokerHeaders).end('{}')
     })
     const proxy = await proxied(port)
     const cacert = {value: ca.cert, source: ''}
     const client = open('https://mq.example:15671', {
       proxy,
-      tls: await loadTls({cacert, insecure: false}, testContext()),
+      tls: await loadTls({cacert, insecure: false}, createTestContext()),
     })
     await client.get('/overview')
     await client.get('/overview')
     expect(seen).toEqual(['CONNECT mq.example:15671 as proxyuser', 'GET /api/overview', 'GET /api/overview'])
-    const error = await failure(open('https://mq.example:15671', {proxy}).get('/overview'))
+    const error = await expectToolError(open('https://mq.example:15671', {proxy}).get('/overview'))
     expect(error).toMatchObject({exit: 'config', message: expect.stringMatching(/certificate of .*is not trusted/)})
     const misnamed = open('https://other.example', {
       proxy,
-      tls: await loadTls({cacert, insecure: false}, testContext()),
+      tls: await loadTls({cacert, insecure: false}, createTestContext()),
     })
-    expect(await failure(misnamed.get('/x'))).toMatchObject({exit: 'config', message: expect.stringMatching(/not for/)})
+    expect(await expectToolError(misnamed.get('/x'))).toMatchObject({
+      exit: 'config',
+      message: expect.stringMatching(/not for/),
+    })
   })
 
   it('for http may go to a proxy that speaks TLS, whose certificate is verified', async () => {
     const cacert = {value: ca.cert, source: ''}
-    const tls = await loadTls({cacert, insecure: true}, testContext())
+    const tls = await loadTls({cacert, insecure: true}, createTestContext())
     const ask = async (names: string) => {
-      const proxy = await proxied(await broker(), {pair: contents(ca.sign('proxy', names))})
+      const proxy = await proxied(await broker(), {pair: readPair(ca.sign('proxy', names))})
       return open('http://mq.example:15672', {proxy, tls}).get('/overview')
     }
     expect(await ask('IP:127.0.0.1')).toEqual({node: 'x'})
@@ -85,21 +92,23 @@ describe('a request through a proxy', () => {
       'GET http://mq.example:15672/api/overview as proxyuser',
       'GET /api/overview mq.example:15672',
     ])
-    expect(await failure(ask('DNS:mq.example'))).toMatchObject({
+    expect(await expectToolError(ask('DNS:mq.example'))).toMatchObject({
       exit: 'config',
       message: expect.stringMatching(/^The certificate of the proxy https:.* is for another host\.$/),
     })
   })
 
   it('for https may go to a proxy that speaks TLS, whose certificate is verified', async () => {
-    const port = await servers.https(contents(pair), (_request, response) => response.writeHead(200, json).end('{}'))
-    const tls = await loadTls({cacert: {value: ca.cert, source: ''}, insecure: false}, testContext())
+    const port = await servers.https(readPair(pair), (_request, response) =>
+      response.writeHead(200, brokerHeaders).end('{}'),
+    )
+    const tls = await loadTls({cacert: {value: ca.cert, source: ''}, insecure: false}, createTestContext())
     const ask = async (names: string) => {
-      const proxy = await proxied(port, {pair: contents(ca.sign('proxy', names))})
+      const proxy = await proxied(port, {pair: readPair(ca.sign('proxy', names))})
       return open('https://mq.example', {proxy, tls}).get('/overview')
     }
     expect(await ask('IP:127.0.0.1')).toEqual({})
-    expect(await failure(ask('DNS:mq.example'))).toMatchObject({
+    expect(await expectToolError(ask('DNS:mq.example'))).toMatchObject({
       exit: 'config',
       message: expect.stringMatching(/^The certificate of the proxy https:.* is for another host\.$/),
     })
@@ -108,7 +117,7 @@ describe('a request through a proxy', () => {
   for (const scheme of ['http', 'https']) {
     it(`for ${scheme} reports a proxy that wants a password, or refuses`, async () => {
       const ask = async (status: number) =>
-        failure(open(`${scheme}://mq.example:1`, {proxy: await proxied(1, {status})}).get('/overview'))
+        expectToolError(open(`${scheme}://mq.example:1`, {proxy: await proxied(1, {status})}).get('/overview'))
       expect(await ask(407)).toMatchObject({
         exit: 'config',
         message: expect.stringMatching(
@@ -116,7 +125,9 @@ describe('a request through a proxy', () => {
         ),
       })
       const proxy = await proxied(1, {status: 407})
-      expect((await failure(open(`${scheme}://mq.example:1`, {proxy}).put('/x', {}))).message).not.toContain('was sent')
+      expect((await expectToolError(open(`${scheme}://mq.example:1`, {proxy}).put('/x', {}))).message).not.toContain(
+        'was sent',
+      )
       const {message} = await ask(403)
       expect(message).toMatch(/proxy http:\/\/127\.0\.0\.1:\d+/)
       expect(message).toMatch(/403/)
@@ -128,7 +139,7 @@ describe('a request through a proxy', () => {
         ['http://nope.invalid:3128', 'ENOTFOUND'],
       ] as const) {
         const proxy = {url: new URL(url), authorization, source: '--proxy'}
-        const error = await failure(open(`${scheme}://mq.example:1`, {proxy}).get('/overview'))
+        const error = await expectToolError(open(`${scheme}://mq.example:1`, {proxy}).get('/overview'))
         expect(error.exit).toBe('unavailable')
         // Without a name server, the code is EAI_AGAIN.
         expect(error.message.replace('EAI_AGAIN', 'ENOTFOUND')).toBe(
@@ -139,7 +150,9 @@ describe('a request through a proxy', () => {
 
     it(`for ${scheme} moves on to the next endpoint if the proxy is down`, async () => {
       const proxy = {url: new URL(`http://127.0.0.1:${await findUnusedPort()}`), source: '--proxy'}
-      const error = await failure(open([`${scheme}://a.example`, `${scheme}://b.example`], {proxy}).put('/x', {}))
+      const error = await expectToolError(
+        open([`${scheme}://a.example`, `${scheme}://b.example`], {proxy}).put('/x', {}),
+      )
       expect(error.message).toMatch(
         /^None of the endpoints answered the request: The proxy .* a\.example .* b\.example/,
       )
@@ -148,7 +161,7 @@ describe('a request through a proxy', () => {
 
   it('times out if it was not sent in time', async () => {
     const silent = {url: new URL(`http://127.0.0.1:${await servers.tcp(() => {})}`), source: '--proxy'}
-    const error = await failure(open('https://mq.example', {proxy: silent}, {connectMs: 300}).get('/overview'))
+    const error = await expectToolError(open('https://mq.example', {proxy: silent}, {connectMs: 300}).get('/overview'))
     expect(error).toMatchObject({
       exit: 'temporary',
       limit: 'connect',
@@ -163,7 +176,7 @@ describe('a request through a proxy', () => {
       socket.once('data', () => socket.end())
     })
     const proxy = {url: new URL(`http://127.0.0.1:${port}`), source: '--proxy'}
-    const error = await failure(open('https://mq.example', {proxy}).get('/overview'))
+    const error = await expectToolError(open('https://mq.example', {proxy}).get('/overview'))
     expect(error).toMatchObject({
       exit: 'unavailable',
       message: expect.stringMatching(/^The proxy .* for mq\.example, since it closed the connection: /),
@@ -172,8 +185,8 @@ describe('a request through a proxy', () => {
   })
 
   it('has the same limits for the answer', async () => {
-    const port = await servers.client((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
+    const port = await servers.http((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
     const client = open('http://mq.example', {proxy: await proxied(port)}, {maxResponseBytes: 1000})
-    expect((await failure(client.get('/queues'))).message).toMatch(/sent more than 0\.001 MB/)
+    expect((await expectToolError(client.get('/queues'))).message).toMatch(/sent more than 0\.001 MB/)
   })
 })

@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 import type {HttpClient} from '../../../../src/client/http/client.js'
 import {HttpError} from '../../../../src/lib/errors.js'
-import {connections, failure, type Reply} from '../../../helpers/connections.js'
+import {expectToolError, type StubResponse, useConnections} from '../../../helpers/connections.js'
 
-const {seen, client} = connections()
+const {seen, client} = useConnections()
 
 describe('an error of the broker', () => {
   const cases: Array<[number, unknown, string, string, RegExp]> = [
@@ -86,7 +86,7 @@ describe('an error of the broker', () => {
   ]
   for (const [status, body, exit, reason, message] of cases) {
     it(`is printed, ${status} ${JSON.stringify(body)}`, async () => {
-      const error = await failure((await client({status, body: JSON.stringify(body)})).get('/x'))
+      const error = await expectToolError((await client({status, body: JSON.stringify(body)})).get('/x'))
       expect(error).toBeInstanceOf(HttpError)
       expect(error).toMatchObject({status, exit, reason})
       expect(error.message).toMatch(message)
@@ -96,7 +96,7 @@ describe('an error of the broker', () => {
 
   it('keeps the other members of its body', async () => {
     const body = JSON.stringify({status: 'failed', reason: [[65]], ports: [5672, 15672]})
-    const error = await failure((await client({status: 503, body})).get('/x'))
+    const error = await expectToolError((await client({status: 503, body})).get('/x'))
     expect((error as HttpError).body).toEqual({status: 'failed', reason: ['A'], ports: [5672, 15672]})
   })
 
@@ -106,7 +106,7 @@ describe('an error of the broker', () => {
     [401, 'noPermission', /refused the user/],
   ] as const) {
     it(`may lack a body, ${status}`, async () => {
-      const error = await failure((await client({status, headers: {}, body: ''})).put('/x', {}))
+      const error = await expectToolError((await client({status, headers: {}, body: ''})).put('/x', {}))
       expect(error).toBeInstanceOf(HttpError)
       expect(error).toMatchObject({status, exit, reason: ''})
       expect(error.message).toMatch(message)
@@ -117,7 +117,7 @@ describe('an error of the broker', () => {
 describe('a server that is not the management API', () => {
   const html = {'content-type': 'text/html'}
   const page = '<html>hello</html>'
-  const cases: Array<[string, Reply, (client: HttpClient) => Promise<unknown>, RegExp]> = [
+  const cases: Array<[string, StubResponse, (client: HttpClient) => Promise<unknown>, RegExp]> = [
     ['a page', {headers: html, body: page}, (client) => client.get('/overview'), /not a management API/],
     ['a page for a PUT', {headers: html, body: page}, (client) => client.put('/x', {}), /not a management API/],
     ['a page for a DELETE', {headers: html, body: page}, (client) => client.delete('/x'), /not a management API/],
@@ -162,7 +162,7 @@ describe('a server that is not the management API', () => {
   ]
   for (const [name, reply, ask, message] of cases) {
     it(`is reported: ${name}`, async () => {
-      const error = await failure(ask(await client(reply)))
+      const error = await expectToolError(ask(await client(reply)))
       expect(error).not.toBeInstanceOf(HttpError)
       expect(error.exit).toBe('unavailable')
       expect(error.message).toMatch(message)
@@ -173,7 +173,7 @@ describe('a server that is not the management API', () => {
   it('is reported if it redirects, and the redirect is not followed', async () => {
     const headers = {location: 'https://alice:s3cret@elsewhere:8443/x?token=s3cret'}
     for (const status of [301, 302, 307, 308]) {
-      const error = await failure((await client({status, headers})).get('/overview'))
+      const error = await expectToolError((await client({status, headers})).get('/overview'))
       expect(error).toMatchObject({exit: 'unavailable'})
       expect(error.message).toMatch(/redirected GET \/api\/overview to https:\/\/elsewhere:8443 \(/)
       expect(error.message).not.toMatch(/s3cret|alice/)

@@ -3,9 +3,9 @@ import {gzipSync} from 'node:zlib'
 import {describe, expect, it} from 'vitest'
 
 import {HttpError} from '../../../../src/lib/errors.js'
-import {connections, failure, json} from '../../../helpers/connections.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 
-const {servers, open} = connections()
+const {servers, open} = useConnections()
 const megabytes = 30
 
 /** Repeats a text until it is long, and compresses it. Each part is a whole gzip file. */
@@ -17,8 +17,8 @@ function long(part: string): Buffer {
 const between = (start: string, middle: Buffer, end: string) => Buffer.concat([gzipSync(start), middle, gzipSync(end)])
 
 async function answering(body: Buffer, status = 200) {
-  const port = await servers.client((_request, response) => {
-    response.writeHead(status, {...json, 'content-encoding': 'gzip'}).end(body)
+  const port = await servers.http((_request, response) => {
+    response.writeHead(status, {...brokerHeaders, 'content-encoding': 'gzip'}).end(body)
   })
   return open(`http://127.0.0.1:${port}`)
 }
@@ -36,7 +36,7 @@ describe('an answer that would take a minute and gigabytes to read', () => {
   ] as Array<[string, () => Buffer]>) {
     it(`is refused: ${name}`, async () => {
       const start = process.cpuUsage()
-      const error = await failure((await answering(body())).list('/queues'))
+      const error = await expectToolError((await answering(body())).list('/queues'))
       const {user, system} = process.cpuUsage(start)
       expect(error).toMatchObject({
         exit: 'unavailable',
@@ -50,7 +50,7 @@ describe('an answer that would take a minute and gigabytes to read', () => {
 
   it('is not checked if it is an error', async () => {
     const body = between('{"reason":[', long('{},'), '{}]}')
-    expect(await failure((await answering(body, 400)).get('/x'))).toMatchObject({status: 400, reason: ''})
+    expect(await expectToolError((await answering(body, 400)).get('/x'))).toMatchObject({status: 400, reason: ''})
   })
 })
 
@@ -65,7 +65,9 @@ describe('an answer', () => {
 
   it('may have a reason that is nested too deeply, which is left out', async () => {
     const reason = '['.repeat(100_000) + ']'.repeat(100_000)
-    const error = await failure((await answering(gzipSync(`{"error":"x","reason":${reason}}`), 400)).put('/x', {}))
+    const error = await expectToolError(
+      (await answering(gzipSync(`{"error":"x","reason":${reason}}`), 400)).put('/x', {}),
+    )
     expect(error).toBeInstanceOf(HttpError)
     expect(error).toMatchObject({status: 400, reason: ''})
   })

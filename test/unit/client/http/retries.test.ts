@@ -1,17 +1,17 @@
 import type {RequestListener} from 'node:http'
 
 import {beforeEach, describe, expect, it, onTestFinished, vi} from 'vitest'
-import {fakeClock} from '../../../helpers/clock.js'
-import {connections, failure, json} from '../../../helpers/connections.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 import {findUnusedPort} from '../../../helpers/servers.js'
 
-const {servers, open} = connections()
+const {servers, open} = useConnections()
 
 /** When each request came, in milliseconds on the fake clock. */
 let times: number[] = []
 let sleeps: number[]
 beforeEach(() => {
-  sleeps = fakeClock()
+  sleeps = useFakeClock()
   times = []
 })
 
@@ -21,9 +21,9 @@ async function flaky(failures: number, fail: RequestListener): Promise<string> {
   const listener: RequestListener = (request, response) => {
     times.push(Date.now() - start)
     if (times.length <= failures) fail(request, response)
-    else response.writeHead(200, json).end('{}')
+    else response.writeHead(200, brokerHeaders).end('{}')
   }
-  return `http://127.0.0.1:${await servers.client(listener)}`
+  return `http://127.0.0.1:${await servers.http(listener)}`
 }
 
 const replies =
@@ -36,7 +36,7 @@ describe('retries', () => {
   const repeated: Array<[string, RequestListener]> = [
     ['a connection that is reset', resets],
     ['429', replies(429)],
-    ['429 in JSON', replies(429, json, '{"error":"busy"}')],
+    ['429 in JSON', replies(429, brokerHeaders, '{"error":"busy"}')],
     ['502', replies(502)],
     ['503 of a gateway', replies(503, {'content-type': 'text/html'}, '<html>')],
     ['504', replies(504)],
@@ -54,15 +54,15 @@ describe('retries', () => {
   })
 
   const final: Array<[string, RequestListener]> = [
-    ['a check that failed', replies(503, json, '{"status":"failed","reason":"x"}')],
-    ['500', replies(500, json, '{"error":"x"}')],
+    ['a check that failed', replies(503, brokerHeaders, '{"status":"failed","reason":"x"}')],
+    ['500', replies(500, brokerHeaders, '{"error":"x"}')],
     ['401', replies(401)],
-    ['404', replies(404, json, '{"error":"x"}')],
+    ['404', replies(404, brokerHeaders, '{"error":"x"}')],
     ['a redirect', replies(302, {location: '/'})],
   ]
   for (const [name, fail] of final) {
     it(`do not repeat a request after ${name}`, async () => {
-      await failure(open(await flaky(2, fail), {retries: 2}).get('/x'))
+      await expectToolError(open(await flaky(2, fail), {retries: 2}).get('/x'))
       expect(times).toHaveLength(1)
     })
   }
@@ -70,7 +70,7 @@ describe('retries', () => {
   it('are limited by the setting', async () => {
     for (const retries of [0, 1, 4]) {
       times = []
-      const error = await failure(open(await flaky(99, replies(502)), {retries}).get('/x'))
+      const error = await expectToolError(open(await flaky(99, replies(502)), {retries}).get('/x'))
       expect(error).toMatchObject({status: 502, exit: 'unavailable'})
       expect(times).toHaveLength(retries + 1)
     }
@@ -79,7 +79,7 @@ describe('retries', () => {
   it('repeat a change if nobody listened, on all endpoints in turn', async () => {
     const [first, second] = [await findUnusedPort(), await findUnusedPort()]
     const client = open([`http://127.0.0.1:${first}`, `http://127.0.0.1:${second}`], {retries: 5})
-    setTimeout(() => void servers.client((_request, response) => void response.writeHead(201).end(), second), 100)
+    setTimeout(() => void servers.http((_request, response) => void response.writeHead(201).end(), second), 100)
     expect(await client.put('/x', {})).toBe(201)
     expect(client.url).toBe(`http://127.0.0.1:${second}`)
   })
@@ -94,7 +94,7 @@ describe('retries', () => {
     onTestFinished(() => {
       for (const spy of [jitter, timers]) spy.mockRestore()
     })
-    await failure(open(url, {retries: 2}).get('/x'))
+    await expectToolError(open(url, {retries: 2}).get('/x'))
     // undici has timers of its own.
     expect(timers.mock.calls.map(([, ms]) => ms)).toEqual(expect.arrayContaining(delays))
     expect(times).toEqual([0, 0, 0])
@@ -102,8 +102,8 @@ describe('retries', () => {
 
   it('do not repeat a request that timed out', async () => {
     const silent: RequestListener = () => void times.push(0)
-    const port = await servers.client(silent)
-    const error = await failure(open(`http://127.0.0.1:${port}`, {retries: 2}, {idleMs: 200}).get('/x'))
+    const port = await servers.http(silent)
+    const error = await expectToolError(open(`http://127.0.0.1:${port}`, {retries: 2}, {idleMs: 200}).get('/x'))
     expect(error).toMatchObject({exit: 'temporary', limit: 'idle'})
     expect(times).toEqual([0])
   })
@@ -127,7 +127,10 @@ describe('Retry-After', () => {
     for (const more of [{timeout: 2}, {}]) {
       times = []
       const url = await flaky(1, replies(429, {'retry-after': '3600'}))
-      expect(await failure(open(url, {retries: 2, ...more}).get('/x'))).toMatchObject({status: 429, exit: 'temporary'})
+      expect(await expectToolError(open(url, {retries: 2, ...more}).get('/x'))).toMatchObject({
+        status: 429,
+        exit: 'temporary',
+      })
       expect(times).toHaveLength(1)
       expect(sleeps).toEqual([])
     }

@@ -3,10 +3,10 @@ import type {Socket} from 'node:net'
 import {describe, expect, it, vi} from 'vitest'
 
 import {TimedOut} from '../../../../src/lib/errors.js'
-import {fakeClock, nextDiagnostic} from '../../../helpers/clock.js'
-import {connections, failure} from '../../../helpers/connections.js'
+import {useFakeClock, waitForDiagnostic} from '../../../helpers/clock.js'
+import {expectToolError, useConnections} from '../../../helpers/connections.js'
 
-const {servers, open} = connections()
+const {servers, open} = useConnections()
 const head = 'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n'
 
 describe('a connection', () => {
@@ -14,12 +14,14 @@ describe('a connection', () => {
     const port = await servers.tcp(() => {})
     await servers.close()
     for (const host of ['127.0.0.1', 'localhost']) {
-      const error = await failure(open(`http://${host}:${port}`).get('/overview'))
+      const error = await expectToolError(open(`http://${host}:${port}`).get('/overview'))
       expect(error.exit).toBe('unavailable')
       expect(error.message).toMatch(/refused the connection: .*rabbitmq_management.*15672/)
     }
-    expect((await failure(open(`https://127.0.0.1:${port}`).get('/x'))).message).toMatch(/15671/)
-    expect((await failure(open(`http://127.0.0.1:${port}`).put('/vhosts/a', {}))).message).not.toContain('was sent')
+    expect((await expectToolError(open(`https://127.0.0.1:${port}`).get('/x'))).message).toMatch(/15671/)
+    expect((await expectToolError(open(`http://127.0.0.1:${port}`).put('/vhosts/a', {}))).message).not.toContain(
+      'was sent',
+    )
   })
 
   it('to a server that has answered before asks about neither the port nor https', async () => {
@@ -29,13 +31,13 @@ describe('a connection', () => {
     const client = open(`http://127.0.0.1:${port}`)
     expect(await client.get('/overview')).toEqual([])
     const stopped = /(without an answer|refused the connection): it answered before, so the broker .* may have stopped/
-    expect((await failure(client.get('/overview'))).message).toMatch(stopped)
+    expect((await expectToolError(client.get('/overview'))).message).toMatch(stopped)
     await servers.close()
-    expect((await failure(client.get('/overview'))).message).toMatch(stopped)
+    expect((await expectToolError(client.get('/overview'))).message).toMatch(stopped)
   })
 
   it('to an unknown host names the host', async () => {
-    const error = await failure(open('http://nope.invalid:15672').get('/overview'))
+    const error = await expectToolError(open('http://nope.invalid:15672').get('/overview'))
     expect(error).toMatchObject({exit: 'unavailable'})
     expect(error.message).toMatch(/The host nope\.invalid of http:\/\/nope\.invalid:15672 cannot be resolved/)
   })
@@ -101,7 +103,7 @@ describe('a connection', () => {
         behave(socket)
       })
       const client = open(`http://127.0.0.1:${port}`)
-      const error = await failure(client.get('/overview'))
+      const error = await expectToolError(client.get('/overview'))
       expect(error.exit).toBe('unavailable')
       expect(error.message).toMatch(message)
       expect(requests).toBe(1)
@@ -109,7 +111,7 @@ describe('a connection', () => {
       const isWhole = /JSON/.test(error.message)
       if (isWhole) await client.put('/vhosts/a', {})
       else {
-        expect((await failure(client.put('/vhosts/a', {}))).message).toMatch(
+        expect((await expectToolError(client.put('/vhosts/a', {}))).message).toMatch(
           / PUT \/api\/vhosts\/a was sent but not answered, so it may have taken effect\.$/,
         )
       }
@@ -118,35 +120,35 @@ describe('a connection', () => {
   }
 
   it('with an answer beyond the limit is an error', async () => {
-    const port = await servers.client((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
-    const error = await failure(open(`http://127.0.0.1:${port}`, {}, {maxResponseBytes: 1000}).get('/queues'))
+    const port = await servers.http((_request, response) => response.end(JSON.stringify('x'.repeat(10_000))))
+    const error = await expectToolError(open(`http://127.0.0.1:${port}`, {}, {maxResponseBytes: 1000}).get('/queues'))
     expect(error).toMatchObject({exit: 'unavailable', message: expect.stringMatching(/sent more than 0\.001 MB/)})
   })
 })
 
 describe('the time', () => {
   it('of --timeout limits all requests together', async () => {
-    fakeClock()
-    const port = await servers.client((_request, response) => {
+    useFakeClock()
+    const port = await servers.http((_request, response) => {
       vi.advanceTimersByTime(600)
       response.end('{}')
     })
     const client = open(`http://127.0.0.1:${port}`, {timeout: 1})
     await client.get('/overview')
-    const error = await failure(client.withCredentials({username: 'a', password: 'b'}).get('/overview'))
+    const error = await expectToolError(client.withCredentials({username: 'a', password: 'b'}).get('/overview'))
     expect(error).toBeInstanceOf(TimedOut)
     expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
     expect(error.message).toMatch(/did not answer within 1 seconds?\.$/)
-    expect(await failure(client.get('/overview'))).toBeInstanceOf(TimedOut)
+    expect(await expectToolError(client.get('/overview'))).toBeInstanceOf(TimedOut)
   })
 
   it('of --timeout also ends an answer that arrives slowly', async () => {
-    fakeClock()
+    useFakeClock()
     const port = await servers.tcp((socket) => {
       socket.once('data', () => socket.write(`${head}content-length: 1000\r\n\r\n[`))
     })
-    const hasBegun = nextDiagnostic('undici:request:headers')
-    const failing = failure(open(`http://127.0.0.1:${port}`, {timeout: 1}).get('/overview'))
+    const hasBegun = waitForDiagnostic('undici:request:headers')
+    const failing = expectToolError(open(`http://127.0.0.1:${port}`, {timeout: 1}).get('/overview'))
     await hasBegun
     vi.advanceTimersByTime(1000)
     expect(await failing).toMatchObject({exit: 'temporary', limit: 'deadline'})
@@ -155,20 +157,20 @@ describe('the time', () => {
   it('of 0 seconds ends before the first request', async () => {
     let accepted = 0
     const port = await servers.tcp(() => accepted++)
-    const error = await failure(open(`http://127.0.0.1:${port}`, {timeout: 0}).put('/x', {}))
+    const error = await expectToolError(open(`http://127.0.0.1:${port}`, {timeout: 0}).put('/x', {}))
     expect(error).toMatchObject({exit: 'temporary', limit: 'deadline'})
     expect(accepted).toBe(0)
   })
 
   it('is unlimited if a timer cannot hold it', async () => {
-    const port = await servers.client((_request, response) => response.end('{}'))
+    const port = await servers.http((_request, response) => response.end('{}'))
     expect(await open(`http://127.0.0.1:${port}`, {timeout: 1e10}).get('/overview')).toEqual({})
   })
 
   it('without data is limited, before and within an answer', async () => {
     for (const text of ['', `${head}content-length: 9\r\n\r\n[`]) {
       const port = await servers.tcp((socket) => socket.once('data', () => socket.write(text)))
-      const error = await failure(open(`http://127.0.0.1:${port}`, {}, {idleMs: 300}).get('/overview'))
+      const error = await expectToolError(open(`http://127.0.0.1:${port}`, {}, {idleMs: 300}).get('/overview'))
       expect(error).toMatchObject({exit: 'temporary', limit: 'idle'})
       expect(error.message).toMatch(/sent nothing for 0\.3 seconds/)
     }
@@ -177,7 +179,7 @@ describe('the time', () => {
   it('to connect is limited', async () => {
     // This server accepts connections, but never answers the TLS handshake.
     const port = await servers.tcp(() => {})
-    const error = await failure(open(`https://127.0.0.1:${port}`, {}, {connectMs: 300}).get('/overview'))
+    const error = await expectToolError(open(`https://127.0.0.1:${port}`, {}, {connectMs: 300}).get('/overview'))
     expect(error).toMatchObject({exit: 'temporary', limit: 'connect'})
     expect(error.message).toMatch(/within 0\.3 seconds/)
   })

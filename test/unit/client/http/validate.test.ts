@@ -1,9 +1,9 @@
 import {describe, expect, it} from 'vitest'
 
 import {UnexpectedResponse} from '../../../../src/lib/errors.js'
-import {connections, failure} from '../../../helpers/connections.js'
+import {expectToolError, useConnections} from '../../../helpers/connections.js'
 
-const {client} = connections()
+const {client} = useConnections()
 
 interface Queue {
   name: string
@@ -39,7 +39,7 @@ describe('an answer that is not in the form of RabbitMQ', () => {
   ]
   for (const [body, message] of lists) {
     it(`is reported: ${body} instead of a list`, async () => {
-      const error = await failure((await client({body})).list<Queue>('/queues', {}, shape))
+      const error = await expectToolError((await client({body})).list<Queue>('/queues', {}, shape))
       expect(error).toBeInstanceOf(UnexpectedResponse)
       expect(error.exit).toBe('unavailable')
       expect(error.message).toMatch(
@@ -51,8 +51,8 @@ describe('an answer that is not in the form of RabbitMQ', () => {
 
   it('is reported if one object is expected', async () => {
     for (const body of ['[1]', '7', 'true', 'null'])
-      expect(await failure((await client({body})).get('/x'))).toBeInstanceOf(UnexpectedResponse)
-    const error = await failure((await client({body: '{"name":[]}'})).get<Queue>('/x', {}, shape))
+      expect(await expectToolError((await client({body})).get('/x'))).toBeInstanceOf(UnexpectedResponse)
+    const error = await expectToolError((await client({body: '{"name":[]}'})).get<Queue>('/x', {}, shape))
     expect(error.message).toMatch(/: name is a list, not a string\.$/)
   })
 
@@ -71,6 +71,6 @@ describe('an answer that is not in the form of RabbitMQ', () => {
 
   it('is broken JSON if it is nested too deeply', async () => {
     const body = `${'['.repeat(1_000_000)}1.0`
-    expect((await failure((await client({body})).get('/x'))).message).toMatch(/ with broken JSON\.$/)
+    expect((await expectToolError((await client({body})).get('/x'))).message).toMatch(/ with broken JSON\.$/)
   })
 })

@@ -7,28 +7,28 @@ import type {Message} from '../../../../src/client/api/messages.js'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {backUpMessages} from '../../../../src/operations/messages/backup/backup.js'
 import {MessageRestorer} from '../../../../src/operations/messages/backup/restore.js'
-import {fakeClock} from '../../../helpers/clock.js'
-import {testContext} from '../../../helpers/context.js'
-import {FakeBroker, numbered} from '../../../helpers/fake_broker.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createTestContext} from '../../../helpers/context.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
-import {settings} from '../../../helpers/settings.js'
+import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()
 
 let broker: FakeBroker
 let client: HttpClient
 beforeEach(() => {
-  fakeClock()
+  useFakeClock()
   broker = new FakeBroker()
-  client = HttpClient.connect(settings(origin))
+  client = HttpClient.connect(createSettings(origin))
   return () => client.close()
 })
 
 describe('a backup to a file', () => {
   it('removes a message only after it was printed, flushed and synced to disk', async () => {
     const events: string[] = []
-    broker.addQueue('orders', numbered(1))
+    broker.addQueue('orders', createMessages(1))
     broker.on(/^POST /, ({ackmode}) => void events.push(ackmode === 'ack_requeue_true' ? 'read' : 'remove'))
     vi.spyOn(process.stdout, 'write').mockImplementation((_text, onWritten) => {
       setImmediate(() => {
@@ -46,7 +46,7 @@ describe('a backup to a file', () => {
     })
 
     const print = async () => void events.push('print')
-    await backUpMessages(client, testContext(), {
+    await backUpMessages(client, createTestContext(), {
       vhost: '/',
       name: 'orders',
       count: 1,
@@ -91,7 +91,7 @@ describe('a restore', () => {
     broker.addExchange('events', 'fanout')
     for (const name of ['orders', 'audit']) broker.bind('events', broker.addQueue(name).name)
     await restore(message('m1', 'events'))
-    expect(['orders', 'audit'].map(broker.payloadsOf)).toEqual([['m1'], []])
+    expect(['orders', 'audit'].map(broker.getPayloads)).toEqual([['m1'], []])
     expect(broker.leftovers).toEqual([])
   })
 
@@ -100,13 +100,13 @@ describe('a restore', () => {
     broker.addExchange('events', 'direct')
     broker.bind('events', 'orders', 'another key')
     await restore(message('m1', 'events'))
-    expect(broker.payloadsOf('orders')).toEqual(['m1'])
+    expect(broker.getPayloads('orders')).toEqual(['m1'])
   })
 
   it('stops before the queue would drop its oldest message', async () => {
     broker.addQueue('orders', [{payload: 'old'}], {'x-max-length': 2})
     await expect(restore(message('m1'), message('m2'))).rejects.toMatchObject({exit: 'differs'})
-    expect(broker.payloadsOf('orders')).toEqual(['old', 'm1'])
+    expect(broker.getPayloads('orders')).toEqual(['old', 'm1'])
   })
 
   it('fails if the queue does not exist', async () => {

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, overview} from '../../../helpers/management.js'
+import {management, mockOverview} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
 import {run} from '../../../helpers/run.js'
 
@@ -9,7 +9,7 @@ mockNetwork()
 /** Mocks a quorum queue whose first message has `behind` others behind it. Returns the `ackmode` of each request for messages. */
 function mockQueue(release: string | undefined, queue: object, behind = 1): string[] {
   const ackModes: string[] = []
-  if (release) overview(release)
+  if (release) mockOverview(release)
   management()
     .get('/api/queues/%2F/jobs')
     .query(true)

@@ -3,21 +3,21 @@ import {HttpClient} from '../../../../src/client/http/client.js'
 import {fetchDepth} from '../../../../src/operations/messages/move/counts.js'
 import {MoveInProgressError} from '../../../../src/operations/messages/move/route.js'
 import {waitForShovel} from '../../../../src/operations/messages/move/shovel.js'
-import {fakeClock} from '../../../helpers/clock.js'
-import {FakeBroker, type FakeQueue, numbered} from '../../../helpers/fake_broker.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
-import {settings} from '../../../helpers/settings.js'
+import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()
 
 let broker: FakeBroker
 let client: HttpClient
 beforeEach(() => {
-  fakeClock()
+  useFakeClock()
   broker = new FakeBroker()
-  client = HttpClient.connect(settings(origin))
-  queue = broker.addQueue('source', numbered(3))
+  client = HttpClient.connect(createSettings(origin))
+  queue = broker.addQueue('source', createMessages(3))
   broker.shovels.set('shovel', {})
   start = Date.now()
   return () => client.close()
@@ -41,7 +41,7 @@ async function followShovel({signal = new AbortController().signal, watch = (_re
 describe('the loop that polls a shovel', () => {
   it('waits for as long as messages move, reports their number, and deletes nothing', async () => {
     onPoll(() => {
-      queue.messages = numbered(Math.max(0, 3 - Math.floor(seconds() / 9)))
+      queue.messages = createMessages(Math.max(0, 3 - Math.floor(seconds() / 9)))
       if (seconds() > 27.5) broker.shovels.clear()
     })
     const reported = new Set<number>()
@@ -74,7 +74,7 @@ describe('the loop that polls a shovel', () => {
 
   it('gives a shovel with unacknowledged messages 15 s, and then reports possible duplicates', async () => {
     onPoll(() => {
-      if (seconds() > 0) queue.reported = {messages_ready: 0}
+      if (seconds() > 0) queue.overrides = {messages_ready: 0}
     })
     expect(await followShovel()).toEqual({isStarved: false, wasDisrupted: true})
     expect(seconds()).toBeGreaterThan(15)

@@ -1,25 +1,31 @@
 import {it} from 'vitest'
 
 import {ReplacementRun} from '../../../../src/operations/recreate/journal.js'
-import {connections, failure, json} from '../../../helpers/connections.js'
-import {testContext} from '../../../helpers/context.js'
+import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
+import {createTestContext} from '../../../helpers/context.js'
 
-const {servers, open} = connections()
+const {servers, open} = useConnections()
 
 it('notes of a run are written again after a failure', async () => {
   let mayWrite = true
   let name = ''
-  const port = await servers.client(({method, url = ''}, response) => {
+  const port = await servers.http(({method, url = ''}, response) => {
     const [, parameter] = /global-parameters\/(.+)$/.exec(url) ?? []
-    if (method === 'GET') return response.writeHead(200, json).end(JSON.stringify(name ? [{name, value: {}}] : []))
+    if (method === 'GET')
+      return response.writeHead(200, brokerHeaders).end(JSON.stringify(name ? [{name, value: {}}] : []))
     if (method === 'PUT' && parameter) name = parameter
-    return response.writeHead(mayWrite || !parameter ? 204 : 400, json).end(mayWrite ? '' : '{"error":"x"}')
+    return response.writeHead(mayWrite || !parameter ? 204 : 400, brokerHeaders).end(mayWrite ? '' : '{"error":"x"}')
   })
   const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
-  const job = await ReplacementRun.start(open(`http://127.0.0.1:${port}`), testContext().io, notes, async () => {})
+  const job = await ReplacementRun.start(
+    open(`http://127.0.0.1:${port}`),
+    createTestContext().io,
+    notes,
+    async () => {},
+  )
   await job.execute(async () => {
     mayWrite = false
-    await failure(job.saveJournal())
+    await expectToolError(job.saveJournal())
     mayWrite = true
     await job.saveJournal()
   })

@@ -2,21 +2,21 @@ import {beforeEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../../src/client/http/client.js'
 import {Lease, waitForLeaseRelease} from '../../../../src/operations/recreate/lease.js'
 import {LeaseLostError} from '../../../../src/operations/recreate/rollback.js'
-import {fakeClock} from '../../../helpers/clock.js'
-import {testContext} from '../../../helpers/context.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createTestContext} from '../../../helpers/context.js'
 import {FakeBroker} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
-import {settings} from '../../../helpers/settings.js'
+import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()
 
 let broker: FakeBroker
 let client: HttpClient
 beforeEach(() => {
-  fakeClock()
+  useFakeClock()
   broker = new FakeBroker()
-  client = HttpClient.connect(settings(origin))
+  client = HttpClient.connect(createSettings(origin))
   return () => client.close()
 })
 
@@ -95,12 +95,12 @@ describe('the lease of another run', () => {
     broker.on(/^GET /, () => {
       if (Date.now() >= expiry) broker.queues.clear()
     })
-    await waitForLeaseRelease(client, testContext().io, place)
+    await waitForLeaseRelease(client, createTestContext().io, place)
     expect(Date.now()).toBe(expiry)
   })
 
   it('causes exit code 75 if that run keeps renewing it', async () => {
     broker.addQueue('lease')
-    await expect(waitForLeaseRelease(client, testContext().io, place)).rejects.toMatchObject({exit: 'temporary'})
+    await expect(waitForLeaseRelease(client, createTestContext().io, place)).rejects.toMatchObject({exit: 'temporary'})
   })
 })

@@ -8,23 +8,23 @@ import {
   LeaseLostError,
   LeftoverMessagesError,
 } from '../../../../src/operations/recreate/rollback.js'
-import {fakeClock} from '../../../helpers/clock.js'
-import {testContext} from '../../../helpers/context.js'
-import {FakeBroker, numbered} from '../../../helpers/fake_broker.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {createTestContext} from '../../../helpers/context.js'
+import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/mocked.js'
-import {settings} from '../../../helpers/settings.js'
+import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()
 
 let broker: FakeBroker
 let client: HttpClient
 beforeEach(() => {
-  fakeClock()
+  useFakeClock()
   broker = new FakeBroker()
-  client = HttpClient.connect(settings(origin))
+  client = HttpClient.connect(createSettings(origin))
   broker.addExchange('events', 'direct')
-  broker.addQueue('orders', numbered(3), classic)
+  broker.addQueue('orders', createMessages(3), classic)
   broker.bind('events', 'orders', 'paid')
   return () => client.close()
 })
@@ -47,7 +47,7 @@ const queueItem = (from: Arguments, to: Arguments): ReplacementItem => ({
 /** @returns the error of the item, if it was not replaced */
 async function replace(item: ReplacementItem): Promise<ToolError | undefined> {
   let failure: ToolError | undefined
-  await replaceAll(client, testContext().io, [item], {
+  await replaceAll(client, createTestContext().io, [item], {
     onItemDone: (_, error) => {
       failure = error
     },
@@ -57,7 +57,7 @@ async function replace(item: ReplacementItem): Promise<ToolError | undefined> {
 
 function expectQueue(args: Arguments, payloads = all): void {
   expect(broker.queues.get('orders')?.arguments).toEqual(args)
-  expect(broker.payloadsOf('orders')).toEqual(payloads)
+  expect(broker.getPayloads('orders')).toEqual(payloads)
   expect(broker.bindings).toMatchObject([{source: 'events', destination: 'orders', routing_key: 'paid'}])
   expect(broker.leftovers).toEqual([])
 }
@@ -84,8 +84,8 @@ describe('replacing a queue', () => {
   })
 
   it('keeps a message that the stale statistics of a quorum queue do not show', async () => {
-    const queue = broker.addQueue('orders', numbered(3), quorum)
-    queue.reported = {messages: 0, messages_ready: 0}
+    const queue = broker.addQueue('orders', createMessages(3), quorum)
+    queue.overrides = {messages: 0, messages_ready: 0}
     let isPublished = false
     broker.on(/^GET \/consumers/, () => {
       if (!isPublished) queue.messages.push({payload: 'late'})
@@ -96,8 +96,8 @@ describe('replacing a queue', () => {
   })
 
   it('is undone if a consumer stays', async () => {
-    broker.addQueue('orders', numbered(3), quorum)
-    broker.consumed.add('orders')
+    broker.addQueue('orders', createMessages(3), quorum)
+    broker.consumedQueues.add('orders')
     expect((await replace(queueItem(quorum, classic)))?.message).toContain('clients still use it: worker (1)')
     expect(broker.writes).not.toContain('DELETE /queues/orders')
     expectQueue(quorum)
@@ -119,7 +119,7 @@ describe('replacing a queue', () => {
   it('keeps what the new queue rejects in the temporary queue', async () => {
     const limited = {...classic, 'x-max-length': 2, 'x-overflow': 'reject-publish'}
     expect(await replace(queueItem(classic, limited))).toBeInstanceOf(LeftoverMessagesError)
-    expect(['orders', holder].map(broker.payloadsOf)).toEqual([['m1', 'm2'], ['m3']])
+    expect(['orders', holder].map(broker.getPayloads)).toEqual([['m1', 'm2'], ['m3']])
   })
 
   it('is finished by the next run if the broker fails while the queue is deleted', async () => {
@@ -128,10 +128,10 @@ describe('replacing a queue', () => {
     let isFailing = true
     broker.on(/^PUT \/queues\/orders/, () => (isFailing ? [500, {error: 'internal'}] : undefined))
     await expect(replace(queueItem(classic, quorum))).rejects.toThrow(IncompleteReplacementError)
-    expect(['orders', holder].map(broker.payloadsOf)).toEqual([undefined, all])
+    expect(['orders', holder].map(broker.getPayloads)).toEqual([undefined, all])
 
     isFailing = false
-    expect(await recoverInterruptedRuns(client, testContext().io)).toBe(true)
+    expect(await recoverInterruptedRuns(client, createTestContext().io)).toBe(true)
     expectQueue(quorum)
   })
 

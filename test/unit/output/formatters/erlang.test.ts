@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {atomMap, type Term} from '../../../../src/lib/erlang/term.js'
 import {rows, value} from '../../../../src/output/formatters/erlang.js'
-import {atom, longstr, map, pair, piped, range, row, tuple} from '../terms.js'
+import {atom, longstr, map, pair, pipeOptions, range, row, tuple} from '../terms.js'
 
 const cases: [Term, string][] = [
   [[], '[]\n'],
@@ -116,21 +116,21 @@ describe('erlang', () => {
           ['bytes', 1],
           ['of it', 'x'],
         ]),
-        piped,
+        pipeOptions,
       ),
     ).toBe('#{bytes => 1,\'of it\' => <<"x">>}\n')
   })
 
   for (const [term, text] of cases) {
     it(`prints ${JSON.stringify(text)}`, () => {
-      expect(value(term, piped)).toBe(text)
+      expect(value(term, pipeOptions)).toBe(text)
     })
   }
 
   it('prints rows as one list of property lists', () => {
-    expect(rows([row({user: 'a', tags: []}), row({user: 'b', tags: null})], piped)).toBe(
+    expect(rows([row({user: 'a', tags: []}), row({user: 'b', tags: null})], pipeOptions)).toBe(
       '[[{user,<<"a">>},{tags,[]}],[{user,<<"b">>},{tags,\'\'}]]\n',
     )
-    expect(rows([], piped)).toBe('[]\n')
+    expect(rows([], pipeOptions)).toBe('[]\n')
   })
 })

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 import type {Row, Term} from '../../../../src/lib/erlang/term.js'
 import {rows, value} from '../../../../src/output/formatters/json.js'
 import {rows as streamRows, value as streamValue} from '../../../../src/output/formatters/json_stream.js'
-import {atom, float, hostile, longstr, map, onTerminal, pair, piped, row, tuple} from '../terms.js'
+import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
 
 const lists: [Row[], string][] = [
   [[], '[\n]\n'],
@@ -70,48 +70,48 @@ const values: [Term, string][] = [
 describe('json', () => {
   for (const [list, text] of lists) {
     it(`prints the rows ${JSON.stringify(text)}`, () => {
-      expect(rows(list, piped)).toBe(text)
+      expect(rows(list, pipeOptions)).toBe(text)
     })
   }
 
   for (const [term, text] of values) {
     it(`prints the value ${JSON.stringify(text)}`, () => {
-      expect(value(term, piped)).toBe(text)
+      expect(value(term, pipeOptions)).toBe(text)
     })
   }
 
   it('prints a value, where the original fails', () => {
-    expect(value(5, piped)).toBe('5\n')
-    expect(value(atom('ok'), piped)).toBe('"ok"\n')
-    expect(value(tuple(atom('x'), 1), piped)).toBe('["x",1]\n')
+    expect(value(5, pipeOptions)).toBe('5\n')
+    expect(value(atom('ok'), pipeOptions)).toBe('"ok"\n')
+    expect(value(tuple(atom('x'), 1), pipeOptions)).toBe('["x",1]\n')
   })
 
   it('prints pairs with binary keys as an object, too, and quotes a boolean key', () => {
-    expect(rows([row({p: [tuple('max-length', 5)]})], piped)).toBe('[\n{"p":{"max-length":5}}\n]\n')
-    expect(value([tuple(true, 1)], piped)).toBe('{"true":1}\n')
+    expect(rows([row({p: [tuple('max-length', 5)]})], pipeOptions)).toBe('[\n{"p":{"max-length":5}}\n]\n')
+    expect(value([tuple(true, 1)], pipeOptions)).toBe('{"true":1}\n')
   })
 
   it('escapes control characters as JSON does, where 3.10.8 reverses the digits', () => {
-    expect(value('\u0001\u001b', piped)).toBe('{"message":"\\u0001\\u001b"}\n')
+    expect(value('\u0001\u001b', pipeOptions)).toBe('{"message":"\\u0001\\u001b"}\n')
   })
 
   it('escapes control characters on a terminal so that they parse to the same', () => {
-    const text = value(hostile, onTerminal)
+    const text = value(unsafeText, terminalOptions)
     expect(text).toBe('{"message":"a\\u001b[2Jb\\u0007\\u009bc\\u007f\\u202ed\\u061c\\te\\nf"}\n')
-    expect(JSON.parse(text)).toEqual({message: hostile})
+    expect(JSON.parse(text)).toEqual({message: unsafeText})
   })
 })
 
 describe('json_stream', () => {
   it('prints an empty line after each object', () => {
-    expect(streamRows([row({name: 'q'}), row({name: 'r'})], piped)).toBe('{"name":"q"}\n\n{"name":"r"}\n\n')
-    expect(streamRows([], piped)).toBe('')
+    expect(streamRows([row({name: 'q'}), row({name: 'r'})], pipeOptions)).toBe('{"name":"q"}\n\n{"name":"r"}\n\n')
+    expect(streamRows([], pipeOptions)).toBe('')
   })
 
   it('prints a value as JSON, and an empty line at the end of a stream', () => {
-    expect(streamValue([], piped)).toBe('[]\n')
-    expect(streamValue(map({a: 1}), piped)).toBe('{"a":1}\n')
-    expect(streamValue('hello', piped)).toBe('{"message":"hello"}\n')
-    expect(streamValue('', piped)).toBe('\n')
+    expect(streamValue([], pipeOptions)).toBe('[]\n')
+    expect(streamValue(map({a: 1}), pipeOptions)).toBe('{"a":1}\n')
+    expect(streamValue('hello', pipeOptions)).toBe('{"message":"hello"}\n')
+    expect(streamValue('', pipeOptions)).toBe('\n')
   })
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import type {Term} from '../../../../src/lib/erlang/term.js'
 import {rows, value} from '../../../../src/output/formatters/string.js'
-import {atom, float, hostile, map, onTerminal, pair, piped, row, tuple} from '../terms.js'
+import {atom, float, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
 
 const values: [Term, string][] = [
   ['hello é日', 'hello é日\n'],
@@ -32,19 +32,19 @@ const values: [Term, string][] = [
 describe('string', () => {
   for (const [term, text] of values) {
     it(`prints the value ${JSON.stringify(text)}`, () => {
-      expect(value(term, piped)).toBe(text)
+      expect(value(term, pipeOptions)).toBe(text)
     })
   }
 
   it('prints one row per line, as Elixir writes it', () => {
     const list = [row({name: 'q', 'c d': null}), row({name: 'é', 'c d': 1})]
-    expect(rows(list, piped)).toBe('[name: "q", "c d": :""]\n[name: "é", "c d": 1]\n')
-    expect(rows([], piped)).toBe('')
+    expect(rows(list, pipeOptions)).toBe('[name: "q", "c d": :""]\n[name: "é", "c d": 1]\n')
+    expect(rows([], pipeOptions)).toBe('')
   })
 
   it('escapes control characters on a terminal', () => {
-    expect(value(hostile, piped)).toBe(`${hostile}\n`)
-    expect(value(hostile, onTerminal)).toBe('a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\te\nf\n')
-    expect(rows([row({name: 'a\u202eb\n'})], onTerminal)).toBe('[name: "a\\u{202e}b\\n"]\n')
+    expect(value(unsafeText, pipeOptions)).toBe(`${unsafeText}\n`)
+    expect(value(unsafeText, terminalOptions)).toBe('a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\te\nf\n')
+    expect(rows([row({name: 'a\u202eb\n'})], terminalOptions)).toBe('[name: "a\\u{202e}b\\n"]\n')
   })
 })

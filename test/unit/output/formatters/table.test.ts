@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import type {Term} from '../../../../src/lib/erlang/term.js'
 import {rows, value} from '../../../../src/output/formatters/table.js'
-import {atom, float, hostile, longstr, map, onTerminal, pair, piped, row, tuple} from '../terms.js'
+import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
 
 const values: [Term, string][] = [
   ['hello é日', 'hello é日\n'],
@@ -32,34 +32,36 @@ describe('table', () => {
   ]
 
   it('separates names and cells by tabs', () => {
-    expect(rows(list, piped)).toBe('name\targuments\tpolicy\nq 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
+    expect(rows(list, pipeOptions)).toBe('name\targuments\tpolicy\nq 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
   })
 
   it('leaves out the column names if asked', () => {
-    expect(rows(list, {...piped, headers: false})).toBe('q 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
-    expect(value(map({a: 1}), {...piped, headers: false})).toBe('1\n')
+    expect(rows(list, {...pipeOptions, headers: false})).toBe('q 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
+    expect(value(map({a: 1}), {...pipeOptions, headers: false})).toBe('1\n')
   })
 
   it('pads cells to the length of the column name, in characters', () => {
     const padded = row({name: 'é', durable: 'e\u0301😀', pid: 'longer'})
-    expect(rows([padded], {...piped, padToHeader: true})).toBe('name\tdurable\tpid\né   \te\u0301😀     \tlonger\n')
+    expect(rows([padded], {...pipeOptions, padToHeader: true})).toBe(
+      'name\tdurable\tpid\né   \te\u0301😀     \tlonger\n',
+    )
   })
 
   it('prints nothing for no rows', () => {
-    expect(rows([], piped)).toBe('')
+    expect(rows([], pipeOptions)).toBe('')
   })
 
   it('escapes control characters on a terminal', () => {
-    expect(rows([row({name: hostile})], onTerminal)).toBe(
+    expect(rows([row({name: unsafeText})], terminalOptions)).toBe(
       'name\na\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\\u{9}e\\u{a}f\n',
     )
-    expect(rows([row({name: hostile})], piped)).toBe(`name\n${hostile}\n`)
-    expect(value(hostile, onTerminal)).toBe('a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\te\nf\n')
+    expect(rows([row({name: unsafeText})], pipeOptions)).toBe(`name\n${unsafeText}\n`)
+    expect(value(unsafeText, terminalOptions)).toBe('a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\te\nf\n')
   })
 
   for (const [term, text] of values) {
     it(`prints the value ${JSON.stringify(text)}`, () => {
-      expect(value(term, piped)).toBe(text)
+      expect(value(term, pipeOptions)).toBe(text)
     })
   }
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {parse} from 'yaml'
 import {rows, value} from '../../../../src/output/formatters/yaml.js'
-import {atom, float, hostile, longstr, map, pair, row, tuple} from '../terms.js'
+import {atom, float, longstr, map, pair, row, tuple, unsafeText} from '../terms.js'
 
 describe('yaml', () => {
   it('prints a sequence of maps, with the values of the JSON formatter', () => {
@@ -62,8 +62,8 @@ describe('yaml', () => {
   )
 
   it('escapes control characters', () => {
-    const printed = value(hostile)
+    const printed = value(unsafeText)
     expect(printed).toBe('message: "a\\e[2Jb\\a\\u009bc\\u007f\\u202ed\\u061c\\te\\nf"\n')
-    expect(parse(printed)).toEqual({message: hostile})
+    expect(parse(printed)).toEqual({message: unsafeText})
   })
 })
