@@ -25,7 +25,7 @@ const withoutBroker = {
 export const onBroker = {
   ...common,
   globalSetup: ['test/helpers/broker/global_setup.ts'],
-  setupFiles: ['test/helpers/live/leaving.ts'],
+  setupFiles: ['test/helpers/live/teardown.ts'],
   // The files of a worker share its modules, and so its broker.
   isolate: false,
   testTimeout: 300_000,
@@ -58,7 +58,7 @@ export default defineConfig({
           ...withoutBroker,
           name: 'commands',
           include: ['test/commands/**/*.test.ts'],
-          setupFiles: [...withoutBroker.setupFiles, 'test/helpers/mock_network.ts'],
+          setupFiles: [...withoutBroker.setupFiles, 'test/helpers/setup_mock_network.ts'],
         },
       },
       {

@@ -2,7 +2,7 @@ import {availableParallelism} from 'node:os'
 
 import {defineConfig} from 'vitest/config'
 
-import {type BrokerVersion, comparedReleases, matrixVersions} from './test/helpers/broker/releases.js'
+import {type BrokerVersion, comparedReleases, matrixVersions} from './test/helpers/broker/versions.js'
 import {onBroker, reporters} from './vitest.config.js'
 
 /** The suites, with the versions that each runs on. */
@@ -16,12 +16,12 @@ const suites: Record<string, readonly BrokerVersion[]> = {
 
 /** The files that run on fewer versions than their suite, because their subject is the same on all or exists only on some. */
 const onlyOn: Record<string, readonly BrokerVersion[]> = {
-  'safety/cut_requests': ['4.2.5'],
+  'safety/interrupted_requests': ['4.2.5'],
   'safety/faults': ['4.2.5'],
   'safety/interrupted_conversions': ['4.3'],
   'safety/interrupted_migrations': ['4.2.5'],
   'safety/large_selections': ['4.2.5'],
-  'safety/lost_answers': ['4.2.5'],
+  'safety/lost_responses': ['4.2.5'],
   'safety/migrate': ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
   'safety/provisioning_guide': ['4.2.5'],
   'safety/provisioning_properties': ['4.2.5'],
@@ -32,27 +32,27 @@ const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'cluster/fleet': ['4.3'],
   'cluster/mirrors': ['3.10.8', '3.13.7'],
   'cluster/replicas': comparedReleases,
-  'cluster/walk': ['3.10.8', '4.0.5'],
+  'cluster/clustering_guide': ['3.10.8', '4.0.5'],
 
   'system/access': ['3.10.8'],
   'system/ansible': ['3.10.8'],
   'system/compile_cache': ['3.10.8'],
   'system/curl': ['3.10.8'],
-  'system/curl_references': ['3.10.8'],
+  'system/curl_interpolation': ['3.10.8'],
   'system/harness': ['3.10.8'],
   'system/man_pages': ['3.10.8'],
-  'system/name_servers': ['3.10.8'],
+  'system/dns_timeout': ['3.10.8'],
   'system/narrow_terminal': ['3.10.8'],
-  'system/nodes': ['3.10.8'],
-  'system/our_resident': ['3.10.8'],
+  'system/nodejs_versions': ['3.10.8'],
+  'system/persistent_process': ['3.10.8'],
   'system/pages': ['3.10.8'],
   'system/plugins': comparedReleases,
   'system/progress': ['3.10.8'],
-  'system/residents': comparedReleases,
+  'system/persistent_cli': comparedReleases,
   'system/prompts': ['3.10.8'],
   'system/shell': ['3.10.8'],
   'system/standalone': ['3.10.8'],
-  'system/tab_key': ['3.10.8'],
+  'system/tab_completion': ['3.10.8'],
   'system/terminal_signals': ['3.10.8'],
   'system/watch': ['3.10.8'],
 }

@@ -20,7 +20,7 @@ const {schema} = await import('../src/operations/definitions/load/schema.ts')
 writeFileSync(inRoot('docs/definitions.schema.json'), `${JSON.stringify(schema, null, 2)}\n`)
 
 const {default: matrix} = await import('../vitest.matrix.config.ts')
-const {comparedReleases} = await import('../test/helpers/broker/releases.ts')
+const {comparedReleases} = await import('../test/helpers/broker/versions.ts')
 const {resultsFile} = await import('../test/helpers/summary_reporter.ts')
 
 const readJson = (file) => JSON.parse(readFileSync(inRoot(file), 'utf8'))

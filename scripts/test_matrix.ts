@@ -5,7 +5,7 @@
  */
 import {spawnSync} from 'node:child_process'
 
-import {matrixVersions} from '../test/helpers/broker/releases.js'
+import {matrixVersions} from '../test/helpers/broker/versions.js'
 
 const args = process.argv.slice(2)
 const unknownVersion = args.find((arg) => /^\d+(\.\d+)+$/.test(arg) && !matrixVersions.includes(arg))

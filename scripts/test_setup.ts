@@ -10,7 +10,7 @@ import {findCodename} from '../test/helpers/broker/apt.js'
 import {createDebianChroot} from '../test/helpers/broker/chroot.js'
 import {InstallationNotFound, locateInstallation} from '../test/helpers/broker/locate.js'
 import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from '../test/helpers/broker/machine.js'
-import {type BrokerVersion, debianSuites, matrixVersions} from '../test/helpers/broker/releases.js'
+import {type BrokerVersion, debianSuites, matrixVersions} from '../test/helpers/broker/versions.js'
 
 const services = ['nginx', 'apache2', 'haproxy']
 const programs = ['ansible', 'bash', 'curl', 'debootstrap', 'fish', 'hyperfine', 'python3', 'tmux', 'zsh']

@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {callApi} from '../../test/helpers/broker/api.js'
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {timeCommands} from './hyperfine.js'
-import {measurePeakMemoryMb} from './peak.js'
+import {measurePeakMemoryMb} from './peak_memory.js'
 import {buildEnv, buildRabbitmqctlArgv, program} from './subjects.js'
 import {formatMegabytes, formatRatio, formatTable} from './table.js'
 

@@ -8,8 +8,8 @@ import {measureChanges} from './changes.js'
 import {measureDefinitions} from './definitions.js'
 import {getHyperfineVersion} from './hyperfine.js'
 import {measureListing, measureStubListing} from './listing.js'
-import {locateRuntime, majorVersion, type NodejsRuntime} from './nodes.js'
-import {measureStandalone, measureStartup} from './start_up.js'
+import {locateRuntime, majorVersion, type NodejsRuntime} from './runtimes.js'
+import {measureStandalone, measureStartup} from './startup.js'
 
 const pagePath = join(import.meta.dirname, '../../docs/performance.md')
 const [beginMarker, endMarker] = [

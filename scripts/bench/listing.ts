@@ -2,8 +2,8 @@ import {Worker} from 'node:worker_threads'
 
 import type {Broker} from '../../test/helpers/broker/index.js'
 import {type Timing, type TimingOptions, timeCommands} from './hyperfine.js'
-import {majorVersion, type NodejsRuntime} from './nodes.js'
-import {measurePeakMemoryMb} from './peak.js'
+import {measurePeakMemoryMb} from './peak_memory.js'
+import {majorVersion, type NodejsRuntime} from './runtimes.js'
 import {
   buildCurlArgv,
   buildEnv,
@@ -61,7 +61,7 @@ export async function measureStubListing(
   })
   const [sampleQueue] = (await response.json()) as object[]
   const queues = Array.from({length: size}, (_, i) => ({...sampleQueue, name: `orders.${i}`}))
-  const server = new Worker(new URL('stand_in.js', import.meta.url), {
+  const server = new Worker(new URL('stub_server.js', import.meta.url), {
     workerData: {headers: Object.fromEntries(response.headers), body: JSON.stringify(queues)},
   })
   try {

@@ -5,9 +5,9 @@ import {join} from 'node:path'
 import {callApi} from '../../test/helpers/broker/api.js'
 import type {BrokerInfo} from '../../test/helpers/broker/index.js'
 import {locateInstallationOrExit} from '../../test/helpers/broker/locate.js'
-import {createdResources, demoCommands} from './shown.js'
+import {createdResources, demoCommands} from './commands.js'
+import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from './failure_scenarios.js'
 import {daemonScript, findDaemonPid, findRunningBroker, removeStateFiles, root, stateFiles, waitUntil} from './state.js'
-import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from './troubles.js'
 
 /** Starts the broker in a detached process, which outlives this one. */
 function startDaemon() {

@@ -19,7 +19,7 @@ export const stateFiles = {
   config: join(stateDirectory, 'config.toml'),
 }
 
-export const daemonScript = join(root, 'scripts/demo/keep.ts')
+export const daemonScript = join(root, 'scripts/demo/daemon.ts')
 
 /** Returns `undefined` if the daemon has exited, even if another program has reused its PID. */
 export function findDaemonPid(): number | undefined {

@@ -4,8 +4,8 @@ import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker} from '../helpers/broker/index.js'
-import {stopAndRestartVhost} from '../helpers/live/access_stage.js'
-import {getSharedCluster} from '../helpers/live/cluster_of_three.js'
+import {stopAndRestartVhost} from '../helpers/live/access_fixture.js'
+import {getSharedCluster} from '../helpers/live/shared_cluster.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const vhost = 'acl v/"1"'

@@ -3,8 +3,8 @@ import {describe, expect, inject, it} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
 import {startCluster} from '../helpers/broker/index.js'
 import {findListeners, findProcesses, isLoopback} from '../helpers/broker/processes.js'
-import {matchesVersion} from '../helpers/broker/releases.js'
-import {waitForCleanup} from '../helpers/live/traces.js'
+import {matchesVersion} from '../helpers/broker/versions.js'
+import {waitForCleanup} from '../helpers/live/cleanup.js'
 
 const release = inject('release')
 

@@ -10,10 +10,10 @@ import {HttpClient, path} from '../../src/client/http/client.js'
 import {ToolError} from '../../src/lib/errors.js'
 import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, type CommandOutcome, startCluster} from '../helpers/broker/index.js'
-import {TcpProxy} from '../helpers/gate.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
 import {createSettings} from '../helpers/settings.js'
+import {TcpProxy} from '../helpers/tcp_proxy.js'
 import {
   createReadArgs,
   createWrite,
@@ -24,7 +24,7 @@ import {
   isWriteRequest,
   listWorkloadUsers,
   unknownOutcomePattern,
-} from './losses.js'
+} from './failover_workload.js'
 
 const turns = 500
 const isRead = (request: string) => !isWriteRequest(request)

@@ -4,8 +4,8 @@ import {join} from 'node:path'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {type Broker, type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {InterceptingProxy, passThrough} from '../helpers/front.js'
-import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const releases = ['3.10.8', '4.0.5', '4.3']

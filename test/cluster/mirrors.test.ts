@@ -4,7 +4,7 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
 import {waitForBroker} from '../helpers/live/clients.js'
-import {drainQueue} from '../helpers/live/filled_queue.js'
+import {drainQueue} from '../helpers/live/queue_messages.js'
 import {
   asRmqctl,
   normalizeStderr,

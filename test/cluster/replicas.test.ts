@@ -2,7 +2,6 @@ import {afterAll, beforeAll, describe, expect, inject, it, vi} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {type Broker, startBroker} from '../helpers/broker/index.js'
-import {getSharedCluster} from '../helpers/live/cluster_of_three.js'
 import {
   compareChanges,
   compareOutcomes,
@@ -11,8 +10,9 @@ import {
   sortJsonKeys,
   stripUsage,
 } from '../helpers/live/compare.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {getSharedCluster} from '../helpers/live/shared_cluster.js'
 import {asRmqctl, createToolLink, evalErlang, runRabbitmqctl, runRmqctl, toSortedRows} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
-import {testCloseReason} from '../helpers/closing.js'
+import {testCloseReason} from '../helpers/close_reason.js'
 import {management, mockOverview, mockWhoami, notFound, origin} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 

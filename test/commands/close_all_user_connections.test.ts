@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {testAction} from '../helpers/base_commands.js'
-import {testCloseReason} from '../helpers/closing.js'
+import {testCloseReason} from '../helpers/close_reason.js'
 import {management, mockOverview, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {testAction, testSelection} from '../helpers/base_commands.js'
-import {testCloseReason} from '../helpers/closing.js'
+import {testCloseReason} from '../helpers/close_reason.js'
 import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {testBrokerCommand, testSelection} from '../helpers/base_commands.js'
 import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
-import {omittedQueues} from '../helpers/mocked.js'
+import {omittedQueues} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
 /** Only the list of queues has the current count. Its filter ignores case, so the answer may have other queues too. */

@@ -1,6 +1,6 @@
 import {describe} from 'vitest'
 
-import {testDeletionProtection} from '../helpers/protection.js'
+import {testDeletionProtection} from '../helpers/deletion_protection.js'
 
 describe('disable_vhost_deletion_protection', () => {
   testDeletionProtection(

@@ -4,8 +4,8 @@ import type {IncomingMessage, ServerResponse} from 'node:http'
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
 import {CertificateAuthority, readPair} from '../helpers/certificates.js'
-import {startForwardProxy} from '../helpers/proxy.js'
-import {PersistentProcess} from '../helpers/resident.js'
+import {startForwardProxy} from '../helpers/forward_proxy.js'
+import {PersistentProcess} from '../helpers/persistent_process.js'
 import {findUnusedPort, Servers} from '../helpers/servers.js'
 
 const resident = new PersistentProcess(process.execPath)

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {commands, listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_words.js'
+import {commands, listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
 import {run} from '../helpers/run.js'
 
 /** The commands that the API cannot serve. They need a node's own tool. */

@@ -4,7 +4,7 @@ import {promisify} from 'node:util'
 
 import {detectMachine} from './broker/machine.js'
 import {requireProgram} from './programs.js'
-import {assertNoSecrets} from './scan.js'
+import {assertNoSecrets} from './secret_scan.js'
 
 interface TaskResult {
   changed: boolean

@@ -4,8 +4,8 @@ import {buffer, text} from 'node:stream/consumers'
 
 import {afterAll} from 'vitest'
 
-import {program} from './built.js'
-import {PersistentProcess} from './resident.js'
+import {program} from './paths.js'
+import {PersistentProcess} from './persistent_process.js'
 
 const defaultEnv = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_RETRIES: '0'}
 

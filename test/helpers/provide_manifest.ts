@@ -2,7 +2,7 @@ import {execFileSync} from 'node:child_process'
 
 import type {TestProject} from 'vitest/node'
 
-import {root} from './built.js'
+import {root} from './paths.js'
 
 declare module 'vitest' {
   interface ProvidedContext {

@@ -1,6 +1,6 @@
 import {main} from '../../src/main.js'
-import {assertNetworkBlocked} from './mocked.js'
-import {assertQuietSuccess, scanOutcome, traceEnv} from './scan.js'
+import {assertNetworkBlocked} from './network.js'
+import {assertQuietSuccess, scanOutcome, traceEnv} from './secret_scan.js'
 import {sourceRegistry} from './sources.js'
 
 export interface RunOutcome {

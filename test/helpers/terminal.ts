@@ -4,7 +4,7 @@ import {setTimeout} from 'node:timers/promises'
 import {promisify} from 'node:util'
 
 import {requireProgram} from './programs.js'
-import {assertNoSecrets} from './scan.js'
+import {assertNoSecrets} from './secret_scan.js'
 
 const execFileAsync = promisify(execFile)
 

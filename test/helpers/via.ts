@@ -2,7 +2,7 @@ import {spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {chmodSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {program} from './built.js'
+import {program} from './paths.js'
 
 /** The arguments, stdin and environment that the program of `--via` received. */
 export interface RecordedInvocation {

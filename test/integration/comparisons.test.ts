@@ -10,7 +10,7 @@ import {
   sortJsonKeys,
   stripUsage,
 } from '../helpers/live/compare.js'
-import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 
 // A sample of test/parity/, limited to output that is the same in all supported versions.

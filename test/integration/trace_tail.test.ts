@@ -2,7 +2,7 @@ import {once} from 'node:events'
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {drainQueue} from '../helpers/live/filled_queue.js'
+import {drainQueue} from '../helpers/live/queue_messages.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 

@@ -2,8 +2,8 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import {writeDefinitionsFile} from '../helpers/definitions_file.js'
-import {drainQueue, fillQueue, rejectAll} from '../helpers/live/filled_queue.js'
-import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 

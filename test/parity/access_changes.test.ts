@@ -10,7 +10,7 @@ import {
   user,
   vhost,
   vhostArgs,
-} from '../helpers/live/access_stage.js'
+} from '../helpers/live/access_fixture.js'
 import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'

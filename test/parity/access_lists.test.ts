@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {createAccessFixture, unknownUser, unknownVhost, user, vhost, vhostArgs} from '../helpers/live/access_stage.js'
+import {createAccessFixture, unknownUser, unknownVhost, user, vhost, vhostArgs} from '../helpers/live/access_fixture.js'
 import {canPrintListsAsCsv, compareOutcomes, compareRows, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {runRmqctl} from '../helpers/live/tools.js'

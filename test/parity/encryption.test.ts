@@ -9,7 +9,6 @@ import {afterAll, describe, expect, inject, it} from 'vitest'
 import {parseTerm} from '../../src/lib/erlang/parse.js'
 import type {Atom} from '../../src/lib/erlang/term.js'
 import type {CommandOutcome} from '../helpers/broker/index.js'
-import {mainBundle} from '../helpers/built.js'
 import {compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {
@@ -20,6 +19,7 @@ import {
   runRabbitmqctl,
   runRmqctl,
 } from '../helpers/live/tools.js'
+import {mainBundle} from '../helpers/paths.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'

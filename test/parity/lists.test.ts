@@ -4,7 +4,7 @@ import type {ChannelModel} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {type BrokerVersion, matrixVersions} from '../helpers/broker/releases.js'
+import {type BrokerVersion, matrixVersions} from '../helpers/broker/versions.js'
 import {canPrintListsAsCsv, compareRows, compareRowsOn} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'

@@ -7,7 +7,7 @@ import {afterAll, describe, inject} from 'vitest'
 
 import {compareOutcomes, type KnownDifference} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_words.js'
+import {listInvalidCases, nodeCommands, splitArgs} from '../helpers/node_commands.js'
 
 const release = inject('release')
 

@@ -4,7 +4,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {compareChanges, compareOutcomes, compareRows, type ParityCase} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {createVhost} from '../helpers/live/send.js'
+import {createVhost} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportWithRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 

@@ -7,7 +7,7 @@ import {join} from 'node:path'
 import {expect, inject, it} from 'vitest'
 
 import {type Broker, type CommandOutcome, startBroker} from '../helpers/broker/index.js'
-import type {BrokerVersion} from '../helpers/broker/releases.js'
+import type {BrokerVersion} from '../helpers/broker/versions.js'
 import {pollComparison} from '../helpers/live/compare.js'
 import {createToolLink, recordComparison, recordDifference, runRmqctl} from '../helpers/live/tools.js'
 

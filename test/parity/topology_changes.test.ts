@@ -4,7 +4,7 @@ import {afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFin
 import {callApi} from '../helpers/broker/api.js'
 import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
-import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 

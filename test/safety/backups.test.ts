@@ -7,15 +7,15 @@ import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import type {StartedBroker} from '../helpers/broker/index.js'
-import {TcpProxy} from '../helpers/gate.js'
-import {drainQueue, fillQueue, rejectAll} from '../helpers/live/filled_queue.js'
-import {startNode} from '../helpers/live/own_brokers.js'
+import {startNode} from '../helpers/live/dedicated_brokers.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
 import {isVersionAtLeast} from '../helpers/live/version.js'
+import {TcpProxy} from '../helpers/tcp_proxy.js'
+import {collectOutcome, FaultProxy} from './fault_proxy.js'
 import {runCtl} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
 import {waitForMessages} from './statistics.js'
-import {collectOutcome, FaultProxy} from './tripwire.js'
 
 /** Not the shared one: if a client is killed while it reads messages, the broker keeps a connection that other tests would see. */
 let broker: StartedBroker

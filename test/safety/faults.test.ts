@@ -5,10 +5,10 @@ import {afterAll, afterEach, beforeAll, describe, expect, it, TestRunner, vi} fr
 
 import {callApi} from '../helpers/broker/api.js'
 import {CertificateAuthority} from '../helpers/certificates.js'
-import {InterceptingProxy} from '../helpers/front.js'
+import {InterceptingProxy} from '../helpers/intercepting_proxy.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {spawnRmqctl} from '../helpers/live/tools.js'
-import {scanOutcome} from '../helpers/scan.js'
+import {scanOutcome} from '../helpers/secret_scan.js'
 import {type Fault, type FaultExpectation, faults, unknownOutcomePattern} from './faults.js'
 
 declare module 'vitest' {

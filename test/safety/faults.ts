@@ -1,7 +1,7 @@
 import type {ServerOptions} from 'node:https'
 
 import {type CertificateAuthority, type CertificatePair, readPair} from '../helpers/certificates.js'
-import * as intercept from '../helpers/front.js'
+import * as intercept from '../helpers/intercepting_proxy.js'
 
 /** The URL and the flags for rmqctl. */
 interface Route {

@@ -6,11 +6,11 @@ import amqp from 'amqplib'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
-import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
-import {FaultProxy, isLeaseRenewal} from './tripwire.js'
+import {FaultProxy, isLeaseRenewal} from './fault_proxy.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'interrupted-'))
 afterAll(async () => {

@@ -2,13 +2,13 @@ import {describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
-import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
-import {createVhost, sendRequest} from '../helpers/live/send.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {FaultProxy} from './fault_proxy.js'
 import {blue, clusters, green, runMigrate, useClusters} from './migration_clusters.js'
 import {findPid} from './nodes.js'
 import {RandomKiller} from './random_kills.js'
-import {FaultProxy} from './tripwire.js'
 
 useClusters()
 

@@ -2,10 +2,10 @@ import amqp from 'amqplib'
 import {afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {TcpProxy} from '../helpers/gate.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {TcpProxy} from '../helpers/tcp_proxy.js'
 
 const vhost = 'thousands'
 const all = {configure: '.*', write: '.*', read: '.*'}

@@ -4,8 +4,8 @@ import {join} from 'node:path'
 import {afterAll, beforeAll, beforeEach} from 'vitest'
 
 import type {Broker, Cluster, StartOptions} from '../helpers/broker/index.js'
-import {startNodes} from '../helpers/live/own_brokers.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {startNodes} from '../helpers/live/dedicated_brokers.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 export let clusters: Cluster[] = []

@@ -2,10 +2,10 @@ import {once} from 'node:events'
 import {describe, expect} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {drainQueue, fillQueue} from '../helpers/live/filled_queue.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
-import {it} from './own_vhost.js'
+import {it} from './isolated_vhost.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)
 

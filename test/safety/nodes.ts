@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 
 import {expect, vi} from 'vitest'
 import type {Broker} from '../helpers/broker/index.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/requests.js'
 
 /** How a node goes down: `rabbitmqctl stop_app`, `rabbitmqctl shutdown`, or a crash. */
 export const outages = ['stop_app', 'shutdown', 'kill -9'] as const

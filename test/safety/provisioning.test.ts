@@ -5,10 +5,10 @@ import amqp from 'amqplib'
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {TcpProxy} from '../helpers/gate.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, exportWithRabbitmqctl, runRmqctl, runRmqctlInNewProcess} from '../helpers/live/tools.js'
+import {TcpProxy} from '../helpers/tcp_proxy.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'provisioning-'))
 afterAll(() => rmSync(folder, {recursive: true}))

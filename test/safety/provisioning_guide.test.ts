@@ -2,7 +2,7 @@ import {afterAll, beforeAll, expect, it} from 'vitest'
 import {parse} from 'yaml'
 
 import {callApi} from '../helpers/broker/api.js'
-import {GuideRunner} from '../helpers/live/guide.js'
+import {GuideRunner} from '../helpers/live/guide_runner.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {pages, parseCodeBlocks} from '../helpers/pages.js'
 

@@ -1,7 +1,7 @@
 import {onTestFinished} from 'vitest'
 
 import type {Broker} from '../helpers/broker/index.js'
-import {InterceptingProxy, type ProxyHandler} from '../helpers/front.js'
+import {InterceptingProxy, type ProxyHandler} from '../helpers/intercepting_proxy.js'
 
 /** Returns a copy of the broker with the URL of a reverse proxy, which runs until the test ends. */
 export async function putBehindProxy(broker: Broker, handler: ProxyHandler): Promise<Broker> {

@@ -4,10 +4,10 @@ import {dirname, join} from 'node:path'
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {TcpProxy} from '../helpers/gate.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {TcpProxy} from '../helpers/tcp_proxy.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'pruning-'))
 afterAll(() => rmSync(folder, {recursive: true}))

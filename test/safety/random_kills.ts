@@ -5,8 +5,8 @@ import {setTimeout as sleep} from 'node:timers/promises'
 import {onTestFinished} from 'vitest'
 
 import type {Broker, CommandOutcome} from '../helpers/broker/index.js'
-import {TcpProxy} from '../helpers/gate.js'
-import {collectOutcome, isWriteRequest} from './tripwire.js'
+import {TcpProxy} from '../helpers/tcp_proxy.js'
+import {collectOutcome, isWriteRequest} from './fault_proxy.js'
 
 /** Long enough for the broker to respond to a request, and for rmqctl to process the response. */
 const maxDelayMs = 30

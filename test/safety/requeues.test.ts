@@ -1,9 +1,9 @@
 import {describe, expect} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {drainQueue, fillQueue, rejectAll} from '../helpers/live/filled_queue.js'
+import {drainQueue, fillQueue, rejectAll} from '../helpers/live/queue_messages.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {it} from './own_vhost.js'
+import {it} from './isolated_vhost.js'
 import {waitForMessages} from './statistics.js'
 
 const numbers = (count: number) => Array.from({length: count}, (_, at) => `${at}`)

@@ -2,7 +2,7 @@ import amqp from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 

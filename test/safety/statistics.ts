@@ -2,7 +2,7 @@ import amqp from 'amqplib'
 import {expect, vi} from 'vitest'
 
 import type {Broker} from '../helpers/broker/index.js'
-import {sendRequest} from '../helpers/live/send.js'
+import {sendRequest} from '../helpers/live/requests.js'
 import {clusterPollOptions} from './nodes.js'
 
 /** Queries a queue directly, over AMQP, for its number of ready messages. */

@@ -5,9 +5,9 @@ import {delimiter, join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
 import type {Broker, Cluster} from '../helpers/broker/index.js'
-import type {BrokerVersion} from '../helpers/broker/releases.js'
-import {program} from '../helpers/built.js'
+import type {BrokerVersion} from '../helpers/broker/versions.js'
 import {pages, parseCodeBlocks} from '../helpers/pages.js'
+import {program} from '../helpers/paths.js'
 import {Servers} from '../helpers/servers.js'
 import {runCtl} from './nodes.js'
 

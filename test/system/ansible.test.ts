@@ -7,11 +7,11 @@ import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
 
 import {runPlaybooks, type TaskOutcomes} from '../helpers/ansible.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
-import {runOnCliServer, startCliServer} from '../helpers/broker/resident_server.js'
+import {runOnCliServer, startCliServer} from '../helpers/broker/persistent_cli_server.js'
 import {createToolLink, toSortedRows} from '../helpers/live/tools.js'
 
 const tools = ['rabbitmqctl', 'rabbitmq-diagnostics', 'rabbitmq-plugins', 'rabbitmq-upgrade']
-const residentTool = fileURLToPath(new URL('../helpers/broker/resident_tool.js', import.meta.url))
+const residentTool = fileURLToPath(new URL('../helpers/broker/persistent_cli_client.js', import.meta.url))
 
 /** A broker that the modules change, with the tools that they call. */
 interface Side {

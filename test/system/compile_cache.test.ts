@@ -6,9 +6,8 @@ import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
-
-import {program} from '../helpers/built.js'
-import {locateNodejs} from '../helpers/nodes.js'
+import {locateNodejs} from '../helpers/nodejs.js'
+import {program} from '../helpers/paths.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-compiled-'))
 afterAll(() => rmSync(folder, {recursive: true}))

@@ -1,7 +1,7 @@
 import {type ChannelModel, connect as connectClient} from 'amqplib'
 import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
-import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from '../../scripts/demo/troubles.js'
+import {failureScenarios, raiseMemoryAlarm, setUpFailureScenarios} from '../../scripts/demo/failure_scenarios.js'
 import {callApi} from '../helpers/broker/api.js'
 import {waitForBroker} from '../helpers/live/clients.js'
 import {broker} from '../helpers/live/shared_broker.js'

@@ -5,8 +5,8 @@ import {afterEach, describe, expect, inject, it} from 'vitest'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {findFreePorts} from '../helpers/broker/ports.js'
 import {findListeners, findProcesses, isLoopback} from '../helpers/broker/processes.js'
+import {spawnAbandoningProcess, waitForCleanup} from '../helpers/live/cleanup.js'
 import {broker} from '../helpers/live/shared_broker.js'
-import {spawnAbandoningProcess, waitForCleanup} from '../helpers/live/traces.js'
 
 const release = inject('release')
 const started: StartedBroker[] = []

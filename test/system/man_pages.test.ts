@@ -3,7 +3,7 @@ import {readdirSync} from 'node:fs'
 
 import {describe, expect, it} from 'vitest'
 
-import {root} from '../helpers/built.js'
+import {root} from '../helpers/paths.js'
 
 const man = readdirSync(`${root}/dist/man`)
 

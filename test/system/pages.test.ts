@@ -2,7 +2,7 @@ import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, inject, it
 
 import {callApi} from '../helpers/broker/api.js'
 import {type Broker, type Cluster, startCluster} from '../helpers/broker/index.js'
-import {GuideRunner, toOutputPattern} from '../helpers/live/guide.js'
+import {GuideRunner, toOutputPattern} from '../helpers/live/guide_runner.js'
 import {pages, parseSteps} from '../helpers/pages.js'
 
 // doctor and check_upgrade would find what other tests leave on a shared broker.

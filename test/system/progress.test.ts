@@ -5,9 +5,8 @@ import {join} from 'node:path'
 import {setTimeout} from 'node:timers/promises'
 
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
-
-import {program} from '../helpers/built.js'
 import {brokerHeaders} from '../helpers/connections.js'
+import {program} from '../helpers/paths.js'
 import {Servers} from '../helpers/servers.js'
 import {Terminal} from '../helpers/terminal.js'
 

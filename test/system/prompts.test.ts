@@ -7,7 +7,7 @@ import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {CertificateAuthority, encryptKey, readPair} from '../helpers/certificates.js'
 import {brokerHeaders} from '../helpers/connections.js'
-import {assertNoSecrets} from '../helpers/scan.js'
+import {assertNoSecrets} from '../helpers/secret_scan.js'
 import {findUnusedPort, Servers} from '../helpers/servers.js'
 
 const servers = new Servers()

@@ -8,7 +8,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {clearState, namePrefix, snapshotState} from '../helpers/live/state.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
-import {assertNoSecrets} from '../helpers/scan.js'
+import {assertNoSecrets} from '../helpers/secret_scan.js'
 
 const env = {PATH: process.env.PATH ?? '', XDG_CONFIG_HOME: '/nonexistent', RMQCTL_URL: broker.url, TERM: 'xterm'}
 const run = promisify(execFile)

@@ -2,7 +2,7 @@ import {execFileSync} from 'node:child_process'
 
 import {describe, expect, it} from 'vitest'
 
-import {program} from '../helpers/built.js'
+import {program} from '../helpers/paths.js'
 
 // These tests need Python, which can give a program a terminal of its own.
 const env = {PATH: process.env.PATH, XDG_CONFIG_HOME: '/nonexistent', TERM: 'dumb'}

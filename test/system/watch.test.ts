@@ -3,7 +3,7 @@ import {once} from 'node:events'
 import {afterAll, afterEach, beforeAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
-import {InterceptingProxy, passThrough} from '../helpers/front.js'
+import {InterceptingProxy, passThrough} from '../helpers/intercepting_proxy.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, spawnRmqctl} from '../helpers/live/tools.js'
 import {Terminal} from '../helpers/terminal.js'

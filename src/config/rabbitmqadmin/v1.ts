@@ -11,7 +11,7 @@ import {
   normalizePrefix,
   type ProfileLocation,
   parsePort,
-} from './foreign.js'
+} from './conversion.js'
 
 /** All options of rabbitmqadmin v1, including the output options, which rmqctl ignores. */
 const knownKeys = new Set([

@@ -11,7 +11,7 @@ import {
   normalizePrefix,
   type ProfileLocation,
   parsePort,
-} from './foreign.js'
+} from './conversion.js'
 
 const keyTypes = {
   base_uri: 'string',

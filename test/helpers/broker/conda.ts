@@ -6,7 +6,7 @@ import {installOnce} from './cache.js'
 import {assertPrograms, type Logger, type Machine, runProgram} from './machine.js'
 import {createNativeInstallation} from './native.js'
 import type {Installation} from './plan.js'
-import type {BrokerVersion} from './releases.js'
+import type {BrokerVersion} from './versions.js'
 
 /**
  * Installs a conda-forge package, such as `nodejs=24`, in the subdirectory `env` of a directory.

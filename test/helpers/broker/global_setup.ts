@@ -2,7 +2,7 @@ import type {TestProject} from 'vitest/node'
 
 import {type BrokerInfo, startBroker} from './index.js'
 import {locateInstallationOrExit} from './locate.js'
-import type {BrokerVersion} from './releases.js'
+import type {BrokerVersion} from './versions.js'
 
 declare module 'vitest' {
   export interface ProvidedContext {

@@ -13,7 +13,7 @@ import {InstallationNotFound, locateInstallation} from './locate.js'
 import type {Logger} from './machine.js'
 import type {CliTools, ClusterSettings, Installation, NodePorts, NodeSettings, ProcessSpec} from './plan.js'
 import {findFreePorts} from './ports.js'
-import type {BrokerVersion} from './releases.js'
+import type {BrokerVersion} from './versions.js'
 
 /** Describes a running node. It is serializable, so it can be passed to another process. */
 export interface BrokerInfo {
@@ -163,7 +163,7 @@ function launch(
     )
     write(`${name}/enabled_plugins`, `[${enabledPlugins.join(',')}].\n`)
   }
-  const supervisor = spawn(process.execPath, [fileURLToPath(new URL('keeper.js', import.meta.url)), home], {
+  const supervisor = spawn(process.execPath, [fileURLToPath(new URL('supervisor.js', import.meta.url)), home], {
     cwd: home,
     detached: true,
     env: {},
@@ -188,7 +188,7 @@ export function attachSupervisor(supervisor: ChildProcessByStdio<Writable, Reada
   const firstMessage = once(supervisor.stdout, 'data')
   const exited = Promise.race([
     firstMessage.then(([line]) => String(line).trim()),
-    supervisorExited.then(() => 'its keeper ended'),
+    supervisorExited.then(() => 'its supervisor ended'),
   ])
   for (const handle of [supervisor, supervisor.stdin as Socket, supervisor.stdout as Socket]) handle.unref()
   const stop = async () => {

@@ -27,7 +27,7 @@ import {
   matchesVersion,
   meetsMinVersion,
   minSupportedVersion,
-} from './releases.js'
+} from './versions.js'
 
 /** No source can provide RabbitMQ on this machine. The message contains the reasons and advice. */
 export class InstallationNotFound extends Error {}

@@ -4,7 +4,7 @@ import {isDeepStrictEqual} from 'node:util'
 import {beforeEach, expect, inject, it, TestRunner} from 'vitest'
 
 import type {Broker, CommandOutcome} from '../broker/index.js'
-import type {BrokerVersion} from '../broker/releases.js'
+import type {BrokerVersion} from '../broker/versions.js'
 import {
   createToolLink,
   diffRows,

@@ -1,5 +1,5 @@
 import type {Broker} from '../broker/index.js'
-import {sendRequest} from './send.js'
+import {sendRequest} from './requests.js'
 
 const encode = encodeURIComponent
 

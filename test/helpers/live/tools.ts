@@ -9,10 +9,10 @@ import {parse, stringify} from 'lossless-json'
 import {inject, TestRunner} from 'vitest'
 
 import type {Broker, CommandOutcome, ToolOptions} from '../broker/index.js'
-import {PersistentCliPool} from '../broker/residents.js'
-import {program} from '../built.js'
-import {PersistentProcess} from '../resident.js'
-import {assertQuietSuccess, scanOutcome, traceEnv} from '../scan.js'
+import {PersistentCliPool} from '../broker/persistent_cli.js'
+import {program} from '../paths.js'
+import {PersistentProcess} from '../persistent_process.js'
+import {assertQuietSuccess, scanOutcome, traceEnv} from '../secret_scan.js'
 
 const isVersion3 = inject('release').startsWith('3.')
 

@@ -1,8 +1,8 @@
 import {expect, it} from 'vitest'
 
 import {management} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/mocked.js'
-import {commands} from '../../helpers/node_words.js'
+import {mockNetwork} from '../../helpers/network.js'
+import {commands} from '../../helpers/node_commands.js'
 import {run} from '../../helpers/run.js'
 
 mockNetwork()

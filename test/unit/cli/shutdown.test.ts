@@ -1,7 +1,6 @@
 import {afterEach, describe, expect, it} from 'vitest'
-
+import {startForwardProxy} from '../../helpers/forward_proxy.js'
 import {runProcess} from '../../helpers/process.js'
-import {startForwardProxy} from '../../helpers/proxy.js'
 import {Servers} from '../../helpers/servers.js'
 import {writeTemporaryFile} from '../../helpers/stub_broker.js'
 

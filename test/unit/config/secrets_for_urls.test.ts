@@ -6,7 +6,7 @@ import type {TLSSocket} from 'node:tls'
 import {afterAll, beforeAll, beforeEach, describe, expect, it} from 'vitest'
 
 import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
-import {PersistentProcess} from '../../helpers/resident.js'
+import {PersistentProcess} from '../../helpers/persistent_process.js'
 import {Servers} from '../../helpers/servers.js'
 
 const home = mkdtempSync(join(tmpdir(), 'rmqctl-bindings-'))

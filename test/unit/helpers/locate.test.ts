@@ -18,7 +18,7 @@ import {createDebianChroot} from '../../helpers/broker/chroot.js'
 import {InstallationNotFound, locateInstallation} from '../../helpers/broker/locate.js'
 import {getCacheDirectory, type Machine} from '../../helpers/broker/machine.js'
 import type {ClusterSettings} from '../../helpers/broker/plan.js'
-import type {BrokerVersion} from '../../helpers/broker/releases.js'
+import type {BrokerVersion} from '../../helpers/broker/versions.js'
 
 let root: string
 let machine: Machine

@@ -5,7 +5,7 @@ import {join} from 'node:path'
 
 import {expect, it, onTestFinished} from 'vitest'
 
-import {root} from '../../helpers/built.js'
+import {root} from '../../helpers/paths.js'
 
 /** The project that the reporter runs on. It has a test with each outcome, so that every count of the summary is checked. */
 const files = {

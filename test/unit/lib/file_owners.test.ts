@@ -20,7 +20,7 @@ import {afterAll, beforeEach, describe, expect, it} from 'vitest'
 import {orderEndpoints} from '../../../src/config/endpoint_order.js'
 import {createProfileLayer} from '../../../src/config/layers.js'
 import {findTrustProblem} from '../../../src/lib/file_owners.js'
-import {mockNetwork} from '../../helpers/mocked.js'
+import {mockNetwork} from '../../helpers/network.js'
 import {runAs} from '../../helpers/run.js'
 
 mockNetwork()

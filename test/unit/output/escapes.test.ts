@@ -5,7 +5,7 @@ import {join} from 'node:path'
 import {afterAll, afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {management, mockOverview, notFound} from '../../helpers/management.js'
-import {mockNetwork} from '../../helpers/mocked.js'
+import {mockNetwork} from '../../helpers/network.js'
 import {run, runAs} from '../../helpers/run.js'
 
 mockNetwork()

@@ -5,7 +5,7 @@ import {describe, expect, it} from 'vitest'
 
 import {decodeText, NotText} from '../../../src/output/input.js'
 import {readTextLines} from '../../../src/output/input_streams.js'
-import {root} from '../../helpers/built.js'
+import {root} from '../../helpers/paths.js'
 import {runProcess, useSharedProcess} from '../../helpers/process.js'
 import {startStubBroker, writeTemporaryFile} from '../../helpers/stub_broker.js'
 

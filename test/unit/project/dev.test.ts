@@ -6,7 +6,7 @@ import {promisify} from 'node:util'
 
 import {expect, it, onTestFinished} from 'vitest'
 
-import {root} from '../../helpers/built.js'
+import {root} from '../../helpers/paths.js'
 import {startStubBroker} from '../../helpers/stub_broker.js'
 
 it('bin/dev.js runs a command in a clone that was never built', {timeout: 180_000}, async () => {

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest'
 
 import {connection} from '../../../src/cli/parser/flags.js'
 import {createEnvironmentLayer, type SettingKey, settingKeys} from '../../../src/config/layers.js'
-import {blockNetwork} from '../../helpers/mocked.js'
+import {blockNetwork} from '../../helpers/network.js'
 import {pages} from '../../helpers/pages.js'
 import {run} from '../../helpers/run.js'
 

@@ -5,7 +5,7 @@ import {describe, expect, it} from 'vitest'
 
 import {commandsPage} from '../../../scripts/commands_page.js'
 import {schema} from '../../../src/operations/definitions/load/schema.js'
-import {root} from '../../helpers/built.js'
+import {root} from '../../helpers/paths.js'
 import {manifest} from '../../helpers/sources.js'
 
 /** Git for Windows checks out text with CRLF. */

@@ -4,7 +4,7 @@ import {dirname, join} from 'node:path'
 
 import {expect, it} from 'vitest'
 import {CertificateAuthority} from '../../helpers/certificates.js'
-import {blockNetwork} from '../../helpers/mocked.js'
+import {blockNetwork} from '../../helpers/network.js'
 import {pages, parseCodeBlocks} from '../../helpers/pages.js'
 import {run} from '../../helpers/run.js'
 import {manifest} from '../../helpers/sources.js'

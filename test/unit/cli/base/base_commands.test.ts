@@ -6,7 +6,7 @@ import nock from 'nock'
 import {describe, expect, it, vi} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {management, mockOverview} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()

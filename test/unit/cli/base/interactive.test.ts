@@ -5,7 +5,7 @@ import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {management, notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {createClassicQueue, mockBroker} from '../../../helpers/provisioning.js'
 import {run, runAs} from '../../../helpers/run.js'
 

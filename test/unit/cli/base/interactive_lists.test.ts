@@ -2,7 +2,7 @@ import {afterEach, beforeEach, describe, expect, it} from 'vitest'
 
 import {useConfigFile} from '../../../helpers/config_file.js'
 import {management, mockOverview, notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {runAs} from '../../../helpers/run.js'
 
 mockNetwork()

@@ -7,9 +7,9 @@ import {afterAll, afterEach, beforeEach, describe, expect, it, vi} from 'vitest'
 import {BaseCommand} from '../../../../src/cli/base/base.js'
 import {Recorder} from '../../../../src/client/http/recorder.js'
 import type ListVhosts from '../../../../src/commands/list_vhosts.js'
-import {root} from '../../../helpers/built.js'
 import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {root} from '../../../helpers/paths.js'
 
 mockNetwork()
 

@@ -2,7 +2,7 @@ import {afterEach, describe, expect, it, vi} from 'vitest'
 
 import {sectionOrder} from '../../../../src/cli/help/original.js'
 import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 
 mockNetwork()

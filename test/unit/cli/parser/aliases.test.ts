@@ -6,7 +6,7 @@ import {afterAll, describe, expect, it} from 'vitest'
 
 import {split} from '../../../../src/cli/parser/aliases.js'
 import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
 import {runVia} from '../../../helpers/via.js'
 

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest'
 import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
 import {readValues} from '../../../../src/cli/parser/values.js'
 import {management, mockVhostCreationChecks, notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
 mockNetwork()

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, it} from 'vitest'
 
 import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {runAs} from '../../../helpers/run.js'
 
 mockNetwork()

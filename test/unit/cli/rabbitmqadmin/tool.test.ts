@@ -10,10 +10,10 @@ import {afterAll, afterEach, describe, expect, it} from 'vitest'
 import {dumps, str} from '../../../../src/cli/rabbitmqadmin/python.js'
 import {Float} from '../../../../src/lib/float.js'
 import type {Json} from '../../../../src/lib/json.js'
-import {program} from '../../../helpers/built.js'
 import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
 import {brokerHeaders} from '../../../helpers/connections.js'
-import {scanOutcome, traceEnv} from '../../../helpers/scan.js'
+import {program} from '../../../helpers/paths.js'
+import {scanOutcome, traceEnv} from '../../../helpers/secret_scan.js'
 import {findUnusedPort, Servers} from '../../../helpers/servers.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rmqctl-admin-tool-'))

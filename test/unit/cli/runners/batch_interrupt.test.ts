@@ -4,7 +4,7 @@ import type {ServerResponse} from 'node:http'
 
 import {afterEach, describe, expect, it} from 'vitest'
 
-import {program} from '../../../helpers/built.js'
+import {program} from '../../../helpers/paths.js'
 import {Servers} from '../../../helpers/servers.js'
 
 const servers = new Servers()

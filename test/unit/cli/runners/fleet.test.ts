@@ -6,7 +6,7 @@ import nock from 'nock'
 import {afterAll, describe, expect, it} from 'vitest'
 
 import {notFound} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {runAs} from '../../../helpers/run.js'
 
 mockNetwork()

@@ -3,7 +3,7 @@ import {beforeEach, describe, expect, it} from 'vitest'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
 mockNetwork()

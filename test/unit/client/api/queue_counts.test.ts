@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {describe, expect, it} from 'vitest'
 
 import {countOf, describeOutage, isElecting, sumOf} from '../../../../src/client/api/queue_counts.js'
-import {root} from '../../../helpers/built.js'
+import {root} from '../../../helpers/paths.js'
 
 const quorum = {type: 'quorum', state: 'running', members: ['a', 'b', 'c']}
 

@@ -3,7 +3,7 @@ import {expect, it} from 'vitest'
 
 import {HttpClient, path} from '../../../../src/client/http/client.js'
 import {brokerHeaders} from '../../../helpers/connections.js'
-import {blockNetwork} from '../../../helpers/mocked.js'
+import {blockNetwork} from '../../../helpers/network.js'
 import {createSettings} from '../../../helpers/settings.js'
 
 blockNetwork()

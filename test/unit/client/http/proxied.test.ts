@@ -8,7 +8,7 @@ import {loadTls} from '../../../../src/config/tls.js'
 import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
 import {createTestContext} from '../../../helpers/context.js'
-import {startForwardProxy} from '../../../helpers/proxy.js'
+import {startForwardProxy} from '../../../helpers/forward_proxy.js'
 import {findUnusedPort} from '../../../helpers/servers.js'
 
 const {servers, open} = useConnections()

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {management} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
 
 mockNetwork()

@@ -11,7 +11,7 @@ import {useFakeClock} from '../../../helpers/clock.js'
 import {createTestContext} from '../../../helpers/context.js'
 import {createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()

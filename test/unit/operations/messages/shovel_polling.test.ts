@@ -6,7 +6,7 @@ import {waitForShovel} from '../../../../src/operations/messages/move/shovel.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {createMessages, FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
-import {mockNetwork} from '../../../helpers/mocked.js'
+import {mockNetwork} from '../../../helpers/network.js'
 import {createSettings} from '../../../helpers/settings.js'
 
 mockNetwork()

@@ -1,9 +1,0 @@
-// Starts a broker or a cluster, prints its data directory, and then returns, throws or waits without stopping it.
-import {startCluster} from './index.js'
-import type {BrokerVersion} from './releases.js'
-
-const [exitMode, version, size] = process.argv.slice(2)
-const {nodes} = await startCluster({version: version as BrokerVersion, size: Number(size)})
-console.log(nodes[0].folder)
-if (exitMode === 'throw') throw new Error('A run that fails')
-if (exitMode === 'wait') setInterval(() => {}, 1000)

@@ -1,3 +1,0 @@
-import {mockNetwork} from './mocked.js'
-
-mockNetwork()

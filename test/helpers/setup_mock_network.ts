@@ -1,0 +1,3 @@
+import {mockNetwork} from './network.js'
+
+mockNetwork()

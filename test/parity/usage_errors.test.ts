@@ -1,0 +1,77 @@
+import {readFileSync} from 'node:fs'
+
+import {describe, inject} from 'vitest'
+
+import type {Entry, Manifest} from '../../src/cli/parser/manifest.js'
+import {type BrokerVersion, matchesVersion} from '../helpers/broker/versions.js'
+import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.js'
+import {broker} from '../helpers/live/shared_broker.js'
+
+const release = inject('release')
+
+interface Original {
+  name: string
+  tools: string[]
+  class: 'full' | 'partial' | 'none'
+  releases: string[]
+}
+
+const read = (file: string) => JSON.parse(readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8'))
+const catalogue: Original[] = read('test/data/catalogue.json')
+const {commands}: Manifest = read('oclif.manifest.json')
+
+/** Finds the manifest entry of a command, which may belong to another tool. */
+function entryOf({name, tools}: Original): Entry {
+  const topics = tools.map((tool) => tool.split('-')[1])
+  const isIt = ({id}: Entry) => id === name || topics.some((topic) => id === `${topic}:${name}`)
+  return Object.values(commands).find(isIt) as Entry
+}
+
+/** These commands have the usage line of the newest release, which differs from older ones. */
+const late: Partial<Record<BrokerVersion, string[]>> = {
+  '3.10.8': [
+    ...['add_member', 'add_super_stream', 'add_user', 'check_port_connectivity', 'delete_queue', 'enable_feature_flag'],
+    ...['grow', 'import_definitions', 'rebalance'],
+  ],
+  '4.0.5': ['delete_queue', 'import_definitions', 'update_vhost_metadata'],
+}
+/** These commands mask a password on the command line. */
+const masking = ['add_user', 'authenticate_user', 'change_password', 'hash_password']
+/** These commands name connections where the original has pids, or have an option of 4.3. */
+const own = ['close_connection', 'delete_shovel']
+/** The usage line of the original names another command. */
+const misnamed = [
+  ...['check_if_metadata_store_is_initialized', 'check_if_metadata_store_is_initialized_with_data'],
+  'list_node_auth_attempt_stats',
+]
+
+/** These commands ignore extra arguments. Other tests compare them. */
+const takesAny = ['federation_status', 'reset_stats_db', 'shovel_status', 'trace_off', 'trace_on']
+
+const isHere = (each: Original) =>
+  each.class !== 'none' && each.releases.some((version) => matchesVersion(release, version))
+const isAlike = ({name}: Original) => ![...masking, ...own, ...misnamed, ...(late[release] ?? [])].includes(name)
+
+/** Makes one command line without arguments if some are needed, and one with too many. */
+function wrong(each: Original): ParityCase[] {
+  const {name, tools} = each
+  const args = Object.values(entryOf(each).args)
+  const tool = tools[0] as string
+  const surplus = ['one', 'two', 'three', 'four', 'five', 'six'].slice(0, args.length + 1)
+  return [
+    ...(args.some(({required}) => required) ? [{tool, args: [name]}] : []),
+    ...(takesAny.includes(name) || args.some(({multiple}) => multiple) ? [] : [{tool, args: [name, ...surplus]}]),
+  ]
+}
+
+/** Compares only the error above the usage line, without a password to mask. */
+const wrongAbove = (each: Original): ParityCase[] =>
+  wrong(each)
+    .filter(({args}) => !masking.includes(each.name) || args.length === 1)
+    .map((line) => ({...line, normalize: stripUsage}))
+
+describe('side by side: errors above the usage lines of another release', () =>
+  compareOutcomes(broker, catalogue.filter((each) => isHere(each) && !isAlike(each)).flatMap(wrongAbove)))
+
+describe('side by side: too few and too many arguments', () =>
+  compareOutcomes(broker, catalogue.filter((each) => isHere(each) && isAlike(each)).flatMap(wrong)))

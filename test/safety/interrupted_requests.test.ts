@@ -1,0 +1,89 @@
+import {afterAll, beforeEach, describe, expect, it} from 'vitest'
+
+import {temporaryObjectName} from '../../src/operations/recreate/item.js'
+import {callApi} from '../helpers/broker/api.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {broker} from '../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {TcpProxy} from '../helpers/tcp_proxy.js'
+
+const marks = '/parameters/exchange-delete-in-progress/marked'
+
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
+const rmqctl = (...words: string[]) => runRmqctl(broker, ['-q', '-p', 'marked', ...words], asRmqctl)
+const exists = async () => (await callApi(broker, 'GET', '/exchanges/marked/events')).status === 200
+
+/** Leaves what the broker leaves if a client goes away while an exchange is deleted. */
+const mark = (name: string) => send('PUT', `${marks}/${name}`, {value: true})
+
+afterAll(async () => {
+  await callApi(broker, 'DELETE', '/vhosts/marked')
+  await callApi(broker, 'DELETE', '/users/marked')
+})
+
+describe('an exchange whose deletion was interrupted', () => {
+  beforeEach(async () => {
+    await createVhost(broker, 'marked')
+    for (const name of ['events', 'other']) await mark(name)
+  })
+
+  it('is created by declare_exchange, although the broker ignores a plain declaration', async () => {
+    await send('PUT', '/exchanges/marked/events', {type: 'direct'})
+    expect(await exists()).toBe(false)
+    expect(await rmqctl('declare_exchange', 'events')).toMatchObject({exitCode: 0})
+    expect(await exists()).toBe(true)
+    expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
+  })
+
+  it('is created by apply', async () => {
+    const stdin = JSON.stringify({exchanges: [{vhost: 'marked', name: 'events'}]})
+    expect(await runRmqctl(broker, ['apply', '-'], {...asRmqctl, stdin})).toMatchObject({exitCode: 0})
+    expect(await exists()).toBe(true)
+    expect(await send('GET', marks)).toMatchObject([{name: 'other'}])
+  })
+
+  it('makes a user without the policymaker tag ask for a command that helps', async () => {
+    await send('PUT', '/users/marked', {password: 's3cret', tags: 'management'})
+    await send('PUT', '/permissions/marked/marked', {configure: '.*', write: '', read: ''})
+    const declare = () => rmqctl('--username', 'marked', '--password', 's3cret', 'declare_exchange', 'events')
+    const {exitCode, stderr} = await declare()
+    expect(exitCode).toBe(77)
+    await rmqctl(...String(/ to run (.*)/.exec(stderr)?.[1]).split(' '))
+    expect(await declare()).toMatchObject({exitCode: 0})
+    expect(await exists()).toBe(true)
+  })
+
+  it('is named by doctor, and its mark is not dumped', async () => {
+    expect((await rmqctl('doctor')).stdout).toMatch(/^stuck +exchange "events" .*cannot be created/m)
+    expect(await rmqctl('dump')).toMatchObject({exitCode: 0, stdout: expect.not.stringContaining('events')})
+  })
+
+  it('does not stop convert_queues, if it is one of its own', async () => {
+    await send('PUT', '/queues/marked/jobs', {durable: true})
+    await fillQueue(broker, 'marked', 'jobs', 2)
+    for (const way of ['out', 'back']) await mark(`${temporaryObjectName({kind: 'queue', name: 'jobs'})}-${way}`)
+    await expect.poll(() => send('GET', '/vhosts/marked/channels'), {timeout: 30_000}).toEqual([])
+    expect(await rmqctl('convert_queues', 'jobs')).toMatchObject({exitCode: 0})
+    expect((await send('GET', '/queues/marked/jobs')).type).toBe('quorum')
+    expect(await drainQueue(broker, 'marked', 'jobs')).toEqual(['0', '1'])
+  })
+})
+
+it.each([1, 2, 4, 8])('apply leaves a whole virtual host if its connection ends after %d ms', async (ms) => {
+  await callApi(broker, 'DELETE', '/vhosts/marked')
+  const gate = new TcpProxy(broker.managementPort)
+  await gate.open()
+  gate.onRequest = (request, cut) => {
+    if (request.startsWith('GET ')) return
+    cut()
+    setTimeout(() => gate.close(), ms)
+  }
+  const options = {...asRmqctl, stdin: JSON.stringify({vhosts: [{name: 'marked'}]})}
+  expect((await runRmqctl({...broker, url: gate.url}, ['apply', '--retries', '0', '-'], options)).exitCode).not.toBe(0)
+  expect(await runRmqctl(broker, ['apply', '-'], options)).toMatchObject({exitCode: 0})
+  await expect
+    .poll(() => send('GET', '/vhosts/marked'), {timeout: 10_000})
+    .toMatchObject({cluster_state: {[broker.node]: 'running'}})
+  expect(await send('GET', '/exchanges/marked')).toHaveLength(7)
+})

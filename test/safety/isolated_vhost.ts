@@ -1,0 +1,39 @@
+import {test} from 'vitest'
+
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {broker} from '../helpers/live/shared_broker.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+
+function createVhostFixture(vhost: string) {
+  const segment = encodeURIComponent(vhost)
+  const rmqctl = (...args: string[]) => runRmqctl(broker, ['-q', '-p', vhost, ...args], asRmqctl)
+  return {
+    vhost,
+    /** The name of the virtual host, encoded as a path segment. */
+    segment,
+    rmqctl,
+    declare: (name: string, ...flags: string[]) => rmqctl('declare_queue', ...flags, name),
+    shovels: () => sendRequest(broker, 'GET', `/parameters/shovel/${segment}`),
+    async namesOf(kind: 'queues' | 'exchanges'): Promise<string[]> {
+      const resources: {name: string}[] = await sendRequest(
+        broker,
+        'GET',
+        `/${kind}/${segment}?columns=name&disable_stats=true`,
+      )
+      return resources.map(({name}) => name)
+    },
+  }
+}
+
+/**
+ * Gives each test a separate virtual host on the shared broker, so that tests that wait for statistics can run
+ * concurrently.
+ */
+export const it = test.extend<{own: ReturnType<typeof createVhostFixture>}>({
+  own: async ({task}, use) => {
+    const own = createVhostFixture(`own/ä "${task.id}"`)
+    await createVhost(broker, own.vhost)
+    await use(own)
+    await sendRequest(broker, 'DELETE', `/vhosts/${own.segment}`)
+  },
+})

@@ -1,0 +1,432 @@
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {connect} from 'node:net'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+import {setTimeout as sleep} from 'node:timers/promises'
+import amqp from 'amqplib'
+import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+
+import {HttpClient} from '../../src/client/http/client.js'
+import {consumeConcurrently} from '../../src/lib/parallel.js'
+import {ReplacementRun} from '../../src/operations/recreate/journal.js'
+import {removeOrphanedQueue} from '../../src/operations/recreate/orphaned_queue.js'
+import {callApi} from '../helpers/broker/api.js'
+import type {Broker, Cluster} from '../helpers/broker/index.js'
+import {createTestContext} from '../helpers/context.js'
+import {startNodes} from '../helpers/live/dedicated_brokers.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {asRmqctl, runRmqctlInNewProcess, spawnRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
+import {createSettings} from '../helpers/settings.js'
+import {findPid} from './nodes.js'
+import {RandomKiller} from './random_kills.js'
+import {waitForConsumers} from './statistics.js'
+import {Worker} from './worker.js'
+
+const folder = mkdtempSync(join(tmpdir(), 'replacing-'))
+let cluster: Cluster
+let broker: Broker
+beforeAll(async () => {
+  cluster = await startNodes(1)
+  broker = cluster.nodes[0]
+})
+afterAll(async () => {
+  await cluster?.stop()
+  rmSync(folder, {recursive: true})
+})
+
+const e = encodeURIComponent
+const [count, kills] = process.env.RMQCTL_TEST_FULL ? [1000, 20] : [300, 3]
+/** Replacing the ten queues and two exchanges takes more changes than this. */
+const minChanges = 300
+const numbers = Array.from({length: count}, (_, at) => `${at}`)
+
+const send = (method: string, path: string, body?: unknown) => sendRequest(broker, method, path, body)
+
+const queues = {
+  plain: {},
+  'ä/b "c"': {},
+  quorum: {'x-queue-type': 'quorum'},
+  'quorum 2': {'x-queue-type': 'quorum', 'x-delivery-limit': 3},
+  letters: {'x-dead-letter-exchange': 'events', 'x-dead-letter-routing-key': 'dead'},
+  priorities: {'x-max-priority': 5},
+  lazy: {'x-queue-mode': 'lazy'},
+  last: {},
+  old: {'x-queue-type': 'classic'},
+  empty: {},
+} as const
+
+const names = Object.keys(queues)
+const full = names.filter((name) => name !== 'empty')
+
+/** Ten queues that are bound in all ways, with messages, a policy that would empty any other queue, and a shovel. */
+async function build(vhost: string) {
+  const v = e(vhost)
+  await createVhost(broker, vhost)
+  await send('PUT', '/users/clerk', {password: 's3cret', tags: 'management'})
+  await send('PUT', `/permissions/${v}/clerk`, {configure: '', write: '.*', read: ''})
+  await send('PUT', `/exchanges/${v}/events`, {type: 'topic', durable: true})
+  await send('PUT', `/exchanges/${v}/matched`, {type: 'headers', durable: true})
+  await send('PUT', `/exchanges/${v}/passing`, {type: 'fanout', durable: true, auto_delete: true})
+  await send('PUT', `/topic-permissions/${v}/clerk`, {exchange: 'events', write: '^own\\.', read: ''})
+  for (const [name, own] of Object.entries(queues)) {
+    await send('PUT', `/queues/${v}/${e(name)}`, {durable: true, arguments: own})
+    await send('POST', `/bindings/${v}/e/events/q/${e(name)}`, {routing_key: `own.${name}.#`})
+    await send('POST', `/bindings/${v}/e/matched/q/${e(name)}`, {arguments: {'x-match': 'any', a: 1, b: name}})
+  }
+  // The broker deletes an auto-delete exchange with its last binding.
+  await send('POST', `/bindings/${v}/e/passing/q/last`, {})
+  await send('POST', `/bindings/${v}/e/events/e/matched`, {routing_key: 'x.*'})
+  await send('POST', `/bindings/${v}/e/events/e/events`, {routing_key: 'self'})
+  const definition = (length: number) => ({'apply-to': 'queues', definition: {'max-length': length}})
+  await send('PUT', `/policies/${v}/own`, {pattern: `^(${names.join('|')})$`, priority: 5, ...definition(100_000)})
+  await send('PUT', `/policies/${v}/others`, {pattern: '.*', priority: 1, ...definition(1)})
+  for (const name of full) await fillQueue(broker, vhost, name, count)
+  const uri = `amqp:///${v}`
+  await send('PUT', `/parameters/shovel/${v}/incoming`, {
+    value: {'src-uri': uri, 'src-queue': 'empty', 'dest-uri': uri, 'dest-queue': 'plain'},
+  })
+}
+
+/** Everything but the queues themselves. */
+async function surroundings(vhost: string) {
+  const v = e(vhost)
+  const [bindings, exchanges, grants, shovels, policies, parameters] = await Promise.all([
+    send('GET', `/bindings/${v}`),
+    send('GET', `/exchanges/${v}?columns=name,type,auto_delete`),
+    send('GET', `/vhosts/${v}/topic-permissions`),
+    send('GET', `/parameters/shovel/${v}`),
+    send('GET', `/policies/${v}`),
+    send('GET', '/global-parameters'),
+  ])
+  const sorted = (items: object[]) => items.map((item) => JSON.stringify(item)).sort()
+  return {
+    bindings: sorted(bindings),
+    exchanges: sorted(exchanges),
+    grants: sorted(grants),
+    shovels: sorted(shovels),
+    policies: sorted(policies),
+    parameters: sorted(parameters),
+  }
+}
+
+function writeFile(vhost: string) {
+  const file = join(folder, 'queues.json')
+  const items = names.map((name) => {
+    const {'x-queue-type': type, ...own} = queues[name as keyof typeof queues] as Record<string, unknown>
+    return {name, ...(type !== undefined && {type}), arguments: {...own, 'x-max-length': 50_000}}
+  })
+  const more = {arguments: {'alternate-exchange': 'amq.fanout'}}
+  const exchanges = [
+    {name: 'events', type: 'topic', ...more},
+    {name: 'matched', type: 'headers', ...more},
+  ]
+  writeFileSync(file, JSON.stringify({rmqctl: {vhost}, exchanges, queues: items}))
+  return file
+}
+
+async function expectAllThere(vhost: string, before: Awaited<ReturnType<typeof surroundings>>) {
+  expect(await surroundings(vhost)).toEqual(before)
+  const found = await send('GET', `/queues/${e(vhost)}?columns=name,type,arguments`)
+  expect(found.map(({name}: {name: string}) => name).sort()).toEqual([...names].sort())
+  for (const {name, type, arguments: own} of found) {
+    expect([name, own['x-max-length']]).toEqual([name, 50_000])
+    expect([name, type]).toEqual([
+      name,
+      (queues as Record<string, Record<string, unknown>>)[name]?.['x-queue-type'] ?? 'classic',
+    ])
+  }
+  const counts: Record<string, number> = {}
+  for (const name of full) {
+    const all = await drainQueue(broker, vhost, name)
+    expect([name, numbers.filter((each) => !all.includes(each))]).toEqual([name, []])
+    counts[name] = all.length - count
+  }
+  return counts
+}
+
+const none = Object.fromEntries(full.map((name) => [name, 0]))
+
+describe('apply --replace', {timeout: 600_000}, () => {
+  it('keeps messages, bindings, topic permissions and shovels', async () => {
+    const vhost = 'all at once'
+    await build(vhost)
+    const before = await surroundings(vhost)
+    const outcome = await runRmqctlInNewProcess(
+      broker,
+      ['apply', '--replace', '--allow-data-loss', writeFile(vhost)],
+      asRmqctl,
+    )
+    expect([outcome.exitCode, outcome.stderr]).toEqual([0, ''])
+    expect(await expectAllThere(vhost, before)).toEqual(none)
+  })
+
+  it('loses nothing if it is killed again and again', async ({annotate}) => {
+    const vhost = 'killed'
+    await build(vhost)
+    const before = await surroundings(vhost)
+    const file = writeFile(vhost)
+    const killer = new RandomKiller()
+    const watched = await killer.proxy(broker)
+    for (let kill = 0; kill < kills; kill++) {
+      const child = spawnRmqctl(watched, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
+      const {moment, stderr} = await killer.kill(child, minChanges / kills)
+      expect(moment, stderr).toBeDefined()
+      await annotate(`killed ${moment}`)
+    }
+    const outcome = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
+    expect(outcome.exitCode, outcome.stderr).toBe(0)
+    // A message that was published while two queues had the binding is there twice, and here nobody publishes.
+    expect(await expectAllThere(vhost, before)).toEqual(none)
+  })
+
+  // After a crash, older releases leave shovels that hold messages and do nothing. rmqctl waits for each, which takes minutes.
+  it.runIf(inject('release') === '4.3')('loses nothing if the broker is killed', async () => {
+    const vhost = 'broker killed'
+    await build(vhost)
+    const before = await surroundings(vhost)
+    const file = writeFile(vhost)
+    const listHolders = async () => {
+      const all: {name: string}[] = await send('GET', `/queues/${e(vhost)}?columns=name&disable_stats=true`)
+      return all.filter(({name}) => name.startsWith('rmqctl-queue-'))
+    }
+    const listMoves = async () => {
+      const all: {name: string}[] = await send('GET', `/parameters/shovel/${e(vhost)}`)
+      return all.filter(({name}) => name.startsWith('rmqctl-move-'))
+    }
+    for (const listWork of [listHolders, listMoves]) {
+      const pid = await findPid(broker)
+      const run = runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
+      await expect.poll(listWork, {timeout: 120_000, interval: 20}).not.toEqual([])
+      process.kill(pid, 'SIGKILL')
+      await cluster.restart(broker)
+      await run
+    }
+    const outcome = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--allow-data-loss', file], asRmqctl)
+    expect(outcome.exitCode, outcome.stderr).toBe(0)
+    // RabbitMQ may deliver messages twice after a crash.
+    await expectAllThere(vhost, before)
+  })
+
+  it('replaces an exchange that somebody publishes to, or with a binding that it cannot copy, only if that is allowed', async () => {
+    await createVhost(broker, 'risky')
+    for (const name of ['busy', 'matched'])
+      await send('PUT', `/exchanges/risky/${name}`, {type: 'headers', durable: true})
+    await send('PUT', '/queues/risky/q', {durable: true, arguments: {}})
+    const connection = await amqp.connect(`${broker.amqpUrl}/risky`)
+    const channel = await connection.createChannel()
+    await channel.bindQueue('q', 'matched', '', {'x-match': 'all', any: null})
+    channel.publish('busy', '', Buffer.from('x'))
+    await channel.checkQueue('q')
+    const isCounted = async () => (await send('GET', '/exchanges/risky/busy')).message_stats?.publish_in
+    await expect.poll(isCounted, {timeout: 20_000}).toBe(1)
+    await connection.close()
+    for (const [name, risk] of [
+      ['busy', 'messages that are published meanwhile may be lost'],
+      ['matched', "a binding would not come back as it is, since its argument 'any' is null"],
+    ]) {
+      const file = join(folder, 'risky.json')
+      const exchanges = [{name, type: 'headers', arguments: {'alternate-exchange': 'amq.fanout'}}]
+      writeFileSync(file, JSON.stringify({rmqctl: {vhost: 'risky'}, exchanges}))
+      const {exitCode, stdout} = await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)
+      expect({exitCode, stdout}).toEqual({exitCode: 2, stdout: expect.stringContaining(`${risk}`)})
+    }
+  })
+
+  it('touches no other object if a name cannot be addressed', async () => {
+    const vhost = 'line feeds'
+    const v = e(vhost)
+    await createVhost(broker, vhost)
+    const named = ['a\nb', 'ab', '..'].map((name) => ({vhost, name, type: 'topic', durable: true, auto_delete: false}))
+    await send('POST', '/definitions', {exchanges: named.map((each) => ({...each, internal: false, arguments: {}}))})
+    await send('PUT', `/queues/${v}/q`, {durable: true, arguments: {}})
+    await send('POST', `/bindings/${v}/e/ab/q/q`, {routing_key: 'x'})
+    const before = await surroundings(vhost)
+    const file = join(folder, 'names.json')
+    const exchanges = ['a\nb', '..'].map((name) => ({name, type: 'topic', arguments: {'alternate-exchange': 'ab'}}))
+    writeFileSync(file, JSON.stringify({rmqctl: {vhost}, exchanges}))
+    expect((await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)).exitCode).not.toBe(0)
+    expect((await runRmqctlInNewProcess(broker, ['delete_exchange', '-p', vhost, 'a\nb'], asRmqctl)).exitCode).toBe(65)
+    expect((await runRmqctlInNewProcess(broker, ['delete_binding', '-p', vhost, 'a\nb', 'q'], asRmqctl)).exitCode).toBe(
+      65,
+    )
+    expect(await surroundings(vhost)).toEqual(before)
+  })
+
+  it('deletes queues that the broker has declared by half, and no others', async () => {
+    await createVhost(broker, 'halves')
+    const body = JSON.stringify({durable: true, arguments: {'x-queue-type': 'quorum'}})
+    const login = Buffer.from(`${broker.username}:${broker.password}`).toString('base64')
+    const halves = Array.from({length: 20}, (_, at) => `half ${at}`)
+    // The statistics keep the numbers of the queues that had these names before.
+    for (const name of halves) await send('PUT', `/queues/halves/${e(name)}`, {durable: true})
+    await expect
+      .poll(() => send('GET', '/queues/halves?columns=messages'), {timeout: 30_000, interval: 500})
+      .toEqual(halves.map(() => ({messages: 0})))
+    for (const [at, name] of halves.entries()) {
+      await send('DELETE', `/queues/halves/${e(name)}`)
+      const socket = connect(broker.managementPort, '127.0.0.1')
+      const head = ['host: x', `authorization: Basic ${login}`, `content-length: ${Buffer.byteLength(body)}`]
+      socket.write([`PUT /api/queues/halves/${e(name)} HTTP/1.1`, ...head, '', body].join('\r\n'))
+      await sleep(at)
+      socket.destroy()
+    }
+    const young = ['young', 'full']
+    for (const name of young) await send('PUT', `/queues/halves/${name}`, JSON.parse(body))
+    await fillQueue(broker, 'halves', 'full', 3)
+    const client = HttpClient.connect(createSettings(broker.url, {password: broker.password}))
+    await consumeConcurrently([...young, ...halves], (queue) =>
+      removeOrphanedQueue(client, 'halves', {action: 'create', queue}),
+    )
+    await client.close()
+    // rmqctl has read the first message, which 3.13 requeues at the tail of a queue without a delivery limit.
+    const isRotated = isVersionAtLeast('3.13') && !isVersionAtLeast('4.0')
+    expect(await drainQueue(broker, 'halves', 'full')).toEqual(isRotated ? ['1', '2', '0'] : ['0', '1', '2'])
+    // All that are left answer.
+    const left: {name: string}[] = await send('GET', '/queues/halves?columns=name')
+    expect(left.map(({name}) => name)).toEqual(expect.arrayContaining(young))
+    expect(left.length).toBeLessThan(halves.length)
+    for (const {name} of left) expect(await drainQueue(broker, 'halves', name)).toEqual([])
+  })
+
+  it('lets only one of two runs finish what another one has left', async () => {
+    const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
+    await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: notes})
+    let finished = 0
+    const finish = async () => {
+      finished++
+      await sleep(1000)
+    }
+    const clients = [1, 2].map(() => HttpClient.connect(createSettings(broker.url, {password: broker.password})))
+    expect(
+      await Promise.all(
+        clients.map((client) => ReplacementRun.recoverInterrupted(client, createTestContext().io, finish)),
+      ),
+    ).toEqual([true, true])
+    await Promise.all(clients.map((client) => client.close()))
+    expect(finished).toBe(1)
+    expect(await send('GET', '/queues/%2F?columns=name')).toEqual([])
+  })
+
+  it('keeps what somebody has changed since a run was interrupted', async () => {
+    const vhost = 'since'
+    const v = e(vhost)
+    await createVhost(broker, vhost)
+    await send('PUT', '/users/patient', {password: 's3cret', tags: ''})
+    await send('PUT', `/queues/${v}/q`, {durable: true, arguments: {'x-max-length': 9}})
+    const shovel = (to: string) => ({
+      'src-uri': `amqp:///${v}`,
+      'src-queue': 'q',
+      'dest-uri': `amqp:///${v}`,
+      'dest-queue': to,
+    })
+    const definition = (length: number) => ({
+      durable: true,
+      auto_delete: false,
+      arguments: {'x-queue-type': 'classic', 'x-max-length': length},
+    })
+    const notes = {
+      vhost,
+      items: [{kind: 'queue', vhost, name: 'q', from: definition(5), to: definition(9)}],
+      shovels: [{vhost, component: 'shovel', name: 'moved', value: shovel('old')}],
+      keptOut: [{user: 'patient', limit: 7}],
+    }
+    await send('PUT', '/global-parameters/rmqctl-replacing-0-00000000', {value: notes})
+    await send('PUT', `/parameters/shovel/${v}/moved`, {value: shovel('new')})
+    await send('PUT', '/user-limits/patient/max-connections', {value: 3})
+    const file = join(folder, 'since.json')
+    writeFileSync(file, JSON.stringify({rmqctl: {vhost}, queues: [{name: 'q', arguments: {'x-max-length': 9}}]}))
+    expect((await runRmqctlInNewProcess(broker, ['apply', file], asRmqctl)).exitCode).toBe(0)
+    expect((await send('GET', `/parameters/shovel/${v}/moved`)).value).toEqual(shovel('new'))
+    expect((await send('GET', '/user-limits/patient'))[0].value).toEqual({'max-connections': 3})
+    expect(JSON.stringify(await send('GET', '/global-parameters'))).not.toContain('rmqctl-')
+  })
+
+  it('keeps clients out that would lose messages, and lets them in again', async () => {
+    const vhost = 'in use'
+    const v = e(vhost)
+    await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
+    await send('PUT', '/user-limits/worker/max-connections', {value: 7})
+    await createVhost(broker, vhost, ['guest', 'worker'])
+    await send('PUT', `/queues/${v}/jobs`, {durable: true, arguments: {}})
+    const client = new Worker(broker.amqpPort, vhost)
+    await client.start()
+    await waitForConsumers(broker, vhost, ['jobs'])
+    const file = join(folder, 'jobs.json')
+    writeFileSync(
+      file,
+      JSON.stringify({rmqctl: {vhost}, queues: [{name: 'jobs', arguments: {'x-max-length': 99_999}}]}),
+    )
+    const refused = await runRmqctlInNewProcess(broker, ['apply', '--replace', file], asRmqctl)
+    expect([refused.exitCode, refused.stderr]).toEqual([2, 'Error: nothing was changed: it needs --disconnect.\n'])
+    const done = await runRmqctlInNewProcess(broker, ['apply', '--replace', '--disconnect', file], asRmqctl)
+    expect([done.exitCode, done.stderr]).toEqual([0, ''])
+    const wanted = client.confirmed.length + 100
+    await expect.poll(() => client.confirmed.length, {timeout: 60_000}).toBeGreaterThan(wanted)
+    await client.stop()
+    expect((await send('GET', '/user-limits/worker'))[0].value).toEqual({'max-connections': 7})
+    expect(client.reconnects).toBeGreaterThan(0)
+    const arrived = new Set([...client.done, ...(await drainQueue(broker, vhost, 'jobs'))])
+    expect(client.confirmed.filter((each) => !arrived.has(each))).toEqual([])
+  })
+})
+
+describe('convert_queues', {timeout: 120_000}, () => {
+  it('lets clients in again if their virtual host is deleted in the middle', async () => {
+    await send('PUT', '/users/worker', {password: 's3cret', tags: ''})
+    await send('PUT', '/user-limits/worker/max-connections', {value: 7})
+    await createVhost(broker, 'short', ['guest', 'worker'])
+    await send('PUT', '/queues/short/jobs', {durable: true, arguments: {}})
+    await fillQueue(broker, 'short', 'jobs', 20_000)
+    const client = new Worker(broker.amqpPort, 'short')
+    await client.start()
+    await waitForConsumers(broker, 'short', ['jobs'])
+    const convert = () =>
+      runRmqctlInNewProcess(broker, ['convert_queues', '-p', 'short', '--disconnect', '--ignore-clients'], asRmqctl)
+    const first = convert()
+    const limit = async () => (await send('GET', '/user-limits/worker'))[0].value['max-connections']
+    await expect.poll(limit, {interval: 20}).toBe(0)
+    const stopped = client.stop()
+    await send('DELETE', '/vhosts/short')
+    await first
+    expect(await convert()).toMatchObject({exitCode: 65, stderr: expect.stringContaining("'short' does not exist")})
+    expect(await limit()).toBe(7)
+    await stopped
+  })
+})
+
+// Here, since it leaves a dead shovel in the status of 4.0.5.
+describe('move_messages', {timeout: 120_000}, () => {
+  it('loses nothing if the destination is deleted in the middle', async () => {
+    const vhost = 'moving'
+    const v = e(vhost)
+    await createVhost(broker, vhost)
+    for (const name of ['steady', 'leaving']) await send('PUT', `/queues/${v}/${name}`, {durable: true, arguments: {}})
+    await fillQueue(broker, vhost, 'steady', 20_000)
+    const consuming = await amqp.connect(`${broker.amqpUrl}/${v}`)
+    const arrived: string[] = []
+    await (await consuming.createChannel()).consume('leaving', (message) => arrived.push(`${message?.content}`), {
+      noAck: true,
+    })
+    const moving = runRmqctlInNewProcess(broker, ['move_messages', '-p', vhost, 'steady', 'leaving'], asRmqctl)
+    await expect.poll(() => arrived.length, {interval: 5}).toBeGreaterThanOrEqual(2000)
+    const isGone = async () => (await callApi(broker, 'DELETE', `/queues/${v}/leaving?if-empty=true`)).status === 204
+    while (!(await isGone()));
+    const {exitCode, stderr} = await moving
+    await consuming.close()
+    const left = await drainQueue(broker, vhost, 'steady')
+    const all = new Set([...arrived, ...left])
+    expect({
+      exitCode,
+      stderr,
+      left: left.length > 0,
+      all: Array.from({length: 20_000}, (_, at) => `${at}`).filter((each) => !all.has(each)),
+    }).toEqual({
+      exitCode: 65,
+      stderr: `Error: there is no queue 'leaving' in vhost '${vhost}'.\n`,
+      left: true,
+      all: [],
+    })
+  })
+})

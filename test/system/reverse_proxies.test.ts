@@ -1,0 +1,199 @@
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+
+import {callApi} from '../helpers/broker/api.js'
+import {broker} from '../helpers/live/shared_broker.js'
+import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {pages, parseCodeBlocks} from '../helpers/pages.js'
+import {ReverseProxies} from '../helpers/reverse_proxies.js'
+
+const gateways = new ReverseProxies()
+
+/** Reads the settings from docs/gateways.md, with the port of the test's broker. */
+const documented = (wanted: string) =>
+  parseCodeBlocks(pages['docs/gateways.md'] ?? '')
+    .filter(({language}) => language === wanted)
+    .map(({text}) => text.replaceAll(':15672', `:${broker.managementPort}`))
+
+const [nginxPlain = '', nginxBelow = ''] = documented('nginx')
+const [apache = ''] = documented('apache')
+const [haproxy = ''] = documented('haproxy')
+
+const behind = `http://127.0.0.1:${broker.managementPort}`
+
+/** The last value is the path below which the gateway serves the management API. */
+const faithful = [
+  ['nginx', 'nginx', nginxPlain, ''],
+  ['nginx below a path', 'nginx', nginxBelow, '/rabbitmq'],
+  ['Apache', 'apache2', apache, '/rabbitmq'],
+  ['HAProxy', 'haproxy', haproxy, '/rabbitmq'],
+] as const
+
+const altering = [
+  ['nginx that decodes paths', 'nginx', `location /rabbitmq/ { proxy_pass ${behind}/; }`, '/rabbitmq'],
+  ['Apache that refuses encoded slashes', 'apache2', `ProxyPass "/" "${behind}/"`, ''],
+] as const
+
+// This queue exists, so a request that a gateway misdirects would delete it.
+const vhost = 'gwa'
+const names = ['gwa/b', 'gwa%2Fb']
+
+const path = (...parts: string[]) => `/queues/${parts.map(encodeURIComponent).join('/')}`
+const isThere = async (...parts: string[]) => (await callApi(broker, 'GET', path(...parts))).status === 200
+
+beforeAll(async () => {
+  await callApi(broker, 'PUT', `/vhosts/${vhost}`, {})
+  await callApi(broker, 'PUT', `/permissions/${vhost}/guest`, {configure: '.*', write: '.*', read: '.*'})
+  await callApi(broker, 'PUT', path(vhost, 'b'), {})
+})
+afterAll(async () => {
+  await gateways.close()
+  await callApi(broker, 'DELETE', `/vhosts/${vhost}`)
+  for (const name of names) await callApi(broker, 'DELETE', path('/', name))
+})
+
+const through = (url: string, ...args: string[]) =>
+  runRmqctl(broker, args, {link: createToolLink('rmqctl'), env: {RMQCTL_URL: url}})
+
+describe.each(faithful)('behind %s, as documented', (_, software, lines, prefix) => {
+  let url = ''
+  beforeAll(async () => {
+    url = `${await gateways.start(software, lines)}${prefix}`
+    for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
+  })
+
+  it('reaches the object that the command names', async () => {
+    for (const name of names) {
+      expect(await through(url, 'delete_queue', name)).toMatchObject({exitCode: 0})
+      expect(await isThere('/', name)).toBe(false)
+    }
+    expect(await isThere(vhost, 'b')).toBe(true)
+  })
+
+  for (const args of [
+    ['list_queues', '-p', vhost],
+    ['list_queues', 'name'],
+    ['list_exchanges'],
+    ['list_bindings'],
+    ['list_permissions'],
+    ['list_consumers'],
+    ['list_users'],
+    ['diagnostics', 'check_alarms'],
+  ])
+    it(`answers ${args.join(' ')} as without the gateway`, async () => {
+      const {stdout, exitCode} = await through(broker.url, ...args)
+      expect(await through(url, ...args)).toMatchObject({stdout, exitCode})
+    })
+
+  it('passes every check of doctor', async () => {
+    expect(await through(url, 'doctor', '--formatter', 'table', '-p', vhost)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.stringContaining('path\tok'),
+    })
+  })
+})
+
+describe.each(altering)('behind %s', (_, software, lines, prefix) => {
+  let url = ''
+  beforeAll(async () => {
+    url = `${await gateways.start(software, lines)}${prefix}`
+    for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
+  })
+
+  for (const args of [
+    ['delete_queue', 'gwa/b'],
+    ['delete_queue', '-p', vhost, 'a/b'],
+    ['purge_queue', 'gwa/b'],
+    ['list_queues', 'name', 'messages'],
+    ['list_permissions'],
+    ['list_bindings'],
+    ['set_permissions', 'guest', '', '', ''],
+    ['clear_permissions', 'guest'],
+    ['add_vhost', 'gwx/y'],
+    ['set_policy', 'gwx', 'b', '{"max-length":1}'],
+    ['explain', 'set_policy', 'gwx', 'b', '{"max-length":1}'],
+    ['set_policy', '--print-curl', 'gwx', 'b', '{"max-length":1}'],
+  ])
+    it(`refuses ${args.join(' ')}`, async () => {
+      const before = (await callApi(broker, 'GET', '/definitions')).body
+      const {exitCode, stdout, stderr} = await through(url, ...args)
+      expect({exitCode, stderr}).toEqual({
+        exitCode: 78,
+        stderr: expect.stringMatching(
+          /the gateway at http:\/\/127\.0\.0\.1:\d+\S* alters encoded slashes in paths.*nginx: .*Apache: /,
+        ),
+      })
+      expect(stdout).not.toContain(`${vhost}\tb`)
+      expect((await callApi(broker, 'GET', '/definitions')).body).toEqual(before)
+    })
+
+  it('refuses such a line in a batch, and runs the others', async () => {
+    const stdin = `delete_queue gwa/b\nlist_queues -p ${vhost} -q name\n`
+    const outcome = await runRmqctl(broker, ['batch', '--keep-going', '-'], {
+      link: createToolLink('rmqctl'),
+      env: {RMQCTL_URL: url},
+      stdin,
+    })
+    expect(outcome.stdout).toContain('\nb\n')
+    expect(outcome.stderr).toContain('the gateway at')
+    expect(await isThere(vhost, 'b')).toBe(true)
+    expect(await isThere('/', 'gwa/b')).toBe(true)
+  })
+
+  it('serves requests without encoded slashes', async () => {
+    expect(await through(url, 'list_queues', '-p', vhost, '-q', 'name')).toMatchObject({
+      exitCode: 0,
+      stdout: 'name\nb\n',
+    })
+    expect(await through(url, 'list_vhosts')).toMatchObject({exitCode: 0})
+  })
+
+  it('fails a check of doctor', async () => {
+    expect(await through(url, 'doctor', '--formatter', 'table')).toMatchObject({
+      exitCode: 69,
+      stdout: expect.stringContaining('path\tfailed'),
+    })
+  })
+})
+
+describe('behind an API gateway that lets only some paths through', () => {
+  const refusals = [
+    ['RabbitMQ’s words', `return 404 '{"error":"Object Not Found","reason":"Not Found"}'`],
+    ['words of its own', `return 404 '{"message":"no Route matched with those values"}'`],
+    ['a refusal', `return 403 '{"message":"Missing Authentication Token"}'`],
+  ] as const
+  const letThrough = (paths: string, refusal: string) =>
+    `location ~ ^/api/(${paths}) { proxy_pass ${behind}; } location / { default_type application/json; ${refusal}; }`
+
+  beforeAll(() => callApi(broker, 'PUT', path('/', 'gwa/b'), {}))
+
+  for (const [words, refusal] of refusals) {
+    it(`never takes ${words} for an empty list`, async () => {
+      const some = await gateways.start('nginx', letThrough('overview|whoami$|queues', refusal))
+      expect(await through(some, '-q', 'list_queues', 'name')).toEqual({
+        exitCode: 78,
+        stdout: '',
+        stderr: expect.stringContaining('GET /api/whoami%2F, so paths with an encoded slash do not reach the broker'),
+      })
+      expect((await through(some, '-q', 'list_queues', '-p', vhost, 'name')).stdout).toBe('name\nb\n')
+      const others = await through(some, '-q', 'list_exchanges', '-p', vhost)
+      expect(others).toMatchObject({stdout: '', stderr: expect.stringMatching(/exchanges\/gwa/)})
+      expect([69, 77]).toContain(others.exitCode)
+    })
+
+    it(`reads the virtual host / if only the question about slashes gets ${words}, as with LavinMQ`, async () => {
+      const url = await gateways.start('nginx', letThrough('(?!whoami(%2F|%252F))', refusal))
+      const {stdout} = await through(broker.url, '-q', 'list_queues', 'name')
+      expect(await through(url, '-q', 'list_queues', 'name')).toEqual({exitCode: 0, stdout, stderr: ''})
+    })
+  }
+})
+
+it('refuses a name that contains %2F if Apache decodes it', async () => {
+  const lines = `AllowEncodedSlashes NoDecode\nProxyPass "/" "${behind}/"`
+  const url = await gateways.start('apache2', lines)
+  for (const name of names) await callApi(broker, 'PUT', path('/', name), {})
+  expect(await through(url, 'delete_queue', 'gwa%2Fb')).toMatchObject({exitCode: 78})
+  expect(await isThere('/', 'gwa/b')).toBe(true)
+  expect(await isThere('/', 'gwa%2Fb')).toBe(true)
+  expect(await through(url, 'delete_queue', 'gwa/b')).toMatchObject({exitCode: 0})
+})

@@ -1,0 +1,143 @@
+import {describe, expect, it} from 'vitest'
+
+import {management} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run} from '../../../helpers/run.js'
+
+mockNetwork()
+
+const queue = (name: string, messages?: number) => ({name, vhost: 'any', type: 'classic', messages})
+
+const queues = (vhost: string, items: object[]) =>
+  management()
+    .get(`/api/queues/${encodeURIComponent(vhost)}`)
+    .query(true)
+    .reply(200, items)
+
+const vhosts = (...names: string[]) =>
+  management()
+    .get('/api/vhosts')
+    .query({columns: 'name', disable_stats: 'true'})
+    .reply(
+      200,
+      names.map((name) => ({name})),
+    )
+
+const list = async (...words: string[]) => {
+  const {exitCode, stdout, stderr} = await run('list_queues', '-s', ...words)
+  expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
+  return stdout.trimEnd().split('\n')
+}
+
+describe('a list', () => {
+  const items = [queue('a', 9), queue('b', 10), queue('c', 10), queue('d', 0)]
+
+  for (const [words, names] of [
+    [
+      ['--sort', 'messages'],
+      ['d', 'a', 'b', 'c'],
+    ],
+    [
+      ['--sort', 'messages', '--reverse'],
+      ['b', 'c', 'a', 'd'],
+    ],
+    [['--sort', 'messages', '--reverse', '--limit', '1'], ['b']],
+    [['--reverse'], ['d', 'c', 'b', 'a']],
+    [
+      ['--limit', '2'],
+      ['a', 'b'],
+    ],
+    [
+      ['--sort', 'name', '--reverse', '--limit', '9'],
+      ['d', 'c', 'b', 'a'],
+    ],
+  ] as const) {
+    it(`is arranged by ${words.join(' ')}`, async () => {
+      queues('/', items)
+      expect(await list(...words, 'name')).toEqual(names)
+    })
+  }
+
+  it('is collected from all virtual hosts', async () => {
+    vhosts('orders', '/')
+    queues('/', [queue('a', 1)])
+    queues('orders', [queue('a', 5), queue('b', 0)])
+    expect(await list('--all-vhosts')).toEqual(['/\ta\t1', 'orders\ta\t5', 'orders\tb\t0'])
+  })
+
+  it('is sorted over all virtual hosts', async () => {
+    vhosts('/', 'orders')
+    queues('/', [queue('a', 1)])
+    queues('orders', [queue('a', 5), queue('b', 0)])
+    const words = ['--all-vhosts', '--sort', 'messages', '--reverse', '--limit', '2', 'vhost', 'messages']
+    expect(await list(...words)).toEqual(['orders\t5', '/\t1'])
+  })
+
+  for (const [words, names] of [
+    [
+      ['--match', '^[ab]$'],
+      ['a', 'b'],
+    ],
+    [['--match', 'B'], []],
+    [
+      ['--where', 'messages=10'],
+      ['b', 'c'],
+    ],
+    [
+      ['--where', 'messages>0', '--where', 'name!=b'],
+      ['a', 'c'],
+    ],
+    [['--match', '[^a]', '--where', 'messages>0', '--sort', 'name', '--reverse', '--limit', '1'], ['c']],
+  ] as const) {
+    it(`has only what ${words.join(' ')} selects, also by columns that are not printed`, async () => {
+      queues('/', items)
+      if (names.length === 0)
+        management()
+          .get('/api/whoami')
+          .reply(200, {name: 'guest', tags: ['administrator']})
+      expect((await list(...words, 'name')).filter(Boolean)).toEqual(names)
+    })
+  }
+
+  it('of all virtual hosts can be selected by the virtual host too', async () => {
+    vhosts('orders', '/')
+    queues('/', [queue('a', 1)])
+    queues('orders', [queue('a', 5), queue('b', 0)])
+    expect(await list('--all-vhosts', '--match', 'a', '--where', 'vhost=orders')).toEqual(['orders\ta\t5'])
+  })
+
+  it('has another name column in some commands', async () => {
+    management()
+      .get('/api/users')
+      .query(true)
+      .reply(
+        200,
+        ['app', 'guest'].map((name) => ({name, tags: []})),
+      )
+    expect((await run('list_users', '-s', '--match', '^a')).stdout).toBe('app\t[]\n')
+  })
+
+  it('without names refuses --match', async () => {
+    const {exitCode, stderr} = await run('list_consumers', '--match', 'x')
+    expect(exitCode).toBe(64)
+    expect(stderr).toContain("--match needs a list with names: use --where, such as --where 'queue_name~x'")
+  })
+
+  for (const [words, reason] of [
+    [['--match', 'a', '--match=b'], '--match can be given once'],
+    [['--where', 'messages==0'], 'has an equals sign too many'],
+    [['--match', ''], "--match '' matches every name"],
+    [['--where', 'consumer=0'], 'Did you mean consumers?'],
+    [['--sort', 'size'], 'Info key(s) size are not supported'],
+    [['--sort', 'name,type'], '--sort takes one column'],
+    [['--sort'], '--sort needs a value'],
+    [['--all-vhosts', '-p', 'orders'], '--vhost and --all-vhosts exclude each other'],
+    [['--limit', '-1'], 'unknown option or wrong value: --limit -1'],
+  ] as const) {
+    it(`refuses ${words.join(' ')}`, async () => {
+      const {exitCode, stderr} = await run('list_queues', ...words)
+      expect(exitCode).toBe(64)
+      expect(stderr).toContain(reason)
+    })
+  }
+})

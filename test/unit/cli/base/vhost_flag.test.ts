@@ -1,0 +1,61 @@
+import {describe, expect, it} from 'vitest'
+
+import {management, mockOverview, mockWhoami} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run, runAs} from '../../../helpers/run.js'
+
+mockNetwork()
+
+// These tests show how --vhost limits commands that are about all virtual hosts.
+
+const connections = (columns: string) =>
+  management()
+    .get('/api/connections')
+    .query({columns})
+    .reply(200, [
+      {name: 'a', vhost: 'orders', protocol: 'AMQP 0-9-1', type: 'network'},
+      {name: 'b', vhost: '/', protocol: 'AMQP 0-9-1', type: 'network'},
+    ])
+
+describe('--vhost', () => {
+  it('makes a list of all virtual hosts print only one, with any columns', async () => {
+    connections('name,vhost,protocol,type')
+    const outcome = await run('list_connections', '-s', '-p', 'orders', 'name')
+    expect(outcome).toEqual({exitCode: 0, stdout: 'a\n', stderr: ''})
+  })
+
+  it('limits a list of all virtual hosts only from the command line', async () => {
+    connections('name,protocol,type')
+    const outcome = await runAs('rmqctl', {RMQCTL_VHOST: 'orders'}, 'list_connections', '-s', 'name')
+    expect(outcome).toEqual({exitCode: 0, stdout: 'a\nb\n', stderr: ''})
+  })
+
+  it('selects the shovels of one virtual host', async () => {
+    mockOverview()
+    const shovel = {type: 'dynamic', state: 'running', node: 'rabbit@one', timestamp: '2026-01-02 3:04:05'}
+    management()
+      .get('/api/shovels')
+      .reply(200, [
+        {...shovel, name: 'a', vhost: 'orders'},
+        {...shovel, name: 'b', vhost: '/'},
+      ])
+    mockWhoami(['monitoring'])
+    const {stdout} = await run('shovel_status', '-p', 'orders', '--formatter', 'json')
+    expect(JSON.parse(stdout)).toMatchObject([{name: 'a', vhost: 'orders'}])
+  })
+
+  for (const words of [
+    ['close_all_user_connections', 'alice', 'why'],
+    ['set_permissions_globally', 'alice', '', '', ''],
+    ['remove_classic_queue_mirroring_from_policies'],
+    ['queues', 'grow', 'rabbit@one', 'all'],
+    ['queues', 'shrink', 'rabbit@one'],
+    ['queues', 'rebalance', 'all'],
+  ]) {
+    it(`is refused by ${words.join(' ')}, which acts in all virtual hosts`, async () => {
+      const {exitCode, stdout, stderr} = await run(...words, '-p', 'orders')
+      expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
+      expect(stderr).toMatch(/^Error: \w+ acts in all virtual hosts: leave out --vhost\.\n/)
+    })
+  }
+})

@@ -1,0 +1,160 @@
+import {readFileSync} from 'node:fs'
+import {Readable} from 'node:stream'
+
+import fc from 'fast-check'
+import nock from 'nock'
+import {afterEach, expect, it} from 'vitest'
+
+import {globals as flags} from '../../../../src/cli/parser/flags.js'
+import type {Entry} from '../../../../src/cli/parser/manifest.js'
+import {useFakeClock} from '../../../helpers/clock.js'
+import {notFound} from '../../../helpers/management.js'
+import {arbitraryName} from '../../../helpers/names.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {runAs} from '../../../helpers/run.js'
+import {manifest} from '../../../helpers/sources.js'
+
+mockNetwork()
+
+const globals = Object.fromEntries(Object.entries(flags).map(([name, {char, type}]) => [name, {name, char, type}]))
+const read = (file: string) => readFileSync(new URL(`../../../../${file}`, import.meta.url), 'utf8')
+
+/** These commands write files, look up hosts, wait, or read other command lines. */
+const apart =
+  /^(batch|doctor|dump|export_definitions|config:(add|edit|remove)|await_.*|.*:(resolve_hostname|check_port_connectivity|await_.*))$/
+const entries = Object.values(manifest.commands).filter(({id}) => !apart.test(id))
+
+/** These options start a program, choose a socket or a file, or end the command early. */
+const apartOptions = [
+  'via',
+  'via-always',
+  'proxy',
+  'url',
+  'config',
+  'aliases-file',
+  'profile',
+  'script-name',
+  'undo-file',
+  'help',
+]
+
+/** An argument cannot contain NUL. */
+const hostile = arbitraryName.map((name) => name.replaceAll('\0', ''))
+const known = fc.oneof(
+  fc.constantFrom(
+    '',
+    '-',
+    '--',
+    '0',
+    '1',
+    '-1',
+    '1.5',
+    '99999999999999999999',
+    'd1',
+    '1MiB',
+    'true',
+    'none',
+    'all',
+    'some',
+  ),
+  fc.constantFrom(
+    'name',
+    'guest',
+    '/',
+    'rabbit@one',
+    'rabbitmq-queues',
+    'classic',
+    'shovel',
+    'max-connections',
+    'sha256',
+  ),
+  fc.constantFrom('{}', '[]', '{"a":1}', 'null', '[', '.*', 'nosuch.pem', 'json', 'me', 'even'),
+)
+const word = fc.oneof({weight: 2, arbitrary: known}, {weight: 1, arbitrary: hostile})
+/** Commands that read folders would read the whole disk. */
+const file = word.filter((name) => !/^\/+$/.test(name))
+
+/** Valid values for some options, so that the command gets past its first check. */
+const fitting: Record<string, fc.Arbitrary<string>> = {
+  formatter: fc.constantFrom('table', 'pretty_table', 'json', 'json_stream', 'csv', 'erlang', 'string', 'yaml'),
+  timeout: fc.constantFrom('0', '1', '60'),
+  file,
+}
+
+type Option = Pick<Entry['flags'][string], 'name' | 'char' | 'type'>
+
+const fit = ({name, char, type}: Option) =>
+  fc
+    .tuple(fc.boolean(), fitting[name] ?? word)
+    .map(([isShort, value]) => [isShort && char ? `-${char}` : `--${name}`, ...(type === 'boolean' ? [] : [value])])
+
+const unfit = ({name, type}: Option) =>
+  fc.constantFrom(
+    [`--${name}=x`],
+    [`--no-${name}`],
+    [`--${name}`],
+    type === 'boolean' ? [`--${name}`, 'x'] : [`-${name}`],
+  )
+
+const anyOf = (options: Option[]) => {
+  const option = fc.constantFrom(...options)
+  return fc.oneof({weight: 15, arbitrary: option.chain(fit)}, {weight: 1, arbitrary: option.chain(unfit)})
+}
+
+/** Makes a command line with options and arguments that may be valid. */
+function lineOf({id, aliases, args, flags}: Entry) {
+  const options = Object.values({...globals, ...flags} as Record<string, Option>)
+  const chosen = anyOf(options.filter(({name}) => !apartOptions.includes(name)))
+  const count = Object.keys(args).length
+  const counts = fc.oneof({weight: 9, arbitrary: fc.constant(count)}, {weight: 1, arbitrary: fc.nat({max: count + 1})})
+  return fc
+    .tuple(
+      fc.constantFrom(id, ...aliases),
+      fc.array(chosen, {maxLength: 2}),
+      counts.chain((length) => fc.array('file' in args ? file : word, {minLength: length, maxLength: length})),
+      fc.array(chosen, {maxLength: 1}),
+    )
+    .map(([name, before, words, after]) => [...before.flat(), ...name.split(':'), ...words, ...after.flat()])
+}
+
+const line = fc.oneof(
+  {weight: 9, arbitrary: fc.constantFrom(...entries).chain(lineOf)},
+  {weight: 1, arbitrary: fc.array(word, {maxLength: 4})},
+)
+
+const answers = [[404, notFound], [200, []], [200, {}], [204], [401, {error: 'not_authorized'}]] as const
+const answer = fc.constantFrom(...answers)
+
+const documented = [...read('docs/exit-codes.md').matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code))
+const {stdin} = process
+
+const readFrom = (value: Readable) => Object.defineProperty(process, 'stdin', {value, configurable: true})
+
+afterEach(() => {
+  readFrom(stdin)
+  nock.cleanAll()
+})
+
+/** @param given the status and the body of every answer */
+function answerAll([status, body]: (typeof answers)[number]) {
+  for (const method of ['GET', 'PUT', 'POST', 'DELETE'])
+    nock(/.*/)
+      .persist()
+      .intercept(/.*/, method)
+      .reply(status, body as nock.Body)
+}
+
+it('no command line causes a stack trace, an internal error or an undocumented exit code', async () => {
+  useFakeClock()
+  const holds = async (words: string[], given: (typeof answers)[number]) => {
+    nock.cleanAll()
+    answerAll(given)
+    readFrom(Readable.from([]))
+    const {exitCode, stdout, stderr} = await runAs('rmqctl', {RMQCTL_TIMEOUT: '1'}, ...words)
+    expect(documented).toContain(exitCode)
+    expect(stderr).not.toMatch(/this is a bug in|^ +at .*:\d+:\d+/m)
+    expect(stdout).not.toMatch(/^ +at .*:\d+:\d+/m)
+    if (exitCode !== 0) expect(stderr).not.toBe('')
+  }
+  await fc.assert(fc.asyncProperty(line, answer, holds), {seed: 1, numRuns: 500, endOnFailure: true})
+}, 120_000)

@@ -1,0 +1,170 @@
+import {execFileSync} from 'node:child_process'
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {describe, expect, it} from 'vitest'
+import {redactSecrets} from '../../../../src/lib/redact.js'
+import {management, notFound} from '../../../helpers/management.js'
+import {mockNetwork} from '../../../helpers/network.js'
+import {run, runAs} from '../../../helpers/run.js'
+
+mockNetwork()
+
+/** Values of a parameter that contain a secret, and how they must be printed. */
+const values = [
+  [String.raw`{"uri":"amqp:\/\/u:s3cret@h"}`, '{"uri":"amqp://****@h"}'],
+  [String.raw`{"uri":"amqp\u003a//u:s3cret@h"}`, '{"uri":"amqp://****@h"}'],
+  ['{"uri":["amqp://h","amqp://u:s3cret@h"]}', '{"uri":["amqp://h","amqp://****@h"]}'],
+  ['{"uri":"amqp://u:my s3cret@h"}', '{"uri":"amqp://****@h"}'],
+  ['{"uri":"amqps://h?password=s3cret"}', '{"uri":"amqps://h?password=****"}'],
+  ['{"uri":"amqp://u:s3cret@h","uri":"amqp://h"}', '{"uri":"amqp://****@h","uri":"amqp://h"}'],
+  ['{"password":"s3cret"}', '{"password":"****"}'],
+  [String.raw`{"pass\u0077ord":"s3cret"}`, String.raw`{"pass\u0077ord":"****"}`],
+  ['{ "a": {"client-secret": ["s3cret"]}, "n": 1e400 }', '{ "a": {"client-secret": ["****"]}, "n": 1e400 }'],
+  ['{"pasword":"s3cret"}', '{"pasword":"****"}'],
+  ['{"kty":"oct","k":"s3cret"}', '{"kty":"oct","k":"****"}'],
+  [String.raw`{"more":"{\"password\":\"s3cret\"}"}`, String.raw`{"more":"{\"password\":\"****\"}"}`],
+  // Broken JSON, because errors quote wrong command lines too.
+  ['{"password":"s3cret', '{"password":"****"'],
+  ['{password:s3cret}', '{password:****}'],
+  ["{'password':'s3cret'}", "{'password':'****'}"],
+] as const
+
+const always = {RMQCTL_VIA: 'sudo', RMQCTL_VIA_ALWAYS: '1'}
+const upstream = (value: string) => ['set_parameter', 'federation-upstream', 'up', value]
+
+describe('a secret in JSON, in any notation', () => {
+  for (const [value, shown] of values) {
+    it(`is found in ${shown}`, async () => {
+      const refused = await runAs('rmqctl', always, ...upstream(value))
+      expect(refused).toMatchObject({
+        exitCode: 64,
+        stdout: '',
+        stderr: expect.stringMatching(/^Error: an argument holds/),
+      })
+      const given = await runAs('rabbitmqctl', {}, ...upstream(value), 'surplus')
+      expect(given.stderr).toContain(`Arguments given:\n\tset_parameter federation-upstream up ${shown} surplus\n`)
+      const explained = await runAs(
+        'rmqctl',
+        {...always, RMQCTL_VIA_SECRETS_IN_ARGV: '1'},
+        'explain',
+        ...upstream(value),
+      )
+      expect(explained.stdout).toContain(
+        `sudo rabbitmqctl set_parameter federation-upstream up '${shown.replaceAll("'", `'\\''`)}'\n`,
+      )
+    })
+  }
+
+  for (const value of [
+    '{"uri":"amqp://h:5672/v"}',
+    '{"max-age":"1D"}',
+    '["a@b"]',
+    '"x"',
+    '{"n":12345678901234567890,"has_password":true}',
+  ])
+    it(`is not found in ${value}`, () => expect(redactSecrets(value)).toBe(value))
+
+  it('is masked if a batch prints the line', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'rmqctl-secrets-'))
+    const file = join(folder, 'batch')
+    writeFileSync(file, `set_parameter federation-upstream up '${values[0][0]}'\n--pasword s3cret list_users\n`)
+    expect((await run('batch', file)).stderr).toBe("Error: nothing was run: line 2: there is no command '****'.\n")
+    writeFileSync(file, `set_parameter federation-upstream up '${values[0][0]}'\n`)
+    management().put('/api/parameters/federation-upstream/%2F/up').reply(400, {
+      error: 'bad_request',
+      reason: 'Validation failed\n\n"amqp://u:s3cret@h" not a valid URI',
+    })
+    const {exitCode, stderr} = await run('-q', 'batch', file)
+    rmSync(folder, {recursive: true})
+    expect(exitCode).toBe(69)
+    expect(stderr).toContain('"amqp://****@h" not a valid URI')
+    expect(stderr).toContain(`: set_parameter federation-upstream up '{"uri":"amqp://****@h"}'\n`)
+  })
+})
+
+describe('the value of a misspelt secret option', () => {
+  for (const [typed, shown] of [
+    ['list_users --pasword=s3cret', 'list_users --pasword=****'],
+    ['list_users --pasword s3cret', 'list_users --pasword ****'],
+    ['list_users --passwrod=s3cret', 'list_users --passwrod=****'],
+    ['list_users --tokne=s3cret', 'list_users --tokne=****'],
+    ['list_users --user-pass=s3cret', 'list_users --user-pass=****'],
+    ['list_users uri=amqp://u:s3cret@h', 'list_users uri=amqp://****@h'],
+  ] as const) {
+    it(`is masked: ${shown}`, async () => {
+      const {exitCode, stderr} = await runAs('rabbitmqctl', {}, ...typed.split(' '))
+      expect(exitCode).toBe(64)
+      expect(stderr).toContain(`\nArguments given:\n\t${shown}\n`)
+    })
+  }
+
+  it('is not shown if it is read as a command', async () => {
+    const {exitCode, stderr} = await run('--pasword', 's3cret', 'list_users')
+    expect({exitCode, stderr}).toEqual({
+      exitCode: 64,
+      stderr: 'There is no option --pasword. Did you mean --password?\n',
+    })
+  })
+
+  it('is masked alone: other options keep their values', async () => {
+    const {stderr} = await runAs('rabbitmqctl', {}, 'list_users', '--note=x', '--reset', 'y', '--bogus=z')
+    expect(stderr).toContain(
+      '--note : \n--reset : \n--bogus : \nArguments given:\n\tlist_users --note=x --reset y --bogus=z\n',
+    )
+  })
+})
+
+describe('a secret in the command line of --via', () => {
+  for (const [via, shown] of [
+    ['sshpass -p s3cret ssh -p 22 {host} {command}', 'sshpass -p **** ssh -p 22 {host} {command}'],
+    ["sshpass -p's3cret x' ssh {host} {command}", 'sshpass -p**** ssh {host} {command}'],
+    ['env SSHPASS=s3cret sshpass -e ssh {host} {command}', 'env SSHPASS=**** sshpass -e ssh {host} {command}'],
+    ['kubectl --token s3cret exec -i {host} --', 'kubectl --token **** exec -i {host} --'],
+    ['docker -H tcp://u:s3cret@h exec -i {host}', 'docker -H tcp://****@h exec -i {host}'],
+    [`sh -c 'sshpass -p "s3cret x" "$@"' --`, `sh -c 'sshpass -p **** "$@"' --`],
+  ] as const) {
+    it(`is masked: ${shown}`, async () => {
+      const env = {RMQCTL_VIA: via, RABBITMQ_NODENAME: 'rabbit@mq1'}
+      const {stdout} = await runAs('rmqctl', {...env, RMQCTL_TRACE_HTTP: ''}, 'config', 'show', '--formatter', 'json')
+      expect(JSON.parse(stdout)).toContainEqual({setting: 'via', value: shown, origin: 'RMQCTL_VIA'})
+      const explained = await runAs('rmqctl', env, 'explain', 'stop_app')
+      expect(explained).toMatchObject({exitCode: 0, stdout: expect.stringContaining('****')})
+    })
+  }
+})
+
+describe('--print-curl', () => {
+  it.skipIf(process.platform === 'win32')(
+    'prints variables for the secrets of a change, which the shell expands',
+    async () => {
+      management().get('/api/users/alice').reply(404, notFound)
+      const {stdout} = await run('add_user', 'alice', 's3cret "x"', '--print-curl')
+      expect(stdout).toContain('# RMQCTL_SECRET: password, as it stands in quotes in JSON\n')
+      const [, body] = / --data-binary (.*) '[^ ]*'\n$/.exec(stdout) ?? []
+      const env = {RMQCTL_SECRET: 'hunter2 \\"x\\"'}
+      const said = execFileSync('sh', ['-c', `printf %s ${body}`], {env, encoding: 'utf8'})
+      expect(JSON.parse(said)).toMatchObject({password: 'hunter2 "x"'})
+    },
+  )
+
+  it.skipIf(process.platform === 'win32')('prints one variable for each secret, also in a body on stdin', async () => {
+    const filler = `$HOME \`x\` \\ ${'x'.repeat(30_000)}`
+    const value = JSON.stringify({'src-uri': 'amqp://a:s3cret@h', 'dest-uri': 'amqp://b:hunter2@h', filler})
+    const {stdout} = await run('set_parameter', 'shovel', 'x', value, '--print-curl')
+    const script = stdout.replace(/^curl .*<</m, 'cat <<')
+    const env = {RMQCTL_SECRET: 'a:one', RMQCTL_SECRET_2: 'b:two'}
+    const said = execFileSync('sh', ['-c', script], {env, encoding: 'utf8'})
+    expect(JSON.parse(said)).toMatchObject({value: {'src-uri': 'amqp://a:one@h', 'dest-uri': 'amqp://b:two@h', filler}})
+    expect(stdout.match(/^# RMQCTL_SECRET/gm)).toHaveLength(2)
+  })
+})
+
+it('does not backtrack catastrophically on a malicious text', () => {
+  const long = ['://', 'a=', 'pass', '"', "'", '{"', '://a:b', '{', '"\\', 'a '].map((part) => part.repeat(50_000))
+  // CPU time does not depend on the load of the machine.
+  const before = process.cpuUsage()
+  for (const text of long) redactSecrets(text)
+  expect(process.cpuUsage(before).user / 1e6).toBeLessThan(20)
+})

@@ -1,0 +1,59 @@
+import {spawn} from 'node:child_process'
+import {once} from 'node:events'
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
+import {brokerHeaders} from '../../helpers/connections.js'
+import {program} from '../../helpers/paths.js'
+import {Servers} from '../../helpers/servers.js'
+import {runVia} from '../../helpers/via.js'
+
+/** Writes what a program has loaded by its end: sizes of files, and the modules of Node.js. */
+const recorder = `
+  const {statSync, writeFileSync} = require('node:fs')
+  process.on('exit', () => {
+    const sizes = Object.keys(require.cache).map((file) => statSync(file).size)
+    writeFileSync(process.env.LOADED, JSON.stringify({sizes, modules: process.moduleLoadList}))
+  })`
+
+describe('a start of list_queues', () => {
+  const servers = new Servers()
+  const folder = mkdtempSync(join(tmpdir(), 'rmqctl-start-'))
+  let loaded: {sizes: number[]; modules: string[]}
+
+  beforeAll(async () => {
+    const file = join(folder, 'recorder.cjs')
+    writeFileSync(file, recorder)
+    const port = await servers.http((_request, response) => {
+      response.writeHead(200, brokerHeaders).end('[{"name":"orders","messages":1}]')
+    })
+    const LOADED = join(folder, 'loaded.json')
+    const env = {HOME: folder, RMQCTL_URL: `http://127.0.0.1:${port}`, LOADED}
+    const child = spawn(process.execPath, ['--require', file, program, 'list_queues'], {env, stdio: 'ignore'})
+    expect(await once(child, 'exit')).toEqual([0, null])
+    loaded = JSON.parse(readFileSync(LOADED, 'utf8'))
+  }, 60_000)
+  afterAll(async () => {
+    await servers.close()
+    rmSync(folder, {recursive: true})
+  })
+
+  it('reads at most 60 files with 610 KB', () => {
+    expect(loaded.sizes.length).toBeLessThanOrEqual(60)
+    expect(loaded.sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(610_000)
+  })
+
+  it('loads none of the large modules of Node.js that it does not need', () => {
+    expect(loaded.modules).toContain('NativeModule net')
+    for (const name of ['child_process', 'crypto', 'fs/promises', 'http2', 'https', 'readline', 'tls', 'zlib'])
+      expect(loaded.modules).not.toContain(`NativeModule ${name}`)
+  })
+})
+
+it('prints no warnings of Node.js', async () => {
+  const env = {NODE_TLS_REJECT_UNAUTHORIZED: '0', RMQCTL_RETRIES: '0'}
+  const {stderr} = await runVia(['--url', 'https://127.0.0.1:9', '-q', 'list_users'], env)
+  expect(stderr).toMatch(/^Error: .* refused the connection: .*\n'rmqctl .* doctor' checks .*\n$/)
+})
