@@ -43,10 +43,10 @@ export async function main(
 ): Promise<number> {
   if (argv.length === 1 && argv[0] === '--auto-complete') return exitCodes.success
   if (argv[0] === '__complete') {
-    const {answerShell} = await import('./cli/completion/complete.js')
+    const {printCompletions} = await import('./cli/completion/complete.js')
     const tool = toolNamed(program)
     const context = createContext({isQuiet: true, shutdown})
-    return answerShell(context, {tool, manifest: readManifest(registry, tool)}, argv.slice(1))
+    return printCompletions(context, {tool, manifest: readManifest(registry, tool)}, argv.slice(1))
   }
   const typed = withCommandFirst(argv)
   const commandLine = await parseCommandLine(typed)
@@ -98,18 +98,18 @@ async function printUsage(context: Context, invocation: Invocation): Promise<num
     io.error(await describeUnknown(invocation, name, shown))
     return exitCodes.usage
   }
-  const pages = await (await import('./cli/help/index.js')).pagesOf(tool)
+  const pages = await (await import('./cli/help/index.js')).loadHelpPages(tool)
   if (name !== '') {
     const {findClosestMatch} = await import('./lib/suggestion.js')
     const near = findClosestMatch(name, commandsOf(manifest, topic).keys())
     if (near) io.error(`\nCommand '${shown}' not found. \nDid you mean '${near}'? \n`)
-    else io.error(`\nCommand '${shown}' not found. \n`, await pages.start(context, invocation))
+    else io.error(`\nCommand '${shown}' not found. \n`, await pages.formatOverview(context, invocation))
     return exitCodes.usage
   }
   const isHelp = typed.at(-1) === '--help' || (typed.at(-1) === '-h' && !tool.isCompatibilityMode)
   const isHelpWanted = isHelp && typed.length === (topic === tool.topic ? 1 : 2)
-  if (isHelpWanted) io.print(`${pages.commands(invocation, io.stdout)}\n`)
-  else io.error('', await pages.start(context, invocation))
+  if (isHelpWanted) io.print(`${pages.formatIndex(invocation, io.stdout)}\n`)
+  else io.error('', await pages.formatOverview(context, invocation))
   return isHelpWanted ? exitCodes.success : exitCodes.usage
 }
 

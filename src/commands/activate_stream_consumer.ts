@@ -1,7 +1,7 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {expectReference, streamReference} from '../cli/flags/node_options.js'
+import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_options.js'
 import {vhost} from '../cli/parser/flags.js'
-import {code} from '../cli/via/reasons.js'
+import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ActivateStreamConsumer extends ViaCommand<typeof ActivateStreamConsumer> {
   static override summary = 'Elect a new active consumer for a stream consumer group'
@@ -10,12 +10,12 @@ export default class ActivateStreamConsumer extends ViaCommand<typeof ActivateSt
   static override examples = ['<%= config.bin %> <%= command.id %> --stream orders --reference billing']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override ignoresExtraArgs = true
-  static override flags = {...streamReference, ...vhost}
+  static override flags = {...streamReferenceFlags, ...vhost}
 
   protected override validate() {
     super.validate()
-    expectReference(this.flags)
+    assertStreamReference(this.flags)
   }
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {expectKey, signingKey} from '../cli/flags/signing_keys.js'
-import {signingKeys} from '../cli/via/reasons.js'
+import {assertSigningKey, signingKeyFlags} from '../cli/flags/signing_keys.js'
+import {signingKeysReason} from '../cli/via/reasons.js'
 
 export default class AddUaaKey extends ViaCommand<typeof AddUaaKey> {
   static override summary = 'Add a signing key for OAuth 2 tokens (old name of add_signing_key)'
@@ -9,12 +9,12 @@ export default class AddUaaKey extends ViaCommand<typeof AddUaaKey> {
   static override examples = ['<%= config.bin %> <%= command.id %> key-1 --pem-file /etc/rabbitmq/key-1.pem']
   static override section = 'Auth Backend Oauth2 plugin'
   static override guides = ['oauth2']
-  static override viaReason = signingKeys
+  static override viaReason = signingKeysReason
   static override args = {name: Args.string({required: true, description: 'Identifier of the key'})}
-  static override flags = signingKey
+  static override flags = signingKeyFlags
 
   protected override validate() {
     super.validate()
-    expectKey(this.flags)
+    assertSigningKey(this.flags)
   }
 }

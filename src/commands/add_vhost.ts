@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
-import {defaultQueueType, expectQueueType} from '../cli/flags/queue_types.js'
+import {assertQueueType, defaultQueueTypeFlag} from '../cli/flags/queue_types.js'
 import {parseTags} from '../client/api/session.js'
 import * as vhosts from '../client/api/vhosts.js'
 
@@ -26,11 +26,11 @@ export default class AddVhost extends ActionCommand<typeof AddVhost> {
       summary: 'Description of the virtual host',
     }),
     tags: Flags.string({default: '', helpValue: '<tags>', summary: 'Comma-separated tags'}),
-    ...defaultQueueType,
+    ...defaultQueueTypeFlag,
   }
 
   protected override validate() {
-    expectQueueType(this.flags['default-queue-type'])
+    assertQueueType(this.flags['default-queue-type'])
   }
 
   protected override banner() {

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
-import {readText} from '../cli/flags/definition_files.js'
-import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
+import {readDefinitionsText} from '../cli/flags/definition_files.js'
+import {definitionFileArgs, scopeFlags, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {assertExpectedPlan} from '../operations/definitions/apply/expected_plan.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
@@ -21,7 +21,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
   static override section = 'Definitions'
   static override access =
     'the administrator tag for users, permissions and limits; access to the virtual host for everything else'
-  static override args = files
+  static override args = definitionFileArgs
   static override flags = {
     ...vhost,
     ...scopeFlags,
@@ -46,14 +46,14 @@ export default class Apply extends ApiCommand<typeof Apply> {
     dependsOn: (vhost, comparison) => !comparison || comparison.vhosts.has(vhost) || this.flags['prune-vhosts'],
     review: async (comparison) => {
       if (this.flags.expect !== undefined)
-        await assertExpectedPlan(await readText(this.io, this.flags.expect), comparison)
+        await assertExpectedPlan(await readDefinitionsText(this.io, this.flags.expect), comparison)
     },
   })
 
   private compare() {
     const {vhost, override: overrides} = this.flags
     const options = {context: this.context, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
-    return Comparison.fromFiles(this.client, this.args.file as unknown as string[], options, reachOf(this.flags))
+    return Comparison.fromFiles(this.client, this.args.file as unknown as string[], options, toScopeOptions(this.flags))
   }
 
   protected override banner() {

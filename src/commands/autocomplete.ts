@@ -4,7 +4,7 @@ import {globals, timeout} from '../cli/parser/flags.js'
 import {commandsOf} from '../cli/parser/manifest.js'
 import {compareBytes} from '../lib/byte_order.js'
 import {UsageError} from '../lib/errors.js'
-import {machineReadable} from '../output/formatters/index.js'
+import {machineReadableFormatters} from '../output/formatters/index.js'
 
 export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override summary = 'Print the commands or options that start with a prefix'
@@ -56,7 +56,8 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   }
 
   private async printNames(names: string[]) {
-    if (machineReadable.has(this.formatterName)) return this.printRows(names.map((name) => [['message', name]]))
+    if (machineReadableFormatters.has(this.formatterName))
+      return this.printRows(names.map((name) => [['message', name]]))
     if (this.formatterName === 'erlang') return this.printValue(names)
     for (const name of names) await this.printValue(name)
   }

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {membership} from '../cli/via/reasons.js'
+import {clusterMembershipReason} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class ChangeClusterNodeType extends ViaCommand<typeof ChangeClusterNodeType> {
@@ -9,7 +9,7 @@ export default class ChangeClusterNodeType extends ViaCommand<typeof ChangeClust
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 disc']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override viaReason = membership
+  static override viaReason = clusterMembershipReason
   static override args = {type: Args.string({required: true, description: 'Type of the node: disc or ram'})}
 
   protected override validate() {

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {CheckCommand} from '../cli/base/check.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {readCondition, Selection} from '../cli/views/conditions.js'
+import {parseCondition, Selection} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {ignoreNotFound} from '../client/api/broker_errors.js'
 import * as queues from '../client/api/queues.js'
@@ -49,22 +49,22 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
       ...((this.args.condition as string[] | undefined) ?? []),
       ...min.map((text) => text.replace('=', '>=')),
       ...max.map((text) => text.replace('=', '<=')),
-    ].map((text) => readCondition(text, queueColumns))
+    ].map((text) => parseCondition(text, queueColumns))
     this.expected = new Selection(conditions, queueColumns)
   }
 
   /** A quorum queue reports its counts every five seconds. */
   override get secondsToLast() {
-    return this.expected.conditions.some(({isAboutNumber}) => isAboutNumber) ? 6 : 0
+    return this.expected.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
   }
 
   protected override async probe() {
     const {vhost} = this.flags
     const name = this.args.queue
-    const members = [...new Set(['name', ...this.expected.needs])]
+    const members = [...new Set(['name', ...this.expected.requiredFields])]
     const queue = await ignoreNotFound(queues.find(this.client, vhost, name, members))
     if (!queue) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
-    const faults = this.expected.faultsOf(queue)
+    const faults = this.expected.listViolations(queue)
     return faults.length > 0
       ? fail(`queue '${name}' in vhost '${vhost}': ${faults.join('; ')}.`)
       : {passed: true, message: `Queue '${name}' in vhost '${vhost}' is as expected.`}

@@ -1,11 +1,11 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {code} from '../cli/via/reasons.js'
+import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ClearAuthBackendCache extends ViaCommand<typeof ClearAuthBackendCache> {
   static override summary = 'Clear the cache of authentication results'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Auth Backend Cache plugin'
   static override guides = ['auth-cache-backend']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override ignoresExtraArgs = true
 }

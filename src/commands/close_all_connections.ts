@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
-import {adaptReason} from '../cli/flags/close_reason.js'
+import {prepareCloseReason} from '../cli/flags/close_reason.js'
 import {vhost} from '../cli/parser/flags.js'
 import * as connections from '../client/api/connections.js'
 import * as session from '../client/api/session.js'
@@ -56,7 +56,7 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     await connections.closeAll(
       this.client,
       chosen,
-      await adaptReason(this.client, this.args.explanation),
+      await prepareCloseReason(this.client, this.args.explanation),
       this.flags['per-connection-delay'],
     )
     // The note is no reason to fail after the connections were closed.

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {adaptReason} from '../cli/flags/close_reason.js'
+import {prepareCloseReason} from '../cli/flags/close_reason.js'
 import * as connections from '../client/api/connections.js'
 
 export default class CloseAllUserConnections extends ActionCommand<typeof CloseAllUserConnections> {
@@ -24,7 +24,7 @@ export default class CloseAllUserConnections extends ActionCommand<typeof CloseA
     await connections.closeForUser(
       this.client,
       this.args.username,
-      await adaptReason(this.client, this.args.explanation),
+      await prepareCloseReason(this.client, this.args.explanation),
     )
   }
 }

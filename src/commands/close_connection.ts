@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import type {ErrorTexts} from '../cli/base/error_texts.js'
 import {RemovalCommand} from '../cli/base/removal.js'
-import {adaptReason} from '../cli/flags/close_reason.js'
-import {fromWord} from '../cli/views/connection_names.js'
-import {amqpColumns} from '../cli/views/connections.js'
+import {prepareCloseReason} from '../cli/flags/close_reason.js'
+import {decodeConnectionName} from '../cli/views/connection_names.js'
+import {amqpConnectionColumns} from '../cli/views/connections.js'
 import {ConnectionNotFound} from '../client/api/broker_errors.js'
 import * as connections from '../client/api/connections.js'
 import {ToolError} from '../lib/errors.js'
@@ -48,7 +48,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     }),
   }
 
-  static override columns = amqpColumns
+  static override columns = amqpConnectionColumns
   static override shownColumns = ['name', 'user', 'user_provided_name']
   static override words = {one: 'connection', many: 'connections', verb: 'close', done: 'closed'}
 
@@ -58,7 +58,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
     list: (members: string[]) => connections.list(this.client, ['node', ...members]),
     remove: async ({name, isShared}: connections.Connection) => {
       if (isShared) throw new ToolError('a connection to another node has the same name', 'dataError')
-      this.reason ??= adaptReason(this.client, this.args.explanation)
+      this.reason ??= prepareCloseReason(this.client, this.args.explanation)
       await connections.close(this.client, name, await this.reason)
     },
   }
@@ -69,9 +69,9 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
 
   protected override async perform() {
     const {name, explanation} = this.args
-    const reason = await adaptReason(this.client, explanation)
+    const reason = await prepareCloseReason(this.client, explanation)
     try {
-      await connections.close(this.client, fromWord(name), reason)
+      await connections.close(this.client, decodeConnectionName(name), reason)
     } catch (error) {
       if (!(error instanceof ConnectionNotFound)) throw error
       if (pid.test(name)) await this.preferVia('does not accept process ids')

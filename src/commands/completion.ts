@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
 import {BaseCommand} from '../cli/base/base.js'
-import {type Shell, scripts} from '../cli/completion/scripts.js'
+import {completionScripts, type Shell} from '../cli/completion/scripts.js'
 import {toolNamed} from '../cli/parser/tools.js'
 import {UsageError} from '../lib/errors.js'
 
@@ -27,14 +27,14 @@ export default class Completion extends BaseCommand<typeof Completion> {
 
   protected override validate() {
     const {shell} = this.args
-    if (!Object.hasOwn(scripts, shell))
-      throw new UsageError(`unknown shell '${shell}', use one of ${Object.keys(scripts).join(', ')}`)
+    if (!Object.hasOwn(completionScripts, shell))
+      throw new UsageError(`unknown shell '${shell}', use one of ${Object.keys(completionScripts).join(', ')}`)
     const {for: link = 'rmqctl'} = this.flags
     if (toolNamed(link).name !== link)
       throw new UsageError(`'${link}' is none of the names that a link to rmqctl can have, such as rabbitmqctl`)
   }
 
   protected override async work() {
-    this.io.print(scripts[this.args.shell as Shell](this.flags.for ?? 'rmqctl'))
+    this.io.print(completionScripts[this.args.shell as Shell](this.flags.for ?? 'rmqctl'))
   }
 }

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
 import {vhost} from '../cli/parser/flags.js'
-import {readMatch} from '../cli/views/conditions.js'
+import {parseMatchFlag} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {UsageError} from '../lib/errors.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
@@ -50,7 +50,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   })
 
   protected override validate() {
-    readMatch(this.flags.match)
+    parseMatchFlag(this.flags.match)
     if (this.flags['all-vhosts'] && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts exclude each other')
     if (this.flags['all-vhosts'] && this.names.length > 0)
@@ -67,7 +67,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     const {definitions, notes} = await planQuorumConversion(client, {
       vhosts: chosen,
       names,
-      isMatch: readMatch(flags.match),
+      isMatch: parseMatchFlag(flags.match),
       ignoresClients: flags['ignore-clients'],
     })
     const wanted = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})

@@ -1,7 +1,7 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {unit} from '../cli/flags/node_options.js'
+import {unitFlag} from '../cli/flags/node_options.js'
 import {timeout} from '../cli/parser/flags.js'
-import {setting} from '../cli/via/reasons.js'
+import {nodeSettingReason} from '../cli/via/reasons.js'
 
 export default class DeactivateFreeDiskSpaceMonitoring extends ViaCommand<typeof DeactivateFreeDiskSpaceMonitoring> {
   static override summary = 'Stop monitoring the free disk space of the node'
@@ -9,6 +9,6 @@ export default class DeactivateFreeDiskSpaceMonitoring extends ViaCommand<typeof
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['disk-alarms']
-  static override viaReason = setting
-  static override flags = {...unit, ...timeout}
+  static override viaReason = nodeSettingReason
+  static override flags = {...unitFlag, ...timeout}
 }

@@ -1,5 +1,5 @@
 import {ActionCommand} from '../cli/base/action.js'
-import {bindingArgs, bindingFlags, bindingOf, describeBinding} from '../cli/flags/bindings.js'
+import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
 import * as bindings from '../client/api/bindings.js'
 
 export default class DeclareBinding extends ActionCommand<typeof DeclareBinding> {
@@ -21,7 +21,7 @@ export default class DeclareBinding extends ActionCommand<typeof DeclareBinding>
   }
 
   protected override async perform() {
-    const binding = await bindingOf(this.args, this.flags)
+    const binding = await parseBinding(this.args, this.flags)
     await bindings.assertSourceAndDestinationExist(this.client, binding)
     const isNew = !(await bindings.listBetween(this.client, binding)).some((each) => bindings.isSame(each, binding))
     if (isNew) await bindings.create(this.client, binding)

@@ -9,8 +9,8 @@ import {
   validateCipher,
 } from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
-import type {Method} from '../cli/flags/ciphers.js'
-import {getEncryptedPart} from '../cli/flags/ciphers.js'
+import type {EncryptionMethod} from '../cli/flags/ciphers.js'
+import {extractCiphertext} from '../cli/flags/ciphers.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
@@ -45,5 +45,5 @@ export default class Decode extends BaseCommand<typeof Decode> {
   }
 }
 
-const convert = async (value: string, passphrase: string, method: Method) =>
-  decryptTerm(getEncryptedPart(parseLiteralTerm(value)), passphrase, method)
+const convert = async (value: string, passphrase: string, method: EncryptionMethod) =>
+  decryptTerm(extractCiphertext(parseLiteralTerm(value)), passphrase, method)

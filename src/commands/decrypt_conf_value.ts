@@ -9,8 +9,8 @@ import {
   validateCipher,
 } from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
-import type {Method} from '../cli/flags/ciphers.js'
-import {getEncryptedPart} from '../cli/flags/ciphers.js'
+import type {EncryptionMethod} from '../cli/flags/ciphers.js'
+import {extractCiphertext} from '../cli/flags/ciphers.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
@@ -48,7 +48,7 @@ export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValu
   }
 }
 
-async function convert(value: string, passphrase: string, method: Method) {
-  const text = value.startsWith(prefix) ? value : getEncryptedPart(parseLiteralTerm(value))
+async function convert(value: string, passphrase: string, method: EncryptionMethod) {
+  const text = value.startsWith(prefix) ? value : extractCiphertext(parseLiteralTerm(value))
   return decryptTerm(text.startsWith(prefix) ? text.slice(prefix.length) : text, passphrase, method)
 }

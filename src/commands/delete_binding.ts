@@ -1,5 +1,5 @@
 import {ActionCommand} from '../cli/base/action.js'
-import {bindingArgs, bindingFlags, bindingOf, describeBinding} from '../cli/flags/bindings.js'
+import {bindingArgs, bindingFlags, describeBinding, parseBinding} from '../cli/flags/bindings.js'
 import * as bindings from '../client/api/bindings.js'
 import {ToolError} from '../lib/errors.js'
 
@@ -24,7 +24,7 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   }
 
   protected override async perform() {
-    const wanted = await bindingOf(this.args, this.flags)
+    const wanted = await parseBinding(this.args, this.flags)
     const {'routing-key': key, argument} = this.flags
     await bindings.assertSourceAndDestinationExist(this.client, wanted)
     const all = await bindings.listBetween(this.client, wanted)

@@ -5,7 +5,7 @@ import {countedQueues, lossFlags} from '../cli/base/counted_queues.js'
 import {toDeletionError} from '../cli/base/error_texts.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {wantsNone} from '../cli/views/conditions.js'
+import {requiresZero} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {AmqpError, QueueNotFound} from '../client/api/broker_errors.js'
 import {QueueUnavailable} from '../client/api/queue_counts.js'
@@ -87,7 +87,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   protected get targets() {
     const {client, flags, selection} = this
     const isWanted = (columns: RegExp) =>
-      selection?.conditions.some((condition) => columns.test(condition.column) && wantsNone(condition))
+      selection?.conditions.some((condition) => columns.test(condition.column) && requiresZero(condition))
     const checks: queues.DeleteCondition[] = [
       ...(isWanted(/^messages(_ready)?$/) ? ['if-empty' as const] : []),
       ...(isWanted(/^consumers$/) ? ['if-unused' as const] : []),

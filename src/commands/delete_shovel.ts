@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
-import {shovelNotFound} from '../cli/views/links.js'
+import {formatShovelNotFound} from '../cli/views/links.js'
 import {ShovelNotFound} from '../client/api/broker_errors.js'
 import * as overview from '../client/api/overview.js'
 import * as shovels from '../client/api/shovels.js'
@@ -38,7 +38,7 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
         this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
       const isNew = (await overview.getMajorVersion(this.client)) >= 4
-      throw new ToolError(shovelNotFound(await this.node(), vhost, isNew), 'unavailable', {layout: 'block'})
+      throw new ToolError(formatShovelNotFound(await this.node(), vhost, isNew), 'unavailable', {layout: 'block'})
     }
   }
 }

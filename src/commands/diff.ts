@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {files, reachOf, scopeFlags} from '../cli/flags/definitions.js'
+import {definitionFileArgs, scopeFlags, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
@@ -33,7 +33,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   static override access =
     'the administrator tag for users, permissions and limits; access to the virtual host for everything else'
   static override exits = {differs: 'There are differences (with --exit-code)'}
-  static override args = {file: {...files.file, required: false}}
+  static override args = {file: {...definitionFileArgs.file, required: false}}
   static override flags = {
     ...vhost,
     ...scopeFlags,
@@ -66,7 +66,7 @@ export default class Diff extends ApiCommand<typeof Diff> {
   private async compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this
     const options = {context: this.context, vhost: explicitVhost, defaultVhost: flags.vhost, overrides: flags.override}
-    if (flags.from === undefined) return Comparison.fromFiles(client, this.files, options, reachOf(flags))
+    if (flags.from === undefined) return Comparison.fromFiles(client, this.files, options, toScopeOptions(flags))
     const other = connect(this.io, await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context), {
       idleMs: 0,
     })

@@ -20,11 +20,11 @@ import {
 } from '../operations/diagnostics/text.js'
 import {mayBeInUse} from '../operations/messages/move/temporary.js'
 import {findInterrupted} from '../operations/recreate/interrupted.js'
-import {paint} from '../output/colors.js'
+import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
-import {entries, widthOf} from '../output/entries.js'
+import {formatDescriptionList, getWrapWidth} from '../output/entries.js'
 import type {Output} from '../output/io.js'
-import {cellForTerminal} from '../output/terminal.js'
+import {escapeLineForTerminal} from '../output/terminal.js'
 
 /** A check of an endpoint or, without one, of the configuration file. */
 interface Check extends ConnectivityCheckResult {
@@ -134,16 +134,16 @@ const rowOf = (finding: Finding): Record<keyof Omit<Check, 'isAccessDenied'>, st
 
 /** For people: a line for each check, below the endpoint that it is about. */
 function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string {
-  const color = stdout.hasColor ? paint : (text: string) => text
+  const color = stdout.hasColor ? colorizeCell : (text: string) => text
   const shown = checks.filter(({verdict}) => showsAll || verdict !== 'ok')
   const groups = [...new Set(shown.map(({endpoint}) => endpoint))].map((endpoint) => {
     const lines = shown
       .filter((check) => check.endpoint === endpoint)
       .map(({check, verdict, detail, next}) => {
-        const meaning = cellForTerminal([detail, next].filter(Boolean).join(': '))
+        const meaning = escapeLineForTerminal([detail, next].filter(Boolean).join(': '))
         return [`${verdict.padEnd(7)}  ${check}`, meaning] as const
       })
-    const text = entries(lines, widthOf(stdout))
+    const text = formatDescriptionList(lines, getWrapWidth(stdout))
     return `${endpoint || 'Configuration file'}\n${text.replace(/^ {2}(\w+)/gm, (_, verdict) => `  ${color(verdict, 'verdict')}`)}\n`
   })
   return groups.map((group) => `${group}\n`).join('')

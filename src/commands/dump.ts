@@ -3,7 +3,7 @@ import {existsSync} from 'node:fs'
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {writeText} from '../cli/flags/definition_files.js'
+import {writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {vhost} from '../cli/parser/flags.js'
 import {VhostNotFound} from '../client/api/broker_errors.js'
 import * as vhosts from '../client/api/vhosts.js'
@@ -55,7 +55,7 @@ export default class Dump extends ApiCommand<typeof Dump> {
     const {definitions, omitted} = await dump(this.client, only)
     const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
-    else if (!this.recording) await writeText(this.context, file, text)
+    else if (!this.recording) await writeDefinitionsText(this.context, file, text)
     const names = omitted.slice(0, 5).map(describeItem)
     const more = omitted.length > names.length ? [`${omitted.length - names.length} more`] : []
     if (names.length > 0)

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {code} from '../cli/via/reasons.js'
+import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class Eval extends ViaCommand<typeof Eval> {
   static override summary = 'Evaluate an Erlang expression on the node'
@@ -10,7 +10,7 @@ export default class Eval extends ViaCommand<typeof Eval> {
   static override examples = ["<%= config.bin %> <%= command.id %> 'rabbit:version().'"]
   static override section = 'Operations'
   static override guides = ['cli']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override args = {
     expression: Args.string({multiple: true, description: 'Erlang expression, ending with a full stop'}),
   }

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {code} from '../cli/via/reasons.js'
+import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class EvalFile extends ViaCommand<typeof EvalFile> {
   static override summary = 'Evaluate a file of Erlang expressions on the node'
@@ -8,6 +8,6 @@ export default class EvalFile extends ViaCommand<typeof EvalFile> {
   static override examples = ['<%= config.bin %> <%= command.id %> /tmp/check.erl']
   static override section = 'Operations'
   static override guides = ['cli']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override args = {file: Args.string({required: true, description: "Path of the file on the node's machine"})}
 }

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {offline} from '../cli/flags/node_options.js'
+import {offlineFlag} from '../cli/flags/node_options.js'
 
 export default class Exec extends ViaCommand<typeof Exec> {
   static override summary = "Evaluate an Elixir expression in the node's own tool"
@@ -10,5 +10,5 @@ export default class Exec extends ViaCommand<typeof Exec> {
   static override guides = ['cli']
   static override viaReason = 'it needs an Elixir runtime, which rmqctl does not have'
   static override args = {expression: Args.string({required: true, description: 'Elixir expression'})}
-  static override flags = offline
+  static override flags = offlineFlag
 }

@@ -2,7 +2,7 @@ import {dirname} from 'node:path'
 
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
-import {expectJson, expectThere, formatFlag, writeText} from '../cli/flags/definition_files.js'
+import {assertJsonFormat, assertPathExists, formatFlag, writeDefinitionsText} from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions.js'
 import {stringify} from '../lib/json.js'
@@ -34,9 +34,9 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
 
   protected override validate() {
     const {file_path: path} = this.args
-    expectJson(this.flags.format)
+    assertJsonFormat(this.flags.format)
     // `dirname` ignores a slash at the end, so a letter is added: `backups/` must be an existing directory.
-    if (path !== '-') expectThere(dirname(`${path}x`), 'Directory')
+    if (path !== '-') assertPathExists(dirname(`${path}x`), 'Directory')
   }
 
   protected override banner() {
@@ -49,6 +49,6 @@ export default class ExportDefinitions extends ApiCommand<typeof ExportDefinitio
     const {file_path: path} = this.args
     const text = await stringify(await definitions.exportAll(this.client, this.explicitVhost))
     if (path === '-') this.io.print((await this.formatValue(text)).trimEnd())
-    else if (!this.recording) await writeText(this.context, path, text)
+    else if (!this.recording) await writeDefinitionsText(this.context, path, text)
   }
 }

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
-import {linkEntry, linkRows, permissionNote} from '../cli/views/links.js'
+import {formatPermissionNote, toFederationLinkRecord, toLinkRows} from '../cli/views/links.js'
 import * as federation from '../client/api/federation.js'
 import * as session from '../client/api/session.js'
 import {compareBytes} from '../lib/byte_order.js'
@@ -42,8 +42,8 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
       .filter(({node, vhost}) => node === this.flags.node && (explicitVhost === undefined || vhost === explicitVhost))
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     const user = await session.whoami(this.client)
-    if (!session.isAdministrator(user)) this.io.warn(permissionNote(user.name, 'links'))
-    await this.printRows(linkRows(links.map(linkEntry), this.formatterName))
+    if (!session.isAdministrator(user)) this.io.warn(formatPermissionNote(user.name, 'links'))
+    await this.printRows(toLinkRows(links.map(toFederationLinkRecord), this.formatterName))
   }
 }
 

@@ -1,12 +1,12 @@
 import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {code} from '../cli/via/reasons.js'
+import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ForceGc extends ViaCommand<typeof ForceGc> {
   static override summary = 'Run garbage collection on all processes of the node'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['memory-use']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override flags = timeout
 }

@@ -1,10 +1,10 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {membership} from '../cli/via/reasons.js'
+import {clusterMembershipReason} from '../cli/via/reasons.js'
 
 export default class ForceReset extends ViaCommand<typeof ForceReset> {
   static override summary = 'Reset a stopped node without asking its cluster'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq3']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override viaReason = membership
+  static override viaReason = clusterMembershipReason
 }

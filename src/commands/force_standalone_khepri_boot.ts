@@ -1,10 +1,10 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {disk} from '../cli/via/reasons.js'
+import {nodeFilesReason} from '../cli/via/reasons.js'
 
 export default class ForceStandaloneKhepriBoot extends ViaCommand<typeof ForceStandaloneKhepriBoot> {
   static override summary = 'Turn a stopped cluster member into a cluster of its own'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override viaReason = disk
+  static override viaReason = nodeFilesReason
 }

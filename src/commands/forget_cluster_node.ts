@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../cli/base/via.js'
-import {membership} from '../cli/via/reasons.js'
+import {clusterMembershipReason} from '../cli/via/reasons.js'
 
 export default class ForgetClusterNode extends ViaCommand<typeof ForgetClusterNode> {
   static override summary = 'Remove a stopped node from the cluster'
@@ -9,7 +9,7 @@ export default class ForgetClusterNode extends ViaCommand<typeof ForgetClusterNo
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1 rabbit@mq2']
   static override section = 'Cluster'
   static override guides = ['clustering']
-  static override viaReason = membership
+  static override viaReason = clusterMembershipReason
   static override args = {node: Args.string({required: true, description: 'Node to remove'})}
   static override flags = {offline: Flags.boolean({summary: 'Change the files of a --node that is stopped too'})}
 }

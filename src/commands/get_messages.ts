@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
-import {looksLeft, messageText, payloadBytes, rowOf} from '../cli/views/messages.js'
+import {concatPayloads, countRemainingRequeues, formatMessage, toMessageRow} from '../cli/views/messages.js'
 import {QueueNotFound} from '../client/api/broker_errors.js'
 import * as messages from '../client/api/messages.js'
 import * as queues from '../client/api/queues.js'
@@ -74,7 +74,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     if (fate !== 'keep' && !this.recording) return this.take(queue, fate)
     const found = await messages.get(this.client, {vhost, name}, {count, ackMode: fate, truncate})
     await this.show(found)
-    const left = fate === 'keep' ? await looksLeft(this.client, queue, found) : undefined
+    const left = fate === 'keep' ? await countRemainingRequeues(this.client, queue, found) : undefined
     if (left !== undefined && left < 6)
       this.io.warn(
         `Warning: each look counts as a delivery. After ${left} more the broker drops a message of '${name}'.`,
@@ -86,11 +86,11 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
 
   private async show(found: readonly messages.ReceivedMessage[]): Promise<void> {
     const separator = this.printed === 0 ? '' : '\n'
-    if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), payloadBytes(found)]))
+    if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), concatPayloads(found)]))
     else if (this.isText && found.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
-    else if (this.isText) this.io.print(separator + found.map(messageText).join('\n'))
+    else if (this.isText) this.io.print(separator + found.map(formatMessage).join('\n'))
     else if (this.isObjectFormat) await this.printValue(fromJson(found))
-    else await this.printRows(found.map(rowOf))
+    else await this.printRows(found.map(toMessageRow))
     this.printed += found.length
     // Column names are printed once.
     this.flags = {...this.flags, 'table-headers': false}

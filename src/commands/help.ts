@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
-import {pagesOf, printHelp} from '../cli/help/index.js'
+import {loadHelpPages, printHelp} from '../cli/help/index.js'
 import {commandsOf, lookUp} from '../cli/parser/manifest.js'
 import {describeUnknown} from '../cli/parser/usage_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -37,11 +37,11 @@ export default class Help extends BaseCommand<typeof Help> {
     const {manifest, tool} = this.invocation
     const {topic, name, command} = this.wanted
     if (this.isAboutOptions)
-      return this.io.print(`${(await import('../cli/help/own.js')).optionsPage(this.io.stdout)}\n`)
+      return this.io.print(`${(await import('../cli/help/own.js')).formatGlobalFlagsPage(this.io.stdout)}\n`)
     if (command) return printHelp(this.io, {tool, command})
-    const pages = await pagesOf(tool)
+    const pages = await loadHelpPages(tool)
     if (name === '' && this.args.command?.[0] !== '') {
-      const page = this.flags['list-commands'] ? pages.list : pages.commands
+      const page = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex
       return this.io.print(`${page({...this.invocation, topic}, this.io.stdout)}\n`)
     }
     if (!tool.isCompatibilityMode)

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {disk} from '../cli/via/reasons.js'
+import {nodeFilesReason} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class HipeCompile extends ViaCommand<typeof HipeCompile> {
@@ -8,7 +8,7 @@ export default class HipeCompile extends ViaCommand<typeof HipeCompile> {
   static override examples = ['<%= config.bin %> <%= command.id %> /tmp/hipe']
   static override section = 'Deprecated'
   static override guides = ['runtime']
-  static override viaReason = disk
+  static override viaReason = nodeFilesReason
   static override args = {
     directory: Args.string({required: true, description: "Directory for the compiled files, on the node's machine"}),
   }

@@ -1,7 +1,13 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {expectJson, expectThere, formatFlag, parseDefinitions, readText} from '../cli/flags/definition_files.js'
+import {
+  assertJsonFormat,
+  assertPathExists,
+  formatFlag,
+  parseDefinitions,
+  readDefinitionsText,
+} from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions.js'
 import * as overview from '../client/api/overview.js'
@@ -40,8 +46,8 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
 
   protected override validate() {
     const {file_path: path} = this.args
-    expectJson(this.flags.format)
-    if (path !== undefined) expectThere(path, 'File')
+    assertJsonFormat(this.flags.format)
+    if (path !== undefined) assertPathExists(path, 'File')
   }
 
   protected override banner() {
@@ -55,7 +61,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   }
 
   protected override async work() {
-    const wanted = this.chosen(await parseDefinitions(await readText(this.io, this.args.file_path)))
+    const wanted = this.chosen(await parseDefinitions(await readDefinitionsText(this.io, this.args.file_path)))
     this.size = Object.values(wanted).flat().length
     const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, wanted))
     // The import may change the caller's password, so what the output needs is requested before it.

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../cli/base/via.js'
-import {membership} from '../cli/via/reasons.js'
+import {clusterMembershipReason} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class JoinCluster extends ViaCommand<typeof JoinCluster> {
@@ -10,7 +10,7 @@ export default class JoinCluster extends ViaCommand<typeof JoinCluster> {
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 rabbit@mq1']
   static override section = 'Cluster'
   static override guides = ['clustering', 'cluster-formation']
-  static override viaReason = membership
+  static override viaReason = clusterMembershipReason
   static override args = {node: Args.string({required: true, description: 'Any member of the cluster'})}
   static override flags = {
     disc: Flags.boolean({summary: 'Join as a disc node (default)'}),

@@ -1,5 +1,5 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
+import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
 import {protocolColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
@@ -12,8 +12,8 @@ const described = [
   'ssl_key_exchange ssl_cipher ssl_hash peer_cert_issuer peer_cert_subject peer_cert_validity node',
 ].flatMap((line) => line.split(' '))
 
-const columnSets: ColumnSets = {
-  old: {all: ['pid', ...described], defaults: ['pid']},
+const columnSets: PluginColumnSets = {
+  legacy: {all: ['pid', ...described], defaults: ['pid']},
   current: {all: ['conn_name', ...described], defaults: ['conn_name', 'user']},
 }
 
@@ -29,7 +29,7 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
     '4.0.5 provides no state and no counters; 3.x also lacks the frame size, the timeout and connections without a session'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
-  static override flags = verbose
+  static override flags = verboseFlag
   static override nameColumn = 'conn_name'
   static override columns = {
     ...protocolColumns,

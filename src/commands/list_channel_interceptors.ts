@@ -1,6 +1,6 @@
 import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {runtime} from '../cli/via/reasons.js'
+import {runtimeStateReason} from '../cli/via/reasons.js'
 
 export default class ListChannelInterceptors extends ViaCommand<typeof ListChannelInterceptors> {
   static override summary = 'List the channel interceptors in their order'
@@ -9,6 +9,6 @@ export default class ListChannelInterceptors extends ViaCommand<typeof ListChann
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override flags = timeout
 }

@@ -1,17 +1,17 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {toWord} from '../cli/views/connection_names.js'
+import {encodeConnectionName} from '../cli/views/connection_names.js'
 import * as channels from '../client/api/channels.js'
 import {withClientNames} from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {
   type Columns,
   column,
+  displayAs,
+  extension,
   fields,
   fromAtoms,
-  inPlaceOf,
-  own,
   paths,
-  shownAs,
+  substituteFor,
   unavailable,
 } from '../output/columns.js'
 
@@ -32,15 +32,17 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     ...fields<Channel>()('name', 'number', 'user', 'vhost', 'transactional', 'confirm', 'consumer_count'),
     ...fields<Channel>()('messages_unacknowledged', 'messages_unconfirmed', 'messages_uncommitted'),
     ...fields<Channel>()('acks_uncommitted', 'prefetch_count', 'global_prefetch_count'),
-    ...own(fields<Channel>()('idle_since', 'user_provided_name')),
-    ...own(fields<Channel>(fromAtoms)('state', 'node')),
-    ...own(paths('connection_details.name', 'connection_details.peer_host')),
-    ...own(shownAs('exact', paths('connection_details.peer_port'))),
-    ...own(shownAs('rate', paths('message_stats.publish_details.rate', 'message_stats.deliver_get_details.rate'))),
-    connection: inPlaceOf(
+    ...extension(fields<Channel>()('idle_since', 'user_provided_name')),
+    ...extension(fields<Channel>(fromAtoms)('state', 'node')),
+    ...extension(paths('connection_details.name', 'connection_details.peer_host')),
+    ...extension(displayAs('exact', paths('connection_details.peer_port'))),
+    ...extension(
+      displayAs('rate', paths('message_stats.publish_details.rate', 'message_stats.deliver_get_details.rate')),
+    ),
+    connection: substituteFor(
       'process ids',
       column<Channel>(['connection_details.name', 'node'], ({connection_details: {name} = {name: ''}, isShared}) =>
-        isShared ? null : toWord(name),
+        isShared ? null : encodeConnectionName(name),
       ),
     ),
     ...unavailable({pid: 'name'}),

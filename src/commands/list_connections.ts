@@ -1,6 +1,6 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
-import {amqpColumns} from '../cli/views/connections.js'
+import {amqpConnectionColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 
@@ -21,7 +21,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   static override args = columnArgs
   static override flags = timeout
   static override isStreamed = true
-  static override columns = amqpColumns
+  static override columns = amqpConnectionColumns
   static override defaultColumns = ['user', 'peer_host', 'peer_port', 'state']
 
   protected override banner() {

@@ -1,6 +1,6 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
-import {mqttColumns, nativeMqtt} from '../cli/views/mqtt.js'
+import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 
@@ -12,9 +12,9 @@ const old = [
   'awaiting_seqno message_id client_id clean_sess will_msg exchange ssl_login_name retainer_pid user vhost',
 ].flatMap((line) => line.split(' '))
 
-const columnSets: ColumnSets = {
-  old: {all: old, defaults: ['client_id', 'conn_name']},
-  current: nativeMqtt,
+const columnSets: PluginColumnSets = {
+  legacy: {all: old, defaults: ['client_id', 'conn_name']},
+  current: nativeMqttColumnSet,
 }
 
 export default class ListMqttConnections extends ListCommand<typeof ListMqttConnections, Connection> {
@@ -27,7 +27,7 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   static override limitation = 'session data is missing, such as wills and unconfirmed messages'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
-  static override flags = verbose
+  static override flags = verboseFlag
   static override nameColumn = 'conn_name'
   static override columns = mqttColumns
   static override isStreamed = true

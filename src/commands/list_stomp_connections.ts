@@ -1,6 +1,6 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
-import {missingColumns, protocolColumns} from '../cli/views/connections.js'
+import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {protocolColumns, unavailableColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {toAddressTerm} from '../lib/erlang/address.js'
@@ -15,7 +15,7 @@ const all = [
 ].flatMap((line) => line.split(' '))
 const set = {all, defaults: ['session_id', 'conn_name']}
 
-const columnSets: ColumnSets = {old: set, current: set}
+const columnSets: PluginColumnSets = {legacy: set, current: set}
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections, Connection> {
   static override summary = 'List STOMP connections'
@@ -27,7 +27,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   static override limitation = 'session data is missing'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
-  static override flags = verbose
+  static override flags = verboseFlag
   static override nameColumn = 'conn_name'
   static override columns = {
     ...protocolColumns,
@@ -36,7 +36,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
     auth_login: column<Connection>(['user'], ({user}) => user),
     peer_addr: column<Connection>(['peer_host'], ({peer_host: host}) => toAddressTerm(host)),
     ...unavailable({session_id: 'conn_name', channel: 'conn_name', auth_mechanism: 'auth_login'}),
-    ...missingColumns('implicit_connect'),
+    ...unavailableColumns('implicit_connect'),
   } satisfies Columns<Connection>
   static override isStreamed = true
 

@@ -1,11 +1,11 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
+import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
 import {connectionColumns} from '../cli/views/connections.js'
 import type {Connection} from '../client/api/connections.js'
 import * as streams from '../client/api/streams.js'
 import {isBrokerAtLeast} from '../client/api/versions.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-import {type Columns, column, fields, shownAs} from '../output/columns.js'
+import {type Columns, column, displayAs, fields} from '../output/columns.js'
 import type {FormatterName} from '../output/formatters/index.js'
 
 type Item = Connection & {subscriptions?: number}
@@ -16,8 +16,8 @@ const all = [
   'frame_max client_properties connected_at',
 ].flatMap((line) => line.split(' '))
 
-const columnSets: ColumnSets = {
-  old: {all: all.filter((name) => !['pid', 'node'].includes(name)), defaults: ['conn_name']},
+const columnSets: PluginColumnSets = {
+  legacy: {all: all.filter((name) => !['pid', 'node'].includes(name)), defaults: ['conn_name']},
   current: {all, defaults: ['node', 'conn_name']},
 }
 
@@ -31,13 +31,13 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   static override limitation = 'a pid is the connection name without spaces, which close_connection accepts'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
-  static override flags = verbose
+  static override flags = verboseFlag
   static override defaultFormatter: FormatterName = 'pretty_table'
   static override nameColumn = 'conn_name'
   static override columns = {
     ...connectionColumns,
     ...fields<Item>()('auth_mechanism', 'subscriptions'),
-    ...shownAs('time', fields<Item>()('connected_at')),
+    ...displayAs('time', fields<Item>()('connected_at')),
     ...fields<Item>()('peer_cert_issuer', 'peer_cert_subject', 'peer_cert_validity', 'peer_cert_serial_number'),
     heartbeat: column<Item>(['timeout'], ({timeout}) => timeout ?? null),
   } satisfies Columns<Item>

@@ -1,6 +1,6 @@
 import {columnArgs} from '../cli/base/list.js'
 import {columnNames, ViaCommand} from '../cli/base/via.js'
-import {verbose} from '../cli/flags/node_options.js'
+import {verboseFlag} from '../cli/flags/node_options.js'
 import {vhost} from '../cli/parser/flags.js'
 
 export default class ListStreamConsumerGroups extends ViaCommand<typeof ListStreamConsumerGroups> {
@@ -13,5 +13,5 @@ export default class ListStreamConsumerGroups extends ViaCommand<typeof ListStre
   static override viaReason = 'the management API lists the consumers of streams, but not their groups'
   static override columns = columnNames('stream', 'reference', 'partition_index', 'consumers')
   static override args = columnArgs
-  static override flags = {...verbose, ...vhost}
+  static override flags = {...verboseFlag, ...vhost}
 }

@@ -1,7 +1,7 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
+import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
 import {vhost} from '../cli/parser/flags.js'
-import {streamColumns, termsByConnection} from '../cli/views/streams.js'
+import {groupTermsByConnection, streamColumns} from '../cli/views/streams.js'
 import * as streams from '../client/api/streams.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import type {Row} from '../lib/erlang/term.js'
@@ -14,8 +14,8 @@ const both = ['subscription_id', 'stream', 'messages_consumed', 'offset', 'offse
 const old = ['connection_pid', ...both, 'properties']
 const current = [...both, 'active', 'activity_status', 'properties']
 
-const columnSets: ColumnSets = {
-  old: {all: old, defaults: old},
+const columnSets: PluginColumnSets = {
+  legacy: {all: old, defaults: old},
   current: {all: ['connection_pid', 'node', ...current], defaults: current},
 }
 
@@ -29,7 +29,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override limitation = 'pid columns are empty'
   static override access = "the management tag; the monitoring tag to see other users' consumers"
   static override args = columnArgs
-  static override flags = {...vhost, ...verbose}
+  static override flags = {...vhost, ...verboseFlag}
   static override defaultFormatter: FormatterName = 'pretty_table'
   static override columns = {
     ...fields<Consumer>()('subscription_id', 'offset', 'offset_lag', 'credits', 'active', 'properties'),
@@ -57,7 +57,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   }
 
   protected override async printItems(items: readonly Consumer[], rowOf: (item: Consumer) => Row) {
-    const terms = termsByConnection(items, rowOf, this.formatterName)
+    const terms = groupTermsByConnection(items, rowOf, this.formatterName)
     if (!terms) return super.printItems(items, rowOf)
     for (const term of terms) await this.printValue(term)
   }

@@ -1,6 +1,6 @@
 import {columnArgs} from '../cli/base/list.js'
 import {columnNames, ViaCommand} from '../cli/base/via.js'
-import {expectReference, streamReference, verbose} from '../cli/flags/node_options.js'
+import {assertStreamReference, streamReferenceFlags, verboseFlag} from '../cli/flags/node_options.js'
 import {vhost} from '../cli/parser/flags.js'
 
 export default class ListStreamGroupConsumers extends ViaCommand<typeof ListStreamGroupConsumers> {
@@ -14,10 +14,10 @@ export default class ListStreamGroupConsumers extends ViaCommand<typeof ListStre
   static override viaReason = 'the management API lists the consumers of streams, but not their groups'
   static override columns = columnNames('subscription_id', 'connection_name', 'state')
   static override args = columnArgs
-  static override flags = {...streamReference, ...verbose, ...vhost}
+  static override flags = {...streamReferenceFlags, ...verboseFlag, ...vhost}
 
   protected override validate() {
-    expectReference(this.flags)
+    assertStreamReference(this.flags)
     super.validate()
   }
 }

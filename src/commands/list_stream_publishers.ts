@@ -1,7 +1,7 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
+import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
 import {vhost} from '../cli/parser/flags.js'
-import {streamColumns, termsByConnection} from '../cli/views/streams.js'
+import {groupTermsByConnection, streamColumns} from '../cli/views/streams.js'
 import * as streams from '../client/api/streams.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import type {Row} from '../lib/erlang/term.js'
@@ -13,8 +13,8 @@ type Publisher = streams.StreamPublisher
 const all = ['publisher_id', 'stream', 'reference', 'messages_published', 'messages_confirmed', 'messages_errored']
 const old = ['connection_pid', ...all]
 
-const columnSets: ColumnSets = {
-  old: {all: old, defaults: old},
+const columnSets: PluginColumnSets = {
+  legacy: {all: old, defaults: old},
   current: {all: ['connection_pid', 'node', ...all], defaults: all},
 }
 
@@ -28,7 +28,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   static override limitation = 'pid columns are empty'
   static override access = "the management tag; the monitoring tag to see other users' publishers"
   static override args = columnArgs
-  static override flags = {...vhost, ...verbose}
+  static override flags = {...vhost, ...verboseFlag}
   static override defaultFormatter: FormatterName = 'pretty_table'
   static override columns = {
     ...fields<Publisher>()('publisher_id', 'reference'),
@@ -57,7 +57,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   }
 
   protected override async printItems(items: readonly Publisher[], rowOf: (item: Publisher) => Row) {
-    const terms = termsByConnection(items, rowOf, this.formatterName)
+    const terms = groupTermsByConnection(items, rowOf, this.formatterName)
     if (!terms) return super.printItems(items, rowOf)
     for (const term of terms) await this.printValue(term)
   }

@@ -1,5 +1,5 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {runtime} from '../cli/via/reasons.js'
+import {runtimeStateReason} from '../cli/via/reasons.js'
 
 export default class ListTrustStoreCertificates extends ViaCommand<typeof ListTrustStoreCertificates> {
   static override summary = 'List the certificates in the trust store'
@@ -7,6 +7,6 @@ export default class ListTrustStoreCertificates extends ViaCommand<typeof ListTr
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Trust Store plugin'
   static override guides = ['ssl']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override ignoresExtraArgs = true
 }

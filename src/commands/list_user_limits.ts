@@ -1,11 +1,11 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
-import {type Printable, toPrintable} from '../cli/views/limits.js'
+import {stringifyLimits, type WithStringifiedLimits} from '../cli/views/limits.js'
 import * as limits from '../client/api/limits.js'
 import {stringify} from '../lib/json.js'
 import {type Columns, fields} from '../output/columns.js'
 
-type Item = Printable<limits.UserLimits>
+type Item = WithStringifiedLimits<limits.UserLimits>
 
 export default class ListUserLimits extends ListCommand<typeof ListUserLimits, Item> {
   static override summary = 'Print the limits of one user, or list those of all users'
@@ -40,6 +40,6 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
   }
 
   protected override async items() {
-    return toPrintable(await limits.listForUsers(this.client))
+    return stringifyLimits(await limits.listForUsers(this.client))
   }
 }

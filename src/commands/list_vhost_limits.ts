@@ -1,12 +1,12 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
 import {vhost} from '../cli/parser/flags.js'
-import {type Printable, toPrintable} from '../cli/views/limits.js'
+import {stringifyLimits, type WithStringifiedLimits} from '../cli/views/limits.js'
 import * as limits from '../client/api/limits.js'
 import {stringify} from '../lib/json.js'
 import {type Columns, fields} from '../output/columns.js'
 
-type Item = Printable<limits.VhostLimits>
+type Item = WithStringifiedLimits<limits.VhostLimits>
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits, Item> {
   static override summary = 'Print the limits of one virtual host, or list those of all virtual hosts'
@@ -35,6 +35,6 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   }
 
   protected override async items() {
-    return toPrintable(await limits.listForVhosts(this.client))
+    return stringifyLimits(await limits.listForVhosts(this.client))
   }
 }

@@ -1,12 +1,12 @@
 import {columnArgs, ListCommand} from '../cli/base/list.js'
-import {type ColumnSets, choosePluginColumns, verbose} from '../cli/flags/plugin_columns.js'
-import {mqttColumns, nativeMqtt} from '../cli/views/mqtt.js'
+import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/flags/plugin_columns.js'
+import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 
 type Connection = connections.Connection
 
-const columnSets: ColumnSets = {old: nativeMqtt, current: nativeMqtt}
+const columnSets: PluginColumnSets = {legacy: nativeMqttColumnSet, current: nativeMqttColumnSet}
 
 export default class ListWebMqttConnections extends ListCommand<typeof ListWebMqttConnections, Connection> {
   static override summary = 'List MQTT connections over WebSockets'
@@ -18,7 +18,7 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override limitation = 'session data is missing, such as wills and unconfirmed messages'
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
-  static override flags = verbose
+  static override flags = verboseFlag
   static override columns = mqttColumns
   static override isStreamed = true
 

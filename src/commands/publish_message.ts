@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
 import {pairsFlag} from '../cli/flags/pairs.js'
-import {messagesFrom} from '../cli/flags/published_messages.js'
+import {readInputMessages} from '../cli/flags/published_messages.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as messages from '../client/api/messages.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -91,7 +91,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     })
     let unrouted = 0
     try {
-      for await (const {queue, line, ...message} of messagesFrom(this.io, this.args.payload, this.flags)) {
+      for await (const {queue, line, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
         if (queue !== undefined) await restoration.publish(queue, message)
         else if (!(await messages.publish(this.client, vhost, message))) unrouted++
         this.published++

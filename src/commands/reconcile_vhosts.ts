@@ -1,12 +1,12 @@
 import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {code} from '../cli/via/reasons.js'
+import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ReconcileVhosts extends ViaCommand<typeof ReconcileVhosts> {
   static override summary = 'Start virtual hosts on all nodes where they are not running'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Virtual hosts'
   static override guides = ['vhosts']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override flags = timeout
 }

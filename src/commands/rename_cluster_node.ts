@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {disk} from '../cli/via/reasons.js'
+import {nodeFilesReason} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class RenameClusterNode extends ViaCommand<typeof RenameClusterNode> {
@@ -9,7 +9,7 @@ export default class RenameClusterNode extends ViaCommand<typeof RenameClusterNo
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@old rabbit@new']
   static override section = 'Deprecated'
   static override guides = ['clustering']
-  static override viaReason = disk
+  static override viaReason = nodeFilesReason
   static override args = {
     node: Args.string({required: true, multiple: true, description: 'Old and new name of each node'}),
   }

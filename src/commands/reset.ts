@@ -1,10 +1,10 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {membership} from '../cli/via/reasons.js'
+import {clusterMembershipReason} from '../cli/via/reasons.js'
 
 export default class Reset extends ViaCommand<typeof Reset> {
   static override summary = 'Reset a stopped node and remove it from its cluster'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq3']
   static override section = 'Nodes'
   static override guides = ['clustering']
-  static override viaReason = membership
+  static override viaReason = clusterMembershipReason
 }

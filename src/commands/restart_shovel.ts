@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
-import {shovelNotFound} from '../cli/views/links.js'
+import {formatShovelNotFound} from '../cli/views/links.js'
 import {ShovelNotFound} from '../client/api/broker_errors.js'
 import * as shovels from '../client/api/shovels.js'
 import {ToolError} from '../lib/errors.js'
@@ -30,7 +30,7 @@ export default class RestartShovel extends ApiCommand<typeof RestartShovel> {
       await shovels.restart(this.client, vhost, this.args.name)
     } catch (error) {
       if (!(error instanceof ShovelNotFound)) throw error
-      throw new ToolError(shovelNotFound(await this.node(), vhost), 'unavailable', {layout: 'block'})
+      throw new ToolError(formatShovelNotFound(await this.node(), vhost), 'unavailable', {layout: 'block'})
     }
   }
 }

@@ -1,10 +1,10 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {disk} from '../cli/via/reasons.js'
+import {nodeFilesReason} from '../cli/via/reasons.js'
 
 export default class RotateLogs extends ViaCommand<typeof RotateLogs> {
   static override summary = "Rotate the node's logs; fails from 3.10 on, where they rotate by themselves"
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Nodes'
   static override guides = ['logging']
-  static override viaReason = disk
+  static override viaReason = nodeFilesReason
 }

@@ -1,7 +1,7 @@
 import {columnArgs} from '../cli/base/list.js'
 import {columnNames, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {runtime} from '../cli/via/reasons.js'
+import {runtimeStateReason} from '../cli/via/reasons.js'
 
 export default class SchemaInfo extends ViaCommand<typeof SchemaInfo> {
   static override summary = 'List the tables of the Mnesia database'
@@ -10,7 +10,7 @@ export default class SchemaInfo extends ViaCommand<typeof SchemaInfo> {
   static override examples = ['<%= config.bin %> <%= command.id %> name size']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['metadata-store']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override columns = columnNames(
     'access_mode',
     'active_replicas',

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {setting} from '../cli/via/reasons.js'
+import {nodeSettingReason} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class SetChannelInterceptorPriorities extends ViaCommand<typeof SetChannelInterceptorPriorities> {
@@ -10,7 +10,7 @@ export default class SetChannelInterceptorPriorities extends ViaCommand<typeof S
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit_stamp 10']
   static override section = 'Configuration and Environment'
   static override guides = ['plugins']
-  static override viaReason = setting
+  static override viaReason = nodeSettingReason
   static override args = {
     pair: Args.string({required: true, multiple: true, description: 'Name and priority of each interceptor'}),
   }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {expectDiskLimit} from '../cli/flags/thresholds.js'
-import {setting} from '../cli/via/reasons.js'
+import {assertDiskLimit} from '../cli/flags/thresholds.js'
+import {nodeSettingReason} from '../cli/via/reasons.js'
 
 export default class SetDiskFreeLimit extends ViaCommand<typeof SetDiskFreeLimit> {
   static override summary = 'Set how much disk space must stay free, until the node restarts'
@@ -9,7 +9,7 @@ export default class SetDiskFreeLimit extends ViaCommand<typeof SetDiskFreeLimit
   static override examples = ['<%= config.bin %> <%= command.id %> 2GB']
   static override section = 'Configuration and Environment'
   static override guides = ['disk-alarms']
-  static override viaReason = setting
+  static override viaReason = nodeSettingReason
   static override args = {
     limit: Args.string({
       required: true,
@@ -20,6 +20,6 @@ export default class SetDiskFreeLimit extends ViaCommand<typeof SetDiskFreeLimit
 
   protected override validate() {
     super.validate()
-    expectDiskLimit(this.args.limit, this.args.fraction)
+    assertDiskLimit(this.args.limit, this.args.fraction)
   }
 }

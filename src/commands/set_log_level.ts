@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {setting} from '../cli/via/reasons.js'
+import {nodeSettingReason} from '../cli/via/reasons.js'
 import {ToolError} from '../lib/errors.js'
 
 const levels = ['debug', 'info', 'warning', 'error', 'critical', 'none']
@@ -10,7 +10,7 @@ export default class SetLogLevel extends ViaCommand<typeof SetLogLevel> {
   static override examples = ['<%= config.bin %> <%= command.id %> debug']
   static override section = 'Configuration and Environment'
   static override guides = ['logging']
-  static override viaReason = setting
+  static override viaReason = nodeSettingReason
   static override args = {
     log_level: Args.string({required: true, description: 'Log level: debug, info, warning, error, critical or none'}),
   }

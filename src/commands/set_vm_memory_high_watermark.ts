@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {expectWatermark} from '../cli/flags/thresholds.js'
-import {setting} from '../cli/via/reasons.js'
+import {assertWatermark} from '../cli/flags/thresholds.js'
+import {nodeSettingReason} from '../cli/via/reasons.js'
 
 export default class SetVmMemoryHighWatermark extends ViaCommand<typeof SetVmMemoryHighWatermark> {
   static override summary = 'Set how much memory the node may use, until it restarts'
@@ -9,7 +9,7 @@ export default class SetVmMemoryHighWatermark extends ViaCommand<typeof SetVmMem
   static override examples = ['<%= config.bin %> <%= command.id %> 0.6']
   static override section = 'Configuration and Environment'
   static override guides = ['memory-use', 'alarms']
-  static override viaReason = setting
+  static override viaReason = nodeSettingReason
   static override args = {
     fraction: Args.string({required: true, description: 'Fraction of the total memory, or the word absolute'}),
     value: Args.string({description: 'Limit in bytes, or with a unit such as 2GB; only after absolute'}),
@@ -17,6 +17,6 @@ export default class SetVmMemoryHighWatermark extends ViaCommand<typeof SetVmMem
 
   protected override validate() {
     super.validate()
-    expectWatermark(this.args.fraction, this.args.value)
+    assertWatermark(this.args.fraction, this.args.value)
   }
 }

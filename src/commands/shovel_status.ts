@@ -1,6 +1,6 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
-import {linkRows, permissionNote, shovelEntry} from '../cli/views/links.js'
+import {formatPermissionNote, toLinkRows, toShovelRecord} from '../cli/views/links.js'
 import * as overview from '../client/api/overview.js'
 import * as session from '../client/api/session.js'
 import * as shovels from '../client/api/shovels.js'
@@ -35,12 +35,12 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
     const links = own
       .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
-    await this.printRows(linkRows(links.map(shovelEntry), this.formatterName))
+    await this.printRows(toLinkRows(links.map(toShovelRecord), this.formatterName))
   }
 
   private async noteHidden() {
     const user = await session.whoami(this.client)
-    if (!session.isAdministrator(user)) return this.io.warn(permissionNote(user.name, 'shovels'))
+    if (!session.isAdministrator(user)) return this.io.warn(formatPermissionNote(user.name, 'shovels'))
     const hidden = await shovels.listInaccessibleVhosts(this.client)
     if (hidden.length === 0) return
     const names = hidden.map((vhost) => `'${vhost}'`).join(', ')

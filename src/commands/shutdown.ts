@@ -1,14 +1,14 @@
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {within} from '../cli/via/reasons.js'
+import {nodeLifecycleReason} from '../cli/via/reasons.js'
 
 export default class Shutdown extends ViaCommand<typeof Shutdown> {
   static override summary = 'Stop the node and its runtime, and wait until the process has ended'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override viaReason = within
+  static override viaReason = nodeLifecycleReason
   static override flags = {
     wait: Flags.boolean({
       allowNo: true,

@@ -1,10 +1,10 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {within} from '../cli/via/reasons.js'
+import {nodeLifecycleReason} from '../cli/via/reasons.js'
 
 export default class StartApp extends ViaCommand<typeof StartApp> {
   static override summary = 'Start RabbitMQ in a runtime that is already running'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override viaReason = within
+  static override viaReason = nodeLifecycleReason
 }

@@ -1,14 +1,14 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../cli/base/via.js'
-import {within} from '../cli/via/reasons.js'
+import {nodeLifecycleReason} from '../cli/via/reasons.js'
 
 export default class Stop extends ViaCommand<typeof Stop> {
   static override summary = 'Stop the node and its runtime'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override viaReason = within
+  static override viaReason = nodeLifecycleReason
   static override args = {
     pidfile: Args.string({
       description: "PID file on the node's machine; the command waits until that process has ended",

@@ -1,10 +1,10 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {within} from '../cli/via/reasons.js'
+import {nodeLifecycleReason} from '../cli/via/reasons.js'
 
 export default class StopApp extends ViaCommand<typeof StopApp> {
   static override summary = 'Stop RabbitMQ but keep the runtime running'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override viaReason = within
+  static override viaReason = nodeLifecycleReason
 }

@@ -1,17 +1,17 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
-import {App} from '../cli/top/app.js'
-import {look, secondsBetween} from '../cli/top/monitor.js'
-import {deliverRate, publishRate} from '../cli/top/queues.js'
-import {type Choice, firstChoice, type Snapshot} from '../cli/top/state.js'
-import {draw, rowsBeside} from '../cli/top/view.js'
+import {TopApp} from '../cli/top/app.js'
+import {fetchSnapshot, getRefreshInterval} from '../cli/top/monitor.js'
+import {getDeliverRate, getPublishRate} from '../cli/top/queues.js'
+import {createViewState, type TopSnapshot, type TopViewState} from '../cli/top/state.js'
+import {drawScreen, reservedRows} from '../cli/top/view.js'
 import {clock} from '../lib/clock.js'
-import {sizeOf} from '../output/screen/frame.js'
-import {lineText} from '../output/screen/lines.js'
+import {getScreenSize} from '../output/screen/frame.js'
+import {renderLine} from '../output/screen/lines.js'
 
 /** How much is printed where there is no screen. */
-const paper = {columns: 120, rows: 20 + rowsBeside + 1}
+const paper = {columns: 120, rows: 20 + reservedRows + 1}
 const paperQueues = 20
 
 export default class Top extends ApiCommand<typeof Top> {
@@ -35,32 +35,32 @@ export default class Top extends ApiCommand<typeof Top> {
   static override effect = 'read' as const
 
   protected override async work() {
-    const choice = firstChoice(this.explicitVhost)
+    const choice = createViewState(this.explicitVhost)
     const {formatter, count} = this.flags
     if (!this.io.stdout.canRedraw || !this.io.stdin.isTTY || formatter !== undefined || count !== undefined)
       return this.printFrames(choice)
     const {stdin: input, stdout: output} = process
-    const first = await this.look(choice, sizeOf(output).rows - rowsBeside)
+    const first = await this.look(choice, getScreenSize(output).rows - reservedRows)
     const options = {context: this.context, input, output}
-    await new App(first, choice, {...options, look: (next, rows) => this.look(next, rows)}).run()
+    await new TopApp(first, choice, {...options, fetchSnapshot: (next, rows) => this.look(next, rows)}).run()
   }
 
   /** Each refresh has the time of --timeout for itself. */
-  private look(choice: Choice, rows: number): Promise<Snapshot> {
-    return look(this.connection.withNewDeadline(this.io), choice, rows)
+  private look(choice: TopViewState, rows: number): Promise<TopSnapshot> {
+    return fetchSnapshot(this.connection.withNewDeadline(this.io), choice, rows)
   }
 
-  private async printFrames(choice: Choice) {
+  private async printFrames(choice: TopViewState) {
     const count = this.flags.count ?? 1
     for (let printed = 1; ; printed++) {
       const snapshot = await this.look(choice, paperQueues)
       await this.printFrame(snapshot, choice)
       if (printed === count) return
-      await clock.sleep(secondsBetween(snapshot, choice) * 1000)
+      await clock.sleep(getRefreshInterval(snapshot, choice) * 1000)
     }
   }
 
-  private async printFrame(snapshot: Snapshot, choice: Choice) {
+  private async printFrame(snapshot: TopSnapshot, choice: TopViewState) {
     if (this.flags.formatter !== undefined) {
       return this.printRows(
         snapshot.queues.map((queue) => [
@@ -70,15 +70,15 @@ export default class Top extends ApiCommand<typeof Top> {
           ['messages_ready', queue.messages_ready ?? null],
           ['messages_unacknowledged', queue.messages_unacknowledged ?? null],
           ['consumers', queue.consumers ?? null],
-          ['publish_rate', publishRate(queue) ?? null],
-          ['deliver_rate', deliverRate(queue) ?? null],
+          ['publish_rate', getPublishRate(queue) ?? null],
+          ['deliver_rate', getDeliverRate(queue) ?? null],
         ]),
       )
     }
-    const pace = {seconds: secondsBetween(snapshot, choice)}
-    const lines = draw(snapshot, {...choice, cursor: -1}, pace, {...paper, isAscii: this.io.options.isAscii})
+    const pace = {seconds: getRefreshInterval(snapshot, choice)}
+    const lines = drawScreen(snapshot, {...choice, cursor: -1}, pace, {...paper, isAscii: this.io.options.isAscii})
     // The last line is about keys.
-    const texts = lines.slice(0, -1).map((line) => lineText(line, paper.columns, false).trimEnd())
+    const texts = lines.slice(0, -1).map((line) => renderLine(line, paper.columns, false).trimEnd())
     this.io.print(`${texts.join('\n').trimEnd()}\n`)
   }
 }

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {membership} from '../cli/via/reasons.js'
+import {clusterMembershipReason} from '../cli/via/reasons.js'
 
 export default class UpdateClusterNodes extends ViaCommand<typeof UpdateClusterNodes> {
   static override summary = "Update the node's list of cluster members from a running member (before RabbitMQ 4.0)"
@@ -8,6 +8,6 @@ export default class UpdateClusterNodes extends ViaCommand<typeof UpdateClusterN
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2 rabbit@mq1']
   static override section = 'Deprecated'
   static override guides = ['clustering']
-  static override viaReason = membership
+  static override viaReason = clusterMembershipReason
   static override args = {node: Args.string({required: true, description: 'Running member to ask'})}
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
-import {defaultQueueType, expectQueueType} from '../cli/flags/queue_types.js'
+import {assertQueueType, defaultQueueTypeFlag} from '../cli/flags/queue_types.js'
 import {parseTags} from '../client/api/session.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {UsageError} from '../lib/errors.js'
@@ -23,7 +23,7 @@ export default class UpdateVhostMetadata extends ActionCommand<typeof UpdateVhos
   static override flags = {
     description: Flags.string({char: 'd', helpValue: '<description>', summary: 'Description of the virtual host'}),
     tags: Flags.string({helpValue: '<tags>', summary: 'Comma-separated tags'}),
-    ...defaultQueueType,
+    ...defaultQueueTypeFlag,
     'protected-from-deletion': Flags.boolean({
       allowNo: true,
       summary: 'Protect the virtual host from deletion (from RabbitMQ 4.0.6 on); =false removes the protection',
@@ -34,7 +34,7 @@ export default class UpdateVhostMetadata extends ActionCommand<typeof UpdateVhos
     const {description, tags, 'default-queue-type': type, 'protected-from-deletion': isProtected} = this.flags
     const given = [description, tags, type, isProtected]
     if (given.every((each) => each === undefined)) throw UsageError.notEnoughArguments()
-    expectQueueType(type)
+    assertQueueType(type)
   }
 
   protected override banner() {

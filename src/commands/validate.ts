@@ -1,5 +1,5 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {files, overrideFlag} from '../cli/flags/definitions.js'
+import {definitionFileArgs, overrideFlag} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
 import {pluralize} from '../lib/text.js'
 import {loadDesiredState} from '../operations/definitions/load/reader.js'
@@ -14,7 +14,7 @@ export default class Validate extends BaseCommand<typeof Validate> {
   static override examples = ['<%= config.bin %> <%= command.id %> orders.yaml']
   static override ignoresDryRun = true
   static override section = 'Definitions'
-  static override args = files
+  static override args = definitionFileArgs
   static override flags = {...vhost, ...overrideFlag}
   static override effect = 'read' as const
   static override access = 'no broker'

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {disk} from '../cli/via/reasons.js'
+import {nodeFilesReason} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class Wait extends ViaCommand<typeof Wait> {
@@ -12,7 +12,7 @@ export default class Wait extends ViaCommand<typeof Wait> {
   static override examples = ['<%= config.bin %> <%= command.id %> /var/lib/rabbitmq/mnesia/rabbit@mq1.pid']
   static override section = 'Nodes'
   static override guides = ['cli']
-  static override viaReason = disk
+  static override viaReason = nodeFilesReason
   static override args = {pidfile: Args.string({description: "PID file of the node, on the node's machine"})}
   static override flags = {
     pid: Flags.integer({char: 'P', helpValue: '<pid>', summary: 'Process id of the node'}),

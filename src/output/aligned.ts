@@ -1,87 +1,93 @@
 import {getPairs, type Row, type Term} from '../lib/erlang/term.js'
-import {cell} from './cell.js'
-import {bold, paint} from './colors.js'
+import {formatCell} from './cell.js'
+import {bold, colorizeCell} from './colors.js'
 import {fitColumns} from './fit_columns.js'
 import type {FormatOptions} from './formatters/formatter.js'
-import {value as tableValue} from './formatters/table.js'
-import {type ReadableColumn, readableColumns} from './readable.js'
-import {cellForTerminal} from './terminal.js'
-import {cut, cutMiddle, measureWidth, wrap} from './width.js'
+import {formatValue as tableValue} from './formatters/table.js'
+import {type DisplayColumn, toDisplayColumns} from './readable.js'
+import {escapeLineForTerminal} from './terminal.js'
+import {measureWidth, truncateEnd, truncateMiddle, wrapText} from './width.js'
 
-/** Stands for an empty cell. */
-const empty = '-'
+const emptyCell = '-'
 
-/** Prints a map or a list of pairs as a row, and other terms as `table` does. */
-export function value(term: Term, options: FormatOptions): string {
+/** Formats a map or a list of pairs as one row, and any other term as the `table` formatter does. */
+export function formatValue(term: Term, options: FormatOptions): string {
   const pairs = getPairs(term)
   if (!pairs) return tableValue(term, options)
-  return rows(pairs.length === 0 ? [] : [pairs.map(([key, item]) => [cell(key), item])], options)
+  return formatRows(pairs.length === 0 ? [] : [pairs.map(([key, item]) => [formatCell(key), item])], options)
 }
 
 /**
- * Prints aligned columns. If the terminal is too narrow for them, it leaves out the empty ones that nobody asked for, and if
- * that does not help, it prints a block for each row.
+ * Formats rows as aligned columns. If the terminal is too narrow, empty columns are omitted unless the user selected
+ * them. If the table still does not fit, each row becomes a block of `name: value` lines.
  */
-export function rows(some: Iterable<Row>, options: FormatOptions): string {
-  const rows = [...some]
-  if (rows.length === 0) return emptyList(options)
-  const all = readableColumns(rows, options)
-  const filled = options.list?.isChosen ? all : all.filter(({texts}) => texts.some((text) => text !== ''))
-  for (const columns of [all, filled]) {
+export function formatRows(source: Iterable<Row>, options: FormatOptions): string {
+  const tableRows = [...source]
+  if (tableRows.length === 0) return formatEmptyList(options)
+  const allColumns = toDisplayColumns(tableRows, options)
+  const nonEmptyColumns = options.list?.hasExplicitColumns
+    ? allColumns
+    : allColumns.filter(({texts}) => texts.some((text) => text !== ''))
+  for (const columns of [allColumns, nonEmptyColumns]) {
     const widths = fitColumns(columns, options.list?.width || Number.POSITIVE_INFINITY)
-    if (widths && columns.length > 0) return table(columns, widths, rows.length, options)
+    if (widths && columns.length > 0) return formatTable(columns, widths, tableRows.length, options)
   }
-  return blocks(all, rows.length, options)
+  return formatBlocks(allColumns, tableRows.length, options)
 }
 
-/** Such as `No queues in vhost orders.`, from the banner `Listing queues for vhost orders ...`. */
-function emptyList({list, terminal}: FormatOptions): string {
+/** Derives a message such as `No queues in vhost orders.` from the banner `Listing queues for vhost orders ...`. */
+function formatEmptyList({list, terminal}: FormatOptions): string {
   if (list?.banner === undefined) return ''
-  const [, listed] = /^Listing (.+?) ?\.{3}$/m.exec(list.banner) ?? []
-  if (listed === undefined) return 'Nothing to list.\n'
-  const none = `No ${listed.replace(' for vhost ', ' in vhost ').replace(/ (in|for) all (.+)s$/, ' $1 any $2')}.`
-  const text = list.hint === undefined ? none : `${none} ${list.hint}`
-  return `${terminal ? cellForTerminal(text) : text}\n`
+  const [, subject] = /^Listing (.+?) ?\.{3}$/m.exec(list.banner) ?? []
+  if (subject === undefined) return 'Nothing to list.\n'
+  const sentence = `No ${subject.replace(' for vhost ', ' in vhost ').replace(/ (in|for) all (.+)s$/, ' $1 any $2')}.`
+  const text = list.hint === undefined ? sentence : `${sentence} ${list.hint}`
+  return `${terminal ? escapeLineForTerminal(text) : text}\n`
 }
 
-/** Puts two spaces between columns and none at the end of a line. */
-function table(
-  columns: readonly ReadableColumn[],
+/** Separates columns by two spaces and trims the end of each line. */
+function formatTable(
+  columns: readonly DisplayColumn[],
   widths: readonly number[],
-  length: number,
+  rowCount: number,
   {headers, color, list}: FormatOptions,
 ): string {
-  const mark = list?.isAscii ? '~' : '…'
-  const line = (read: (column: ReadableColumn) => string, style: (text: string, column: string) => string) => {
+  const ellipsis = list?.isAscii ? '~' : '…'
+  const formatLine = (getText: (column: DisplayColumn) => string, style: (text: string, column: string) => string) => {
     const cells = columns.map((column, index) => {
       const width = widths[index] ?? 0
-      const text = (column.isKey ? cutMiddle : cut)(read(column), width, mark)
-      const space = ' '.repeat(width - measureWidth(text))
+      const text = (column.isKey ? truncateMiddle : truncateEnd)(getText(column), width, ellipsis)
+      const padding = ' '.repeat(width - measureWidth(text))
       const styled = color ? style(text, column.name) : text
-      return column.isNumeric ? space + styled : styled + space
+      return column.isNumeric ? padding + styled : styled + padding
     })
     return `${cells.join('  ').trimEnd()}\n`
   }
-  const head = headers ? [line(({heading}) => heading, bold)] : []
-  const body = Array.from({length}, (_, row) => line(({texts}) => texts[row] || empty, paint))
-  return [...head, ...body].join('')
+  const headerLines = headers ? [formatLine(({heading}) => heading, bold)] : []
+  const bodyLines = Array.from({length: rowCount}, (_, row) =>
+    formatLine(({texts}) => texts[row] || emptyCell, colorizeCell),
+  )
+  return [...headerLines, ...bodyLines].join('')
 }
 
-/** A long text is wrapped, but never into less than this. */
-const leastRoom = 20
+const minWrapWidth = 20
 
-/** Prints `name: value` lines for each row, without the empty ones. */
-function blocks(columns: readonly ReadableColumn[], length: number, {headers, color, list}: FormatOptions): string {
+/** Formats each row as `name: value` lines. Empty values are omitted unless the user selected the columns. */
+function formatBlocks(
+  columns: readonly DisplayColumn[],
+  rowCount: number,
+  {headers, color, list}: FormatOptions,
+): string {
   const indent = headers ? Math.max(...columns.map(({heading}) => measureWidth(heading))) + 2 : 0
-  const room = Math.max(leastRoom, (list?.width ?? 0) - indent)
-  const line = ({name, heading, texts}: ReadableColumn, row: number) => {
+  const wrapWidth = Math.max(minWrapWidth, (list?.width ?? 0) - indent)
+  const formatLine = ({name, heading, texts}: DisplayColumn, row: number) => {
     const label = headers ? `${heading}:` : ''
-    const space = ' '.repeat(indent - measureWidth(label))
-    const lines = wrap(texts[row] || empty, room).map((text) => (color ? paint(text, name) : text))
-    return `${color ? bold(label) : label}${space}${lines.join(`\n${' '.repeat(indent)}`)}\n`
+    const padding = ' '.repeat(indent - measureWidth(label))
+    const lines = wrapText(texts[row] || emptyCell, wrapWidth).map((text) => (color ? colorizeCell(text, name) : text))
+    return `${color ? bold(label) : label}${padding}${lines.join(`\n${' '.repeat(indent)}`)}\n`
   }
-  return Array.from({length}, (_, row) => {
-    const filled = list?.isChosen ? columns : columns.filter(({texts}) => texts[row] !== '')
-    return (filled.length > 0 ? filled : columns).map((column) => line(column, row)).join('')
+  return Array.from({length: rowCount}, (_, row) => {
+    const nonEmptyColumns = list?.hasExplicitColumns ? columns : columns.filter(({texts}) => texts[row] !== '')
+    return (nonEmptyColumns.length > 0 ? nonEmptyColumns : columns).map((column) => formatLine(column, row)).join('')
   }).join('\n')
 }

@@ -4,13 +4,13 @@ import type {Context} from './context.js'
 import {type Input, Io, type Output} from './io.js'
 
 interface CaptureOptions {
-  /** The stream that the output is printed on later. It is laid out for that stream, but without colours. */
+  /** The stream on which the output is printed later. The output is laid out for that stream, but without colours. */
   target?: Output
   /** Opens standard input, which is empty by default. */
   openStdin?: () => Input
 }
 
-const pipe = {isTTY: false, isInteractive: false, canRedraw: false}
+const pipeCapabilities = {isTTY: false, isInteractive: false, canRedraw: false}
 
 /** Buffers the output of a nested command. */
 export class Capture {
@@ -20,23 +20,28 @@ export class Capture {
   readonly #chunks: Uint8Array[] = []
 
   constructor(parent: Context, {target, openStdin = () => Readable.from([])}: CaptureOptions = {}) {
-    const buffered = {hasColor: false, isBuffered: true}
+    const bufferCapabilities = {hasColor: false, isBuffered: true}
     const streams = {
       get stdin() {
         return openStdin()
       },
-      stdout: {...pipe, ...target, ...buffered, write: (chunk) => this.#chunks.push(Buffer.from(chunk))} as Output,
-      stderr: {...pipe, ...buffered, write: (text) => (this.stderr += text)} as Output,
+      stdout: {
+        ...pipeCapabilities,
+        ...target,
+        ...bufferCapabilities,
+        write: (chunk) => this.#chunks.push(Buffer.from(chunk)),
+      } as Output,
+      stderr: {...pipeCapabilities, ...bufferCapabilities, write: (text) => (this.stderr += text)} as Output,
     }
     this.context = {...parent, io: new Io(streams, parent.io.options, parent.io)}
   }
 
-  /** What was written to stdout, byte for byte. */
+  /** The raw bytes written to stdout. */
   get bytes(): Buffer {
     return Buffer.concat(this.#chunks)
   }
 
-  /** The same as text, for commands that print no payloads. */
+  /** The output decoded as UTF-8, for commands that print no payloads. */
   get stdout(): string {
     return this.bytes.toString()
   }

@@ -1,6 +1,6 @@
 import {Chalk} from 'chalk'
 
-/** The caller has already decided whether to use colours. */
+/** Colour is forced on, because the caller has already decided whether to use it. */
 const chalk = new Chalk({level: 1})
 
 export const bold = (text: string) => chalk.bold(text)
@@ -8,7 +8,7 @@ export const green = (text: string) => chalk.green(text)
 export const yellow = (text: string) => chalk.yellow(text)
 export const red = (text: string) => chalk.red(text)
 
-const states = {
+const statesByColor = {
   green: new Set('running idle up ok live open available'.split(' ')),
   yellow: new Set(
     'warning flow blocked blocking syncing minority starting opening tuning securing closing recovering'.split(' '),
@@ -16,14 +16,14 @@ const states = {
   red: new Set('stopped down crashed terminated nodedown partitioned failed failure error dead'.split(' ')),
 }
 
-const empty = new Set(['-', '[]', '#{}'])
+const emptyCells = new Set(['-', '[]', '#{}'])
 
 /** Colours cells that show a state, such as `running` in green, and dims empty ones. */
-export function paint(text: string, column: string): string {
-  if (empty.has(text)) return chalk.dim(text)
+export function colorizeCell(text: string, column: string): string {
+  if (emptyCells.has(text)) return chalk.dim(text)
   if (/_alarm$/.test(column)) return text === 'true' ? chalk.red(text) : text
   if (!/(^|_)(state|status|verdict)$/.test(column)) return text
-  if (states.green.has(text)) return chalk.green(text)
-  if (states.yellow.has(text)) return chalk.yellow(text)
-  return states.red.has(text) ? chalk.red(text) : text
+  if (statesByColor.green.has(text)) return chalk.green(text)
+  if (statesByColor.yellow.has(text)) return chalk.yellow(text)
+  return statesByColor.red.has(text) ? chalk.red(text) : text
 }

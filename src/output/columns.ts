@@ -2,96 +2,111 @@ import {compareBytes} from '../lib/byte_order.js'
 import {atom, atoms, type Row, type Term, TermMap} from '../lib/erlang/term.js'
 import {UnknownColumns} from '../lib/errors.js'
 
-/** A column of a list: the members of the API's answer that it needs, and how to turn them into a term. */
+/** A column of a list: the response fields that it requires, and how to convert them to a term. */
 export interface Column<R> {
-  /** Paths for the API's `columns=`, such as `message_stats.publish`. */
-  readonly needs: readonly string[]
+  /** Field paths for the API's `columns` query parameter, such as `message_stats.publish`. */
+  readonly requiredFields: readonly string[]
   readonly read: (item: R) => Term
-  /** The most similar column, if the API cannot fill this one. */
+  /** The most similar column. Set only if the API cannot provide this one. */
   readonly nearest?: string
-  /** What rabbitmqctl prints in this column, if the API lacks it and we print something else that is just as useful. */
-  readonly inPlaceOf?: string
-  /** Whether only rmqctl has this column. */
-  readonly isOwn?: true
-  readonly look?: Look
+  /**
+   * Describes what rabbitmqctl prints in this column, if the API lacks it and rmqctl prints an equally useful
+   * substitute.
+   */
+  readonly substituteFor?: string
+  /** Whether the column is an rmqctl extension, which rabbitmqctl does not have. */
+  readonly isExtension?: true
+  readonly displayFormat?: DisplayFormat
 }
 
 /**
- * What a terminal shows: a `size` in bytes as `62 MB`, a `rate` with one decimal, a `time` in milliseconds as a date, and
- * what is `exact` as it is, such as a port or an error. Without a look, numbers have thousands separators, and long text
- * is shortened.
+ * How a terminal displays a value: `size` (bytes) as `62 MB`, `rate` with one decimal, `time` (milliseconds) as a date,
+ * and `exact` unchanged, as for a port or an error. By default, numbers have thousands separators and long text is
+ * truncated.
  */
-export type Look = 'size' | 'rate' | 'time' | 'exact'
+export type DisplayFormat = 'size' | 'rate' | 'time' | 'exact'
 
 export type Columns<R> = Record<string, Column<R>>
 
-export const column = <R>(needs: readonly string[], read: (item: R) => Term): Column<R> => ({needs, read})
+export const column = <R>(requiredFields: readonly string[], read: (item: R) => Term): Column<R> => ({
+  requiredFields,
+  read,
+})
 
 /**
- * Defines columns that have the same name in the API's answer.
+ * Defines columns that are named after fields of the API response.
  *
- * @param convert turns the value into a term, by default text into binaries; it also receives the whole item
- * @param needs other members that `convert` reads
+ * @param convert converts the value to a term, by default strings to binaries; it also receives the whole item
+ * @param extraFields other fields that `convert` reads
  */
 export const fields =
-  <R>(convert: (value: unknown, item: R) => Term = fromJson, ...needs: string[]) =>
+  <R>(convert: (value: unknown, item: R) => Term = fromJson, ...extraFields: string[]) =>
   <K extends keyof R & string>(...names: K[]): Record<K, Column<R>> =>
-    record(names, (name) => column<R>([name, ...needs], (item) => convert(item[name], item)))
+    buildRecord(names, (name) => column<R>([name, ...extraFields], (item) => convert(item[name], item)))
 
-/** Defines columns for nested members, such as `connection_details.name`. */
+/** Defines columns for nested fields, such as `connection_details.name`. */
 export const paths = <K extends string>(...names: K[]): Record<K, Column<unknown>> =>
-  record(names, (path) => column([path], (item) => fromJson(at(path, item))))
+  buildRecord(names, (path) => column([path], (item) => fromJson(getNestedField(path, item))))
 
-/** Reads a nested member, such as `message_stats.publish`. */
-export const at = (path: string, item: unknown): unknown =>
-  path.includes('.') ? path.split('.').reduce(member, item) : member(item, path)
+/** Reads a field by its dotted path, such as `message_stats.publish`. */
+export const getNestedField = (path: string, item: unknown): unknown =>
+  path.includes('.') ? path.split('.').reduce(getField, item) : getField(item, path)
 
-const member = (value: unknown, name: string): unknown => (value as Record<string, unknown> | null | undefined)?.[name]
+const getField = (value: unknown, name: string): unknown =>
+  (value as Record<string, unknown> | null | undefined)?.[name]
 
 /**
- * Defines columns that the API cannot fill, each with the most similar column. They are empty, and a warning is
- * printed.
+ * Defines columns that the API cannot provide, each with the most similar column. They are printed empty, with a
+ * warning.
  */
 export const unavailable = <K extends string>(nearest: Record<K, string>): Record<K, Column<unknown>> =>
-  record(Object.keys(nearest) as K[], (name) => ({needs: [], read: () => null, nearest: nearest[name]}))
+  buildRecord(Object.keys(nearest) as K[], (name) => ({requiredFields: [], read: () => null, nearest: nearest[name]}))
 
-/** Marks a column that prints something other than rabbitmqctl does; `what` is what rabbitmqctl prints. */
-export const inPlaceOf = <R>(what: string, column: Column<R>): Column<R> => ({...column, inPlaceOf: what})
+/** Marks a column whose value differs from that of rabbitmqctl. `description` says what rabbitmqctl prints. */
+export const substituteFor = <R>(description: string, column: Column<R>): Column<R> => ({
+  ...column,
+  substituteFor: description,
+})
 
-/** Marks columns that only rmqctl has. */
-export const own = <K extends string, R>(columns: Record<K, Column<R>>): Record<K, Column<R>> =>
-  record(Object.keys(columns) as K[], (name) => ({...columns[name], isOwn: true as const}))
+/** Marks columns as rmqctl extensions, which rabbitmqctl does not have. */
+export const extension = <K extends string, R>(columns: Record<K, Column<R>>): Record<K, Column<R>> =>
+  buildRecord(Object.keys(columns) as K[], (name) => ({...columns[name], isExtension: true as const}))
 
-/** Says how a terminal shows columns. */
-export const shownAs = <K extends string, R>(look: Look, columns: Record<K, Column<R>>): Record<K, Column<R>> =>
-  record(Object.keys(columns) as K[], (name) => ({...columns[name], look}))
+/** Sets the display format of columns on a terminal. */
+export const displayAs = <K extends string, R>(
+  displayFormat: DisplayFormat,
+  columns: Record<K, Column<R>>,
+): Record<K, Column<R>> => buildRecord(Object.keys(columns) as K[], (name) => ({...columns[name], displayFormat}))
 
 /**
- * Reads the column names on the command line, which are separated by spaces or commas.
+ * Parses column names from the command line, separated by spaces or commas, and removes duplicates.
+ *
  * @throws UsageError for unknown columns
  */
-export function chosenColumns(columns: Readonly<Record<string, unknown>>, words: readonly string[]): string[] {
-  const names = [...new Set(words.flatMap((word) => word.split(',')).map((name) => name.trim()))].filter(Boolean)
-  const unknown = names.filter((name) => !Object.hasOwn(columns, name)).sort(compareBytes)
-  if (unknown.length > 0) throw new UnknownColumns(unknown)
+export function parseColumnNames(columns: Readonly<Record<string, unknown>>, args: readonly string[]): string[] {
+  const names = [...new Set(args.flatMap((word) => word.split(',')).map((name) => name.trim()))].filter(Boolean)
+  const unknownNames = names.filter((name) => !Object.hasOwn(columns, name)).sort(compareBytes)
+  if (unknownNames.length > 0) throw new UnknownColumns(unknownNames)
   return names
 }
 
 export const toRow = <R>(columns: Columns<R>, names: readonly string[], item: R): Row =>
   names.map((name) => [name, columns[name]?.read(item) ?? null])
 
-/** For text that is an atom in Erlang, such as a node, a type or a state. */
+/** Converts a string, or a list of strings, that RabbitMQ holds as atoms, such as a node name, a type or a state. */
 export const fromAtoms = (value: unknown): Term =>
   typeof value === 'string' ? atom(value) : Array.isArray(value) ? atoms(value) : null
 
-/** Converts JSON to a term: objects become maps, and missing values are empty. */
+/** Converts JSON to a term: objects become maps, and missing values become `null`. */
 export function fromJson(value: unknown): Term {
   if (value === undefined || value === null) return null
   if (typeof value !== 'object') return value as Term
   if (Array.isArray(value)) return value.map(fromJson)
-  const isPlain = Object.getPrototypeOf(value) === Object.prototype
-  return isPlain ? new TermMap(Object.entries(value).map(([key, member]) => [key, fromJson(member)])) : (value as Term)
+  const isPlainObject = Object.getPrototypeOf(value) === Object.prototype
+  return isPlainObject
+    ? new TermMap(Object.entries(value).map(([key, field]) => [key, fromJson(field)]))
+    : (value as Term)
 }
 
-const record = <K extends string, V>(names: readonly K[], make: (name: K) => V) =>
-  Object.fromEntries(names.map((name) => [name, make(name)])) as Record<K, V>
+const buildRecord = <K extends string, V>(names: readonly K[], createValue: (name: K) => V) =>
+  Object.fromEntries(names.map((name) => [name, createValue(name)])) as Record<K, V>

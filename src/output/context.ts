@@ -2,7 +2,7 @@ import {Io, type Output} from './io.js'
 import {Shutdown} from './signals.js'
 
 /**
- * Everything that a command has of its process. `main` creates one, and a command that runs another one derives a child:
+ * A command's access to its process. `main` creates one, and a command that runs another command derives a child:
  * `{...context, io}`. Functions take only the parts that they need.
  */
 export interface Context {
@@ -45,7 +45,7 @@ function toOutput(stream: NodeJS.WriteStream, env: NodeJS.ProcessEnv, isCompatib
   const {NO_COLOR, FORCE_COLOR, TERM} = env
   const isTTY = stream.isTTY === true
   const canRedraw = isTTY && TERM !== 'dumb'
-  const wantsColor = FORCE_COLOR === undefined ? canRedraw : FORCE_COLOR !== '0' && FORCE_COLOR !== 'false'
+  const isColorEnabled = FORCE_COLOR === undefined ? canRedraw : FORCE_COLOR !== '0' && FORCE_COLOR !== 'false'
   return {
     isTTY,
     get columns() {
@@ -53,7 +53,7 @@ function toOutput(stream: NodeJS.WriteStream, env: NodeJS.ProcessEnv, isCompatib
     },
     isInteractive: isTTY && !isCompatibilityMode,
     canRedraw,
-    hasColor: wantsColor && !NO_COLOR,
+    hasColor: isColorEnabled && !NO_COLOR,
     isBuffered: false,
     write: (chunk) => stream.write(chunk),
   }

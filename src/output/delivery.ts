@@ -5,7 +5,9 @@ import type {Context} from './context.js'
 import type {Io} from './io.js'
 
 /**
- * Checks that `flushDurably` is possible. Call it before the first request of a command that removes what it prints.
+ * Asserts that `flushDurably` is possible. Call it before the first request of a command that removes the messages it
+ * prints.
+ *
  * @throws UsageError if the command runs inside another one, which buffers its output
  */
 export function assertUnbuffered({stdout}: Io): void {
@@ -14,8 +16,8 @@ export function assertUnbuffered({stdout}: Io): void {
 }
 
 /**
- * Waits until all that was printed is in the pipe, or synced to the disk. If that fails, the process shuts down, and the
- * promise never settles: the caller must not go on to remove what it has printed.
+ * Waits until all output has been written to the pipe or synced to disk. On failure the process shuts down and the
+ * promise never settles, so the caller cannot go on to remove the messages that it printed.
  *
  * @throws UsageError as `assertUnbuffered` does
  */

@@ -1,28 +1,34 @@
 import type {Output} from './io.js'
-import {wrap} from './width.js'
+import {wrapText} from './width.js'
 
-/** The width to wrap text at. In a pipe each entry stays on one line, so that grep finds it whole. */
-export const widthOf = (stream: Output): number => (stream.isTTY && stream.columns) || Number.POSITIVE_INFINITY
+/** The width at which to wrap text. Unlimited in a pipe, so that grep matches whole entries. */
+export const getWrapWidth = (stream: Output): number => (stream.isTTY && stream.columns) || Number.POSITIVE_INFINITY
 
-/** A paragraph whose lines after the first are indented. */
-export const paragraph = (text: string, width: number, indent = 0): string =>
-  wrap(text, width - indent).join(`\n${' '.repeat(indent)}`)
+/** Wraps a paragraph with a hanging indent. */
+export const formatParagraph = (text: string, width: number, indent = 0): string =>
+  wrapText(text, width - indent).join(`\n${' '.repeat(indent)}`)
 
-export type Entry = readonly [term: string, meaning: string]
+export type DescriptionListItem = readonly [term: string, meaning: string]
 
-/** Terms on the left, their meanings on the right. A long term has a line of its own. */
-export function entries(list: readonly Entry[], width: number, column = columnOf(list, width)): string {
-  const lines = list.flatMap(([term, meaning]) => {
-    const [first = '', ...more] = wrap(meaning, Math.max(width - column, 20))
-    const start = `  ${term}`.padEnd(column)
-    const rest = more.map((line) => ' '.repeat(column) + line)
-    return start.endsWith('  ') ? [start + first, ...rest] : [start, ' '.repeat(column) + first, ...rest]
+/** Formats terms on the left and their descriptions on the right. A long term gets a separate line. */
+export function formatDescriptionList(
+  items: readonly DescriptionListItem[],
+  width: number,
+  column = findDescriptionColumn(items, width),
+): string {
+  const lines = items.flatMap(([term, description]) => {
+    const [firstLine = '', ...otherLines] = wrapText(description, Math.max(width - column, 20))
+    const paddedTerm = `  ${term}`.padEnd(column)
+    const indentedLines = otherLines.map((line) => ' '.repeat(column) + line)
+    return paddedTerm.endsWith('  ')
+      ? [paddedTerm + firstLine, ...indentedLines]
+      : [paddedTerm, ' '.repeat(column) + firstLine, ...indentedLines]
   })
   return lines.join('\n')
 }
 
-/** Where the meanings begin: behind the longest term that leaves them most of the line. */
-export function columnOf(list: readonly Entry[], width: number): number {
-  const fitting = list.map(([term]) => term.length + 4).filter((length) => length <= width * 0.45)
-  return fitting.length > 0 ? Math.max(...fitting) : 6
+/** Finds the column at which descriptions start: after the longest term that takes at most 45% of the width. */
+export function findDescriptionColumn(items: readonly DescriptionListItem[], width: number): number {
+  const candidates = items.map(([term]) => term.length + 4).filter((length) => length <= width * 0.45)
+  return candidates.length > 0 ? Math.max(...candidates) : 6
 }

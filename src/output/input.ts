@@ -1,36 +1,42 @@
-/** All input from files, stdin and other programs is read here or in `input_streams.ts`. `test/unit/output/input.test.ts` checks that. */
+/**
+ * All input from files, stdin and other programs is read here or in `input_streams.ts`.
+ * `test/unit/output/input.test.ts` enforces this.
+ */
 
 import {isUtf8} from 'node:buffer'
 import {promises, readFileSync} from 'node:fs'
 
 import {ToolError} from '../lib/errors.js'
 
-const notText = 'not text in UTF-8, or in UTF-16 with a byte order mark'
+const notTextReason = 'not text in UTF-8, or in UTF-16 with a byte order mark'
 
-/** Input that is not text (65). The message does not quote it, since it may hold secrets. */
+/** Input that is not text (exit code 65). The message does not quote the input, which may contain secrets. */
 export class NotText extends ToolError {
   override name = 'NotText'
-  /** Stands where errors of the file system have a code such as ENOENT, so that callers report both alike. */
-  readonly code = notText
+  /** Takes the place of a file system error code such as ENOENT, so that callers can report both in the same way. */
+  readonly code = notTextReason
 
   /** @param source such as `standard input` */
   constructor(source: string) {
-    super(`${source} is ${notText}.`, 'dataError')
+    super(`${source} is ${notTextReason}.`, 'dataError')
   }
 }
 
-/** The encoding that a byte order mark names. Without one it is UTF-8. */
-export const encodingOf = ([first, second]: Buffer) =>
+/** Detects the encoding from the byte order mark. The default is UTF-8. */
+export const detectEncoding = ([first, second]: Buffer) =>
   first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 
-/** @throws NotText for invalid UTF-8, and for a NUL: a sign of binary data, UTF-32, or UTF-16 without a byte order mark */
+/**
+ * @throws NotText for invalid UTF-8, and for a NUL byte, which indicates binary data, UTF-32, or UTF-16 without a byte
+ *   order mark
+ */
 export function decodeUtf8(bytes: Buffer, source: string): string {
   if (!isUtf8(bytes) || bytes.includes(0)) throw new NotText(source)
   return bytes.toString()
 }
 
-/** @returns a function that converts chunks of UTF-16 to UTF-8, and is told which one is the last */
-export function fromUtf16(encoding: string, source: string) {
+/** Creates a function that converts successive chunks of UTF-16 to UTF-8. */
+export function createUtf16Transcoder(encoding: string, source: string) {
   const decoder = new TextDecoder(encoding, {fatal: true, ignoreBOM: true})
   return (chunk: Buffer, isLast: boolean): Buffer => {
     try {
@@ -41,21 +47,28 @@ export function fromUtf16(encoding: string, source: string) {
   }
 }
 
-/** Removes the byte order mark from the start of decoded text. */
-export const withoutBom = (text: string) => text.replace(/^\ufeff/, '')
+export const stripBom = (text: string) => text.replace(/^\ufeff/, '')
 
 /**
- * Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes. The mark is removed; newlines stay.
- * @param source names the input in the error
+ * Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes. The mark is removed; newlines are
+ * unchanged.
+ *
+ * @param source names the input in the error message
  * @throws NotText
  */
 export function decodeText(bytes: Buffer, source: string): string {
-  const encoding = encodingOf(bytes)
-  return withoutBom(decodeUtf8(encoding === 'utf-8' ? bytes : fromUtf16(encoding, source)(bytes, true), source))
+  const encoding = detectEncoding(bytes)
+  return stripBom(
+    decodeUtf8(encoding === 'utf-8' ? bytes : createUtf16Transcoder(encoding, source)(bytes, true), source),
+  )
 }
 
-/** Reads a file as `decodeText` decodes it. @throws NotText, or the error of the file system */
+/**
+ * Reads a file and decodes it with `decodeText`.
+ *
+ * @throws NotText, or a file system error
+ */
 export const readTextFile = async (path: string): Promise<string> => decodeText(await promises.readFile(path), path)
 
-/** The same, synchronously. */
+/** The synchronous version of `readTextFile`. */
 export const readTextFileSync = (path: string): string => decodeText(readFileSync(path), path)

@@ -2,9 +2,9 @@ import type {Readable} from 'node:stream'
 
 import type {Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
-import {fold, forTerminal, styledForTerminal} from './terminal.js'
+import {escapeForTerminal, escapeStyledForTerminal, foldText} from './terminal.js'
 
-/** Standard output or standard error, with what it can display. */
+/** Standard output or standard error, with its display capabilities. */
 export interface Output {
   readonly isTTY: boolean
   /** The width of a terminal. Some terminals do not report it. */
@@ -14,7 +14,7 @@ export interface Output {
   /** Whether text can be redrawn in place. Editors and simple consoles set TERM=dumb. */
   readonly canRedraw: boolean
   readonly hasColor: boolean
-  /** Whether what is written stays in memory, so that it is lost if the process ends. */
+  /** Whether output is held in memory, and is therefore lost if the process exits. */
   readonly isBuffered: boolean
   /** Writes without redaction or escaping. Use the methods of `Io` instead. */
   write(chunk: string | Uint8Array): unknown
@@ -23,14 +23,14 @@ export interface Output {
 export type Input = Readable & {isTTY?: boolean}
 
 export interface Streams {
-  /** Read it only when needed: that makes a pipe non-blocking, also for the programs that share it. */
+  /** Access it only when needed: doing so makes a pipe non-blocking, also for other programs that share it. */
   readonly stdin: Input
   readonly stdout: Output
   readonly stderr: Output
 }
 
 interface IoOptions {
-  /** Whether rmqctl was called by the name of one of RabbitMQ's CLI tools. */
+  /** Whether rmqctl was invoked under the name of one of RabbitMQ's CLI tools. */
   isCompatibilityMode: boolean
   /** Whether the locale of the terminal lacks UTF-8. */
   isAscii: boolean
@@ -44,7 +44,7 @@ interface IoOptions {
 export class Io {
   readonly stdout: Output
   readonly stderr: Output
-  /** The secrets of this command. Each line of a batch and each profile has its own. */
+  /** The secrets of this command. Each line of a batch and each profile has a separate redactor. */
   readonly redactor: Redactor
   /** The `Io` of the process, for prompts and notices that must not be buffered. */
   readonly root: Io
@@ -53,7 +53,7 @@ export class Io {
   #progress: ProgressLine | undefined
   #deferredLine: string | undefined
 
-  /** @param parent that of the command which runs this one */
+  /** @param parent the `Io` of the command that runs this one */
   constructor(
     streams: Streams,
     readonly options: IoOptions,
@@ -70,7 +70,7 @@ export class Io {
     return this.#streams.stdin
   }
 
-  /** Whether a person can respond to a prompt. */
+  /** Whether a user can respond to a prompt. */
   get canPrompt(): boolean {
     return this.root.stdin.isTTY === true && this.root.stderr.isTTY
   }
@@ -80,17 +80,17 @@ export class Io {
     this.printRedacted(this.redactor.text(text))
   }
 
-  /** Like `print`, for serialized output whose values were redacted before. */
+  /** Like `print`, for serialized output whose values are already redacted. */
   printRedacted(text: string): void {
     this.flushDeferredLine()
-    this.#send(this.stdout, this.stdout.isTTY ? styledForTerminal(text) : text)
+    this.#write(this.stdout, this.stdout.isTTY ? escapeStyledForTerminal(text) : text)
   }
 
   /** Writes bytes to stdout unchanged, or escaped on a terminal. */
   printBytes(bytes: Buffer): void {
     this.flushDeferredLine()
     if (this.stdout.isTTY) this.writeRedacted(this.stdout, bytes.toString())
-    else this.#send(this.stdout, bytes)
+    else this.#write(this.stdout, bytes)
   }
 
   /** Writes one line to stdout, such as a banner. */
@@ -103,14 +103,17 @@ export class Io {
   error(message: string, usage = ''): void {
     const {stderr} = this
     const text = this.redactor.text(message)
-    const folded = stderr.isInteractive ? fold(text, stderr.columns || undefined) : text
+    const folded = stderr.isInteractive ? foldText(text, stderr.columns || undefined) : text
     this.flushDeferredLine()
-    this.#send(stderr, stderr.isTTY ? `${forTerminal(folded)}${styledForTerminal(usage)}\n` : `${text}${usage}\n`)
+    this.#write(
+      stderr,
+      stderr.isTTY ? `${escapeForTerminal(folded)}${escapeStyledForTerminal(usage)}\n` : `${text}${usage}\n`,
+    )
   }
 
   /**
-   * Writes a warning or a note to stderr. In compatibility mode only a terminal gets it, because many scripts treat any text
-   * on stderr as an error or as part of the result.
+   * Writes a warning or a note to stderr. In compatibility mode it is written only to a terminal, because many scripts
+   * treat any text on stderr as an error or as part of the result.
    */
   warn(message: string): void {
     if (!this.options.isCompatibilityMode || this.stderr.isTTY) this.error(message)
@@ -122,17 +125,17 @@ export class Io {
     this.root.#warnings.add(message)
   }
 
-  /** Writes to the stderr of the process at once, even if the output of this command is buffered. */
+  /** Writes to the stderr of the process immediately, even if the output of this command is buffered. */
   notify(text: string): void {
     this.root.writeRedacted(this.root.stderr, this.redactor.text(text))
   }
 
-  /** Writes text that was redacted already, such as the output of a nested command. */
+  /** Writes text that is already redacted, such as the output of a nested command. */
   writeRedacted(stream: Output, text: string): void {
-    this.#send(stream, stream.isTTY ? forTerminal(text) : text)
+    this.#write(stream, stream.isTTY ? escapeForTerminal(text) : text)
   }
 
-  /** Holds a line back until the next output. `undefined` discards it. */
+  /** Defers a line until the next output. `undefined` discards it. */
   deferLine(line: string | undefined): void {
     this.#deferredLine = line
   }
@@ -143,21 +146,24 @@ export class Io {
     if (line !== undefined) this.log(line)
   }
 
-  /** Runs `work`, and describes it on the last line of the terminal if it takes long. */
-  async withProgress<T>({kind, describe}: Activity, work: () => Promise<T>): Promise<T> {
-    if (!this.options.showsProgress) return work()
+  /** Runs `task`, and shows its progress on the last line of the terminal if it takes long. */
+  async withProgress<T>({kind, describe}: Activity, task: () => Promise<T>): Promise<T> {
+    if (!this.options.showsProgress) return task()
     const {ProgressLine} = await import('./progress.js')
     this.root.#progress ??= new ProgressLine(this.root.stderr)
-    return this.root.#progress.track({kind, describe: () => this.redactor.text(describe())}, work)
+    return this.root.#progress.track({kind, describe: () => this.redactor.text(describe())}, task)
   }
 
-  #send(stream: Output, chunk: string | Uint8Array): void {
+  #write(stream: Output, chunk: string | Uint8Array): void {
     if (chunk.length === 0) return
     this.#progress?.clearBefore(stream.isTTY, chunk)
     stream.write(chunk)
   }
 }
 
-/** Makes a heading bold if the stream shows colours, with the same bytes as rabbitmqctl. */
+/**
+ * Returns a function that makes a heading bold if the stream supports colour, with the same escape sequences as
+ * rabbitmqctl.
+ */
 export const bold = (stream: Output) => (heading: string) =>
   stream.hasColor ? `\u001b[1m${heading}\u001b[0m` : heading

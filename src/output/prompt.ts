@@ -5,11 +5,11 @@ import type {Context} from './context.js'
 import {readTextLines} from './input_streams.js'
 
 /**
- * Reads a password from stdin: the first line of a pipe, trimmed as rabbitmqctl trims it, or a line typed at a terminal
+ * Reads a password from stdin: the first line of a pipe, trimmed as by rabbitmqctl, or a line typed at a terminal
  * without echo.
  *
- * @param prompt is always printed at a terminal; for a pipe, as in rabbitmqctl, only if not `isQuiet`
- * @returns undefined if stdin ends before a line
+ * @param prompt always printed at a terminal; for a pipe only if not `isQuiet`, as in rabbitmqctl
+ * @returns `undefined` if stdin ends before a line is read
  * @throws NotText (65)
  */
 export async function readPassword(context: Context, prompt: string, isQuiet: boolean): Promise<string | undefined> {
@@ -17,37 +17,44 @@ export async function readPassword(context: Context, prompt: string, isQuiet: bo
   return password
 }
 
-/** Reads one secret after the other, each as `readPassword` does. @returns undefined if stdin ends before the last */
+/**
+ * Reads one secret per prompt, as `readPassword` does.
+ *
+ * @returns `undefined` if stdin ends before the last secret
+ */
 export async function readSecrets(
   context: Context,
   prompts: readonly string[],
   isQuiet: boolean,
 ): Promise<string[] | undefined> {
   const {stdin} = context.io
-  const pipe = stdin.isTTY ? undefined : readTextLines(stdin, 'standard input')
+  const pipedLines = stdin.isTTY ? undefined : readTextLines(stdin, 'standard input')
   const secrets: string[] = []
   try {
     for (const prompt of prompts) {
-      if (pipe && !isQuiet) context.io.log(prompt)
-      const secret = pipe ? (await pipe.next()).value?.trim() : await promptForSecret(context, prompt)
+      if (pipedLines && !isQuiet) context.io.log(prompt)
+      const secret = pipedLines ? (await pipedLines.next()).value?.trim() : await promptForSecret(context, prompt)
       if (secret === undefined) return undefined
       secrets.push(secret)
     }
     return secrets
   } finally {
-    await pipe?.return(undefined)
+    await pipedLines?.return(undefined)
   }
 }
 
-/** Whether a text is Base64, as the hash of a password is. */
+/** Whether a string is valid Base64, as a password hash is. */
 export const isBase64 = (text: string) => /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(text)
 
-/** Prompts at a terminal without echo. The prompt goes to stderr, since stdout is for results. Ctrl-C ends the process. */
+/**
+ * Prompts at a terminal without echo. The prompt goes to stderr, since stdout is for results. Ctrl-C terminates the
+ * process.
+ */
 export function promptForSecret({io, shutdown}: Context, prompt: string): Promise<string | undefined> {
-  const discard = new Writable({write: (_chunk, _encoding, done) => done()})
-  // This turns echo off, so the prompt must follow.
-  const reader = createInterface({input: io.root.stdin, output: discard, terminal: true})
-  // Otherwise echo would stay off after an interruption.
+  const nullStream = new Writable({write: (_chunk, _encoding, done) => done()})
+  // This turns echo off, so it must precede the prompt.
+  const reader = createInterface({input: io.root.stdin, output: nullStream, terminal: true})
+  // Otherwise echo would stay off after a signal.
   const removeHook = shutdown.addHook(() => reader.close())
   io.notify(prompt)
   return new Promise((resolve) => {

@@ -1,94 +1,112 @@
 import {type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 
-/** Texts that are shorter are in many others, and no secrets worth the name. */
-const minLength = 4
+/** Shorter strings occur inside many others, and are too weak to count as secrets. */
+const minSecretLength = 4
 
-/** Fields whose values are keywords that programs depend on. No input reaches them, even if a password is `create`. */
+/**
+ * Fields whose values are keywords that scripts depend on. They never contain input, so they are not redacted even if a
+ * password is `create`.
+ */
 const keywordFields: ReadonlySet<Term> = new Set(['action', 'kind', 'needs', 'result', 'level', 'verdict'])
 
-type Replace = (placeholder: string, secret: string) => string
+type Replacer = (placeholder: string, secret: string) => string
 
-/** The secrets that one command has read from definitions files, which its output must not show. */
+/** Redacts from a command's output the secrets that it has read from definitions files. */
 export class Redactor {
-  /** By the first characters of each secret. */
+  /** Indexed by the first `minSecretLength` characters of each secret. */
   readonly #secrets = new Map<string, {text: string; placeholder: string}[]>()
 
-  /** @param parent that of the command which runs this one. It learns the secrets too, since it reports on this command. */
+  /**
+   * @param parent the redactor of the command that runs this one. It receives the secrets too, since it reports on this
+   *   command.
+   */
   constructor(private readonly parent?: Redactor) {}
 
-  /** Redacts a secret from now on, in each notation in which it may appear. One of less than four characters is ignored. */
+  /** Registers a secret, in every encoding in which it may appear. Secrets shorter than four characters are ignored. */
   add(secret: string, placeholder = '****'): void {
-    if (secret.length < minLength) return
+    if (secret.length < minSecretLength) return
     this.parent?.add(secret, placeholder)
-    for (const text of formsOf(secret)) {
-      const start = text.slice(0, minLength)
-      const known = this.#secrets.get(start) ?? []
-      if (known.some((each) => each.text === text)) continue
-      // The longest comes first, since it may begin with another one.
+    for (const text of listEncodings(secret)) {
+      const prefix = text.slice(0, minSecretLength)
+      const entries = this.#secrets.get(prefix) ?? []
+      if (entries.some((entry) => entry.text === text)) continue
+      // Longest first, since one secret may be a prefix of another.
       this.#secrets.set(
-        start,
-        [...known, {text, placeholder}].sort((one, other) => other.text.length - one.text.length),
+        prefix,
+        [...entries, {text, placeholder}].sort((a, b) => b.text.length - a.text.length),
       )
     }
   }
 
   /**
-   * Redacts a value or a message. Serialized output needs `term` or `rows` instead, which keep its syntax and keys.
-   * @param replace returns another text than the placeholder
+   * Redacts a value or a message. For serialized output use `term` or `rows`, which preserve its syntax and keys.
+   *
+   * @param replace returns the text to substitute, by default the placeholder
    */
-  text(output: string, replace: Replace = (placeholder) => placeholder): string {
+  text(output: string, replace: Replacer = (placeholder) => placeholder): string {
     if (this.#secrets.size === 0) return output
     const parts: string[] = []
     let end = 0
-    for (let at = 0; at <= output.length - minLength; at++) {
-      const found = this.#secrets.get(output.slice(at, at + minLength))?.find(({text}) => output.startsWith(text, at))
-      if (!found) continue
-      parts.push(output.slice(end, at), replace(found.placeholder, found.text))
-      end = at + found.text.length
-      at = end - 1
+    for (let index = 0; index <= output.length - minSecretLength; index++) {
+      const match = this.#secrets
+        .get(output.slice(index, index + minSecretLength))
+        ?.find(({text}) => output.startsWith(text, index))
+      if (!match) continue
+      parts.push(output.slice(end, index), replace(match.placeholder, match.text))
+      end = index + match.text.length
+      index = end - 1
     }
     return parts.join('') + output.slice(end)
   }
 
-  /** Redacts the strings in a term before it is serialized. The keys of maps stay. */
+  /** Redacts the strings in a term before it is serialized. Map keys are unchanged. */
   term(term: Term): Term {
     if (this.#secrets.size === 0) return term
     if (typeof term === 'string') return this.text(term)
-    if (term instanceof TermMap) return new TermMap(term.entries.map((entry) => this.#field(entry)))
+    if (term instanceof TermMap) return new TermMap(term.entries.map((entry) => this.#redactField(entry)))
     if (term instanceof Tuple) return new Tuple(term.elements.map((element) => this.term(element)))
     return Array.isArray(term) ? term.map((item) => this.term(item)) : term
   }
 
-  /** Redacts the cells of rows before they are serialized. The names of columns stay. */
+  /** Redacts the cells of rows before they are serialized. Column names are unchanged. */
   rows(rows: Iterable<Row>): Iterable<Row> {
-    return this.#secrets.size === 0 ? rows : Array.from(rows, (row) => row.map((cell) => this.#field(cell)))
+    return this.#secrets.size === 0 ? rows : Array.from(rows, (row) => row.map((cell) => this.#redactField(cell)))
   }
 
-  #field<K extends Term>([key, value]: readonly [K, Term]): [K, Term] {
+  #redactField<K extends Term>([key, value]: readonly [K, Term]): [K, Term] {
     return [key, keywordFields.has(key) ? value : this.term(value)]
   }
 
-  /** Whether an output quotes a secret in a notation that `text` misses: broken into lines, or as a list of character codes. */
+  /**
+   * Whether the output contains a secret in a form that `text` misses: wrapped across lines, or as a list of character
+   * codes.
+   */
   isQuotedIn(output: string): boolean {
-    const bare = lettersOf(output)
+    const outputAlphanumerics = keepAlphanumerics(output)
     const codes = output.replaceAll(/\D+/g, ',')
     return [...this.#secrets.values()].flat().some(({text}) => {
-      const letters = lettersOf(text)
-      return (letters.length >= minLength && bare.includes(letters)) || codes.includes([...Buffer.from(text)].join())
+      const secretAlphanumerics = keepAlphanumerics(text)
+      return (
+        (secretAlphanumerics.length >= minSecretLength && outputAlphanumerics.includes(secretAlphanumerics)) ||
+        codes.includes([...Buffer.from(text)].join())
+      )
     })
   }
 }
 
-/** As it is, in JSON, in an Erlang term that RabbitMQ 4.0 quotes once more, in a URL, and in a word for a shell. */
-const formsOf = (text: string) =>
+/**
+ * The secret unchanged, JSON-escaped, escaped twice (RabbitMQ 4.0 quotes an Erlang term again), URL-encoded and
+ * shell-quoted.
+ */
+const listEncodings = (text: string) =>
   new Set([
     text,
-    inJson(text),
-    inJson(inJson(text)),
+    escapeJson(text),
+    escapeJson(escapeJson(text)),
     encodeURIComponent(Buffer.from(text).toString()),
     text.replaceAll("'", `'\\''`),
   ])
 
-const inJson = (text: string) => JSON.stringify(text).slice(1, -1)
+const escapeJson = (text: string) => JSON.stringify(text).slice(1, -1)
 
-const lettersOf = (text: string) => text.replaceAll(/[^\p{L}\p{N}]/gu, '')
+const keepAlphanumerics = (text: string) => text.replaceAll(/[^\p{L}\p{N}]/gu, '')

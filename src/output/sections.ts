@@ -5,16 +5,11 @@ export interface Section {
 
 export const section = (heading: string, lines: string[]): Section => ({heading, lines})
 
-/** For sections that would otherwise have no lines. */
+/** Substitutes `(none)` for an empty list of lines. */
 export const orNone = (lines: string[]): string[] => (lines.length === 0 ? ['(none)'] : lines)
 
-/**
- * Formats sections like the reports of rabbitmqctl.
- *
- * @param headingText formats a heading
- * @param lineText formats a line
- */
-export const sectionsText = (sections: readonly Section[], headingText = asIs, lineText = asIs): string =>
-  sections.map(({heading, lines}) => [headingText(heading), '', ...lines.map(lineText)].join('\n')).join('\n\n')
+/** Formats sections as in the reports of rabbitmqctl. */
+export const formatSections = (sections: readonly Section[], formatHeading = identity, formatLine = identity): string =>
+  sections.map(({heading, lines}) => [formatHeading(heading), '', ...lines.map(formatLine)].join('\n')).join('\n\n')
 
-const asIs = (text: string) => text
+const identity = (text: string) => text

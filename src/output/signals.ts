@@ -15,8 +15,8 @@ const outputErrorReasons: Record<string, string> = {
 }
 
 /**
- * Ends the process early: after a signal, or when stdout cannot be written. It listens for signals only while that is
- * needed, because a listener keeps Ctrl-C from ending a busy event loop.
+ * Terminates the process early: after a signal, or when stdout cannot be written. It listens for signals only while
+ * needed, because a listener prevents Ctrl-C from interrupting a busy event loop.
  */
 export class Shutdown {
   readonly #hooks = new Set<ShutdownHook>()
@@ -24,7 +24,9 @@ export class Shutdown {
   readonly signal = this.#controller.signal
 
   /**
-   * Registers a function to call before the process ends early. The process waits for the promise that it returns.
+   * Registers a shutdown hook, which runs before the process terminates early. If it returns a promise, the process
+   * waits for it.
+   *
    * @returns a function that removes the hook
    */
   addHook(hook: ShutdownHook): () => void {
@@ -37,10 +39,10 @@ export class Shutdown {
   }
 
   /**
-   * Makes the first SIGINT or SIGTERM abort `signal` instead of ending the process, so that the work in flight can finish.
-   * The second one ends the process. Call `reraise` after the work.
+   * Makes the first SIGINT or SIGTERM abort `signal` instead of terminating the process, so that the work in flight can
+   * finish. A second signal terminates the process. Call `reraise` after the work.
    *
-   * @returns a function that cancels this
+   * @returns a function that cancels the deferral
    */
   defer(onAbort: () => void): () => void {
     const abort = (name: NodeJS.Signals) => {
@@ -55,20 +57,20 @@ export class Shutdown {
     return cancel
   }
 
-  /** Ends the process by the signal that was deferred, if any, so that a shell sees why it ended. */
+  /** Terminates the process with the deferred signal, if any, so that the shell sees the cause. */
   reraise(): void {
     if (this.signal.aborted) process.kill(process.pid, this.signal.reason)
   }
 
-  /** Ends the process if the reader of stdout is gone or the disk is full. Call it once. */
+  /** Exits the process if stdout is closed by its reader or the disk is full. Call it once. */
   watchOutput(): void {
     if (!process.stdout.isTTY && !isStdoutPiped()) process.stdout._write = this.#writeFully
     process.stdout.on('error', (error) => this.failOutput(error))
-    // An error of stderr cannot be reported anywhere.
+    // An error on stderr cannot be reported anywhere.
     process.stderr.on('error', () => {})
   }
 
-  /** Ends the process because stdout cannot be written. */
+  /** Runs the shutdown hooks and exits, because stdout cannot be written. */
   failOutput({code = ''}: NodeJS.ErrnoException): void {
     this.#runHooks(() => {
       if (code === 'EPIPE') process.exit(exitCodes.closedPipe)
@@ -78,7 +80,7 @@ export class Shutdown {
   }
 
   readonly #onSignal = (name: NodeJS.Signals): void => {
-    // A second signal ends the process at once.
+    // A second signal terminates the process immediately.
     this.#stopListening()
     this.#runHooks(() => process.kill(process.pid, name))
   }
@@ -94,7 +96,9 @@ export class Shutdown {
     else void Promise.allSettled(pending).then(exit)
   }
 
-  /** Node.js reports success if the disk takes only a part of a chunk. After an error, the stream blocks until the process ends. */
+  /**
+   * Node.js reports success after a partial write to disk. After an error, the stream blocks until the process exits.
+   */
   readonly #writeFully: NodeJS.WriteStream['_write'] = (chunk, _encoding, done) => {
     try {
       writeFileSync(1, chunk)
@@ -105,7 +109,7 @@ export class Shutdown {
   }
 }
 
-/** Whether stdout goes to another program, which may end before it has read all of it. */
+/** Whether stdout is a pipe or a socket, whose reader may exit before it has read all output. */
 export function isStdoutPiped(): boolean {
   const stats = fstatSync(1)
   return stats.isFIFO() || stats.isSocket()

@@ -1,47 +1,48 @@
 /**
- * Control characters, and characters that change the direction of text. A function, because V8 compiles this pattern
- * slowly.
+ * Matches control characters and bidirectional control characters. It is a function because V8 is slow to compile this
+ * pattern.
  */
-const unsafe = () => /[\p{Cc}\p{Bidi_Control}]/gu
+const unsafeCharacters = () => /[\p{Cc}\p{Bidi_Control}]/gu
 
-/** Escapes all control characters of a single line, for example `\u{1b}`. */
-export const cellForTerminal = (text: string) => text.replace(unsafe(), visible)
+/** Escapes all control characters, for example as `\u{1b}`, so that the text stays on one line. */
+export const escapeLineForTerminal = (text: string) => text.replace(unsafeCharacters(), escapeCharacter)
 
-/** Like `cellForTerminal`, but keeps line feeds and tabs. */
-export const forTerminal = (text: string) => replaceExcept('\n\t', text, visible)
+/** Like `escapeLineForTerminal`, but preserves newlines and tabs. */
+export const escapeForTerminal = (text: string) => replaceExcept('\n\t', text, escapeCharacter)
 
-/** Our own escape sequences for bold and colours, without the escape character. */
-const style = /^\[(?:0|1|2|22|31|32|33|39)m/
+/** The SGR sequences that rmqctl uses for bold and colours, without the leading ESC. */
+const styleSequencePattern = /^\[(?:0|1|2|22|31|32|33|39)m/
 
-/** Like `forTerminal`, but also keeps our own colours. */
-export const styledForTerminal = (text: string) =>
-  text.replace(unsafe(), (character, at: number) => {
-    const isOurs = character === '\u001b' && style.test(text.slice(at + 1, at + 5))
-    return isOurs || '\n\t'.includes(character) ? character : visible(character)
+/** Like `escapeForTerminal`, but also preserves the styles that rmqctl uses. */
+export const escapeStyledForTerminal = (text: string) =>
+  text.replace(unsafeCharacters(), (character, index: number) => {
+    const isStyleSequence = character === '\u001b' && styleSequencePattern.test(text.slice(index + 1, index + 5))
+    return isStyleSequence || '\n\t'.includes(character) ? character : escapeCharacter(character)
   })
 
-/** Escapes characters so that JSON and YAML parsers read them back. */
+/** Escapes control characters as `\uXXXX`, which JSON and YAML parsers decode in double-quoted strings. */
 export const escapeInQuotes = (text: string) =>
-  replaceExcept('\n', text, (character) => `\\u${hex(character).padStart(4, '0')}`)
+  replaceExcept('\n', text, (character) => `\\u${toHex(character).padStart(4, '0')}`)
 
-const visible = (character: string) => `\\u{${hex(character)}}`
+const escapeCharacter = (character: string) => `\\u{${toHex(character)}}`
 
-const hex = (character: string) => character.charCodeAt(0).toString(16)
+const toHex = (character: string) => character.charCodeAt(0).toString(16)
 
-const replaceExcept = (layout: string, text: string, write: (character: string) => string) =>
-  text.replace(unsafe(), (character) => (layout.includes(character) ? character : write(character)))
+const replaceExcept = (preserved: string, text: string, replacer: (character: string) => string) =>
+  text.replace(unsafeCharacters(), (character) => (preserved.includes(character) ? character : replacer(character)))
 
-/** A command that people may copy must stay in one piece. */
-const command = /(^|\W)(rmqctl|run|--\w+) /i
+/** Lines that contain a command are not wrapped, so that users can copy them. */
+const commandPattern = /(^|\W)(rmqctl|run|--\w+) /i
 
 /**
- * Breaks lines that are too long between words, since a terminal would break them anywhere.
- * @param indent the column in which the rest of a line begins; if that leaves little room, it begins further left
+ * Wraps long lines at word boundaries, since a terminal would break them mid-word.
+ *
+ * @param indent the indentation of continuation lines, limited to half of the width
  */
-export const fold = (text: string, width = Number.POSITIVE_INFINITY, indent = 0): string =>
+export const foldText = (text: string, width = Number.POSITIVE_INFINITY, indent = 0): string =>
   text
     .split('\n')
-    .map((line) => (line.length <= width || command.test(line) ? line : foldLine(line, width, indent)))
+    .map((line) => (line.length <= width || commandPattern.test(line) ? line : foldLine(line, width, indent)))
     .join('\n')
 
 function foldLine(line: string, width: number, indent: number): string {
@@ -49,8 +50,8 @@ function foldLine(line: string, width: number, indent: number): string {
   const [first = '', ...words] = line.split(' ')
   let column = first.length
   return words.reduce((folded, word) => {
-    const isFull = column + 1 + word.length > width && word !== ''
-    column = isFull ? margin.length + word.length : column + 1 + word.length
-    return `${folded}${isFull ? `\n${margin}` : ' '}${word}`
+    const overflows = column + 1 + word.length > width && word !== ''
+    column = overflows ? margin.length + word.length : column + 1 + word.length
+    return `${folded}${overflows ? `\n${margin}` : ' '}${word}`
   }, first)
 }

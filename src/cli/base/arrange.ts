@@ -3,7 +3,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {Float} from '../../lib/float.js'
-import {cell} from '../../output/cell.js'
+import {formatCell} from '../../output/cell.js'
 import type {Column} from '../../output/columns.js'
 
 interface Order {
@@ -29,7 +29,7 @@ function compare(one: Term, other: Term, direction: 1 | -1): number {
   if (one === null || other === null) return Number(one === null) - Number(other === null)
   const [a, b] = [numberOf(one), numberOf(other)]
   if (a !== undefined && b !== undefined) return direction * (a < b ? -1 : Number(a > b))
-  return direction * compareBytes(cell(one), cell(other))
+  return direction * compareBytes(formatCell(one), formatCell(other))
 }
 
 function numberOf(term: Term): number | bigint | undefined {

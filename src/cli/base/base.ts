@@ -7,16 +7,16 @@ import type {Recorder} from '../../client/http/recorder.js'
 import type {Row, Term} from '../../lib/erlang/term.js'
 import {AlreadyReported, type ExitName, exitCodes, ToolError, toExitName} from '../../lib/errors.js'
 import {type Context, createContext} from '../../output/context.js'
-import type {FormatOptions, ListOptions} from '../../output/formatters/formatter.js'
-import {type FormatterName, formatter, machineReadable} from '../../output/formatters/index.js'
+import type {AlignedListOptions, FormatOptions} from '../../output/formatters/formatter.js'
+import {type FormatterName, loadFormatter, machineReadableFormatters} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
-import {fold} from '../../output/terminal.js'
+import {foldText} from '../../output/terminal.js'
 import {built} from '../parser/built.js'
 import {globals, meaningless, tableSwitches} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
 import {type CommandClass, type CommandConfig, createCommand, type Effect} from '../parser/load.js'
 import {readValues} from '../parser/values.js'
-import type {NodeCall} from '../via/call.js'
+import type {ViaCall} from '../via/call.js'
 import type {Connection} from './connection.js'
 
 const baseFlags = {...globals, ...tableSwitches}
@@ -31,7 +31,7 @@ export interface Recording {
   recorder: Recorder
   route?: Route
   /** The command line for the node's CLI tool. */
-  call?: NodeCall
+  call?: ViaCall
 }
 
 /** What a command inherits from the command or runner that starts it. */
@@ -175,7 +175,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     if (this.recording && route === 'local') return
     await this.prepare()
     const banner = this.fullBanner()
-    const isForPrograms = machineReadable.has(this.flags.formatter?.toLowerCase() ?? '')
+    const isForPrograms = machineReadableFormatters.has(this.flags.formatter?.toLowerCase() ?? '')
     if (banner !== undefined && !this.isQuiet && !isForPrograms) this.printBanner(banner)
     if (this.isDryRun) return this.preview()
     await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
@@ -204,7 +204,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   protected printBanner(banner: string): void {
     const {stdout} = this.io
-    this.io.log(stdout.isInteractive ? fold(banner, stdout.columns || undefined) : banner)
+    this.io.log(stdout.isInteractive ? foldText(banner, stdout.columns || undefined) : banner)
   }
 
   /** What --dry-run does after the banner. */
@@ -223,11 +223,11 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /** Runs the command with the node's CLI tool. @throws AlreadyReported if the tool fails */
-  protected async runVia(plannedCall?: NodeCall): Promise<void> {
+  protected async runVia(plannedCall?: ViaCall): Promise<void> {
     const call = plannedCall ?? (await this.planVia())
     if (this.recording) return
-    const {run} = await import('../via/run.js')
-    await run(this.context.env, call.words, call.source, call.stdin)
+    const {runProgram} = await import('../via/run.js')
+    await runProgram(this.context.env, call.argv, call.source, call.stdin)
   }
 
   /**
@@ -236,11 +236,11 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
    * @param reason why the management API does not do it, as a clause
    * @throws ToolError if no setting says how to reach the tool, or if it cannot run the command
    */
-  protected async planVia(reason = this.statics.viaReason): Promise<NodeCall> {
-    const {planCall} = await import('../via/call.js')
+  protected async planVia(reason = this.statics.viaReason): Promise<ViaCall> {
+    const {planViaCall} = await import('../via/call.js')
     const secretAt = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
     const {context, invocation, commandLineFlags: flags, recording} = this
-    const call = await planCall(context, {invocation, flags, secretAt, reason})
+    const call = await planViaCall(context, {invocation, flags, secretIndex: secretAt, reason})
     if (recording) recording.call = call
     return call
   }
@@ -266,15 +266,22 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     }
   }
 
-  protected get listOptions(): ListOptions {
+  protected get listOptions(): AlignedListOptions {
     const {stdout, options} = this.io
     const banner = this.isQuiet ? undefined : this.fullBanner()
-    return {width: stdout.columns, isAscii: options.isAscii, columns: {}, key: [], isChosen: false, banner}
+    return {
+      width: stdout.columns,
+      isAscii: options.isAscii,
+      columns: {},
+      keyFields: [],
+      hasExplicitColumns: false,
+      banner,
+    }
   }
 
   /** A value in the chosen format, redacted, with its newline. */
   protected async formatValue(term: Term): Promise<string> {
-    return (await formatter(this.formatterName)).value(this.io.redactor.term(term), this.formatOptions)
+    return (await loadFormatter(this.formatterName)).formatValue(this.io.redactor.term(term), this.formatOptions)
   }
 
   async printValue(term: Term): Promise<void> {
@@ -286,7 +293,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   protected async printRedactedRows(rows: Iterable<Row>): Promise<void> {
-    this.io.printRedacted((await formatter(this.formatterName)).rows(rows, this.formatOptions))
+    this.io.printRedacted((await loadFormatter(this.formatterName)).formatRows(rows, this.formatOptions))
   }
 
   /** Prints a result in the form that suits the format: human-readable text, one object, or rows. */

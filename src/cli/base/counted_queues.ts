@@ -20,8 +20,8 @@ export const lossFlags = {
 }
 
 /** Whether a condition keeps queues that are in use, such as messages=0 or consumers<2. */
-const sparesUsed = ({column, findFault}: Condition): boolean =>
-  /^(?:message(?:s|_bytes)|consumers)/.test(column) && findFault(0) === undefined
+const sparesUsed = ({column, findViolation}: Condition): boolean =>
+  /^(?:message(?:s|_bytes)|consumers)/.test(column) && findViolation(0) === undefined
 
 /** Finds queues by conditions, of which some may be about counts. */
 export const countedQueues = (

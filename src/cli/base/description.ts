@@ -2,8 +2,8 @@ import type {Term} from '../../lib/erlang/term.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
-import {type Section, sectionsText} from '../../output/sections.js'
-import {forTerminal} from '../../output/terminal.js'
+import {formatSections, type Section} from '../../output/sections.js'
+import {escapeForTerminal} from '../../output/terminal.js'
 
 /** The description of a node or a cluster, in the three forms that it is printed in. */
 export interface Report {
@@ -32,12 +32,12 @@ export async function printReport(
   if (format === 'json' || format === 'yaml') await printValue(report.object)
   else if (format === 'erlang') await printValue(report.term)
   else if (isText) printSections(io, report.sections)
-  else await printValue(sectionsText(report.sections))
+  else await printValue(formatSections(report.sections))
 }
 
 function printSections(io: Io, sections: readonly Section[]): void {
-  const line = io.stdout.isTTY ? forTerminal : undefined
-  io.print(`${sectionsText(sections, bold(io.stdout), line)}\n`)
+  const line = io.stdout.isTTY ? escapeForTerminal : undefined
+  io.print(`${formatSections(sections, bold(io.stdout), line)}\n`)
 }
 
 /** Leaves out the lines without a value, such as `OS: `, and names them in one line. */

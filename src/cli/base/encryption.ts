@@ -5,25 +5,33 @@ import {parseLiteralTerm} from '../../lib/erlang/parse.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {readSecrets} from '../../output/prompt.js'
-import {decrypt, defaults, encrypt, expectUsable, isCipher, isHash, type Method} from '../flags/ciphers.js'
+import {
+  assertUsable,
+  decrypt,
+  defaultEncryptionMethod,
+  type EncryptionMethod,
+  encrypt,
+  isCipher,
+  isHash,
+} from '../flags/ciphers.js'
 import {secret} from '../parser/masking.js'
 import type {Printer} from './print.js'
 
 export const encryptionFlags = {
   cipher: Flags.string({
-    default: defaults.cipher,
+    default: defaultEncryptionMethod.cipher,
     helpValue: '<cipher>',
-    summary: `Cipher, see list_ciphers (default: ${defaults.cipher})`,
+    summary: `Cipher, see list_ciphers (default: ${defaultEncryptionMethod.cipher})`,
   }),
   hash: Flags.string({
-    default: defaults.hash,
+    default: defaultEncryptionMethod.hash,
     helpValue: '<hash>',
-    summary: `Hash that turns the passphrase into a key, see list_hashes (default: ${defaults.hash})`,
+    summary: `Hash that turns the passphrase into a key, see list_hashes (default: ${defaultEncryptionMethod.hash})`,
   }),
   iterations: Flags.integer({
-    default: defaults.iterations,
+    default: defaultEncryptionMethod.iterations,
     helpValue: '<iterations>',
-    summary: `How often to hash the passphrase (default: ${defaults.iterations})`,
+    summary: `How often to hash the passphrase (default: ${defaultEncryptionMethod.iterations})`,
   }),
 }
 
@@ -60,10 +68,10 @@ export const decryptionMessages: CipherMessages = {
 }
 
 /** @param text an Erlang term. @returns Base64 */
-export const encryptTerm = async (text: string, passphrase: string, method: Method): Promise<string> =>
+export const encryptTerm = async (text: string, passphrase: string, method: EncryptionMethod): Promise<string> =>
   encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method)
 
-export const decryptTerm = async (base64: string, passphrase: string, method: Method): Promise<Term> =>
+export const decryptTerm = async (base64: string, passphrase: string, method: EncryptionMethod): Promise<Term> =>
   decodeTerm(await decrypt(base64, passphrase, method))
 
 interface CipherArgs {
@@ -74,7 +82,7 @@ interface CipherArgs {
 /** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
 export function validateCipher(
   {value}: CipherArgs,
-  {cipher, hash, iterations}: Method,
+  {cipher, hash, iterations}: EncryptionMethod,
   messages: CipherMessages,
 ): void {
   if (messages.missingValue !== undefined && value === undefined) throw new UsageError(messages.missingValue)
@@ -85,10 +93,10 @@ export function validateCipher(
 
 interface CipherOperation {
   args: CipherArgs
-  method: Method
+  method: EncryptionMethod
   messages: CipherMessages
   /** Encrypts or decrypts the value. */
-  convert: (value: string, passphrase: string, method: Method) => Promise<Term>
+  convert: (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>
 }
 
 /** Encrypts or decrypts a value. Missing arguments are read from standard input. @throws ToolError (69) */
@@ -96,7 +104,7 @@ export async function runCipher(
   {context, isQuiet}: Printer,
   {args, method, messages, convert}: CipherOperation,
 ): Promise<Term> {
-  expectUsable(method)
+  assertUsable(method)
   const given = [args.value, args.passphrase].filter((arg) => arg !== undefined)
   const prompts = ['Value to encode: ', 'Passphrase: '].slice(given.length)
   const entered = prompts.length === 0 ? [] : await readSecrets(context, prompts, isQuiet)

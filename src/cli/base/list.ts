@@ -6,9 +6,9 @@ import * as session from '../../client/api/session.js'
 import {selectByteComparator} from '../../lib/byte_order.js'
 import type {Row} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
-import {at, type Columns, chosenColumns, column, toRow} from '../../output/columns.js'
+import {type Columns, column, getNestedField, parseColumnNames, toRow} from '../../output/columns.js'
 import type {Context} from '../../output/context.js'
-import {type FormatterName, formatter} from '../../output/formatters/index.js'
+import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
 import {arranging} from '../parser/flags.js'
 import type {Effect} from '../parser/load.js'
 import type {Selection} from '../views/conditions.js'
@@ -50,8 +50,8 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     await super.init()
     const {match, where} = this.order
     if (match === undefined && where === undefined) return
-    const {readSelection} = await import('../views/conditions.js')
-    this.selection = readSelection({match, where}, this.columns, this.statics.nameColumn)
+    const {parseSelection} = await import('../views/conditions.js')
+    this.selection = parseSelection({match, where}, this.columns, this.statics.nameColumn)
   }
 
   protected override validate(): void {
@@ -59,7 +59,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
       throw new UsageError('--vhost and --all-vhosts exclude each other')
     this.askedColumns = this.readColumns()
     const {sort} = this.order
-    if (sort !== undefined && chosenColumns(this.columns, [sort]).length !== 1)
+    if (sort !== undefined && parseColumnNames(this.columns, [sort]).length !== 1)
       throw new UsageError('--sort takes one column')
   }
 
@@ -96,8 +96,8 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     return {
       ...options,
       columns: this.columns,
-      key: [this.statics.key].flat(),
-      isChosen: this.askedColumns !== undefined,
+      keyFields: [this.statics.key].flat(),
+      hasExplicitColumns: this.askedColumns !== undefined,
       hint: this.hint,
       banner: this.order.limit === 0 ? undefined : banner,
     }
@@ -116,13 +116,13 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     const names = this.isEverywhere && !this.askedColumns ? [...new Set(['vhost', ...chosen])] : chosen
     this.printedColumns = names
     const missing = this.describeUnavailable(names)
-    const replaced = names.flatMap((name) => columns[name]?.inPlaceOf ?? [])
+    const replaced = names.flatMap((name) => columns[name]?.substituteFor ?? [])
     const gap = missing ?? (replaced.length > 0 ? `has no ${replaced[0]}` : undefined)
-    if (gap && !names.some((name) => columns[name]?.isOwn)) await this.preferVia(gap)
+    if (gap && !names.some((name) => columns[name]?.isExtension)) await this.preferVia(gap)
     const needs = this.needsOf(names)
     const items = this.isEverywhere ? this.itemsEverywhere(needs) : this.items(needs)
     // Load the formatter while the broker works.
-    setImmediate(() => formatter(this.formatterName))
+    setImmediate(() => loadFormatter(this.formatterName))
     const all = this.sorted(this.narrow(await items))
     if (this.collect) return this.collect(all)
     const shown = await this.arranged(all)
@@ -139,7 +139,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     const {vhostColumn, selection, columns} = this
     const {sort = ''} = this.order
     const read = [vhostColumn, selection, ...[sort, ...names].map((name) => columns[name])]
-    return [...new Set([this.statics.key, ...read.map((each) => each?.needs ?? [])].flat())]
+    return [...new Set([this.statics.key, ...read.map((each) => each?.requiredFields ?? [])].flat())]
   }
 
   /** Prints the items of several clusters as one list, in the context of the caller. Each has its profile as a member. */
@@ -192,7 +192,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   /** The text to sort an item by. */
   protected sortKey(item: R): string {
     const {key} = this.statics
-    return typeof key === 'string' ? String(at(key, item) ?? '') : key.map((path) => at(path, item)).join('\0')
+    return typeof key === 'string'
+      ? String(getNestedField(key, item) ?? '')
+      : key.map((path) => getNestedField(path, item)).join('\0')
   }
 
   private sorted(items: readonly R[]): R[] {
@@ -211,7 +213,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   private readColumns(): string[] | undefined {
     const {columns} = this
     const words = (this.args as {column?: string[]}).column ?? []
-    const names = chosenColumns(columns, words)
+    const names = parseColumnNames(columns, words)
     return words.length > 0 ? names : undefined
   }
 

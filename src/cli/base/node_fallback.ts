@@ -2,7 +2,7 @@ import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError} from '../../lib/errors.js'
 import type {Io} from '../../output/io.js'
-import type {NodeCall} from '../via/call.js'
+import type {ViaCall} from '../via/call.js'
 
 /** Hands a command over to the node's own tool (--via) when the management API lacks something or does not answer. */
 export class NodeFallback {
@@ -10,12 +10,12 @@ export class NodeFallback {
   isAvailable = true
   /** Why the management API does not answer, as a clause. */
   #outage: string | undefined
-  readonly #planCall: (reason: string) => Promise<NodeCall>
+  readonly #planCall: (reason: string) => Promise<ViaCall>
 
   /** @param planCall works out what to tell the tool. Throws a ToolError when the tool cannot run this command. */
   constructor(
     private readonly io: Io,
-    planCall: (reason: string) => Promise<NodeCall>,
+    planCall: (reason: string) => Promise<ViaCall>,
   ) {
     this.#planCall = planCall
   }
@@ -29,7 +29,7 @@ export class NodeFallback {
   }
 
   /** What to tell the tool, or nothing when it cannot run the command, or when the command has already changed something. */
-  async plan(reason: string, client?: HttpClient): Promise<NodeCall | undefined> {
+  async plan(reason: string, client?: HttpClient): Promise<ViaCall | undefined> {
     if (!this.isAvailable || client?.changes.hasStarted) return undefined
     try {
       return await this.#planCall(reason)
@@ -42,7 +42,7 @@ export class NodeFallback {
   }
 
   /** The same for a command that has failed: nothing when the tool would not help. */
-  async planAfter(error: unknown, client?: HttpClient): Promise<NodeCall | undefined> {
+  async planAfter(error: unknown, client?: HttpClient): Promise<ViaCall | undefined> {
     const isMissing = error instanceof MissingFromApi
     const reason = isMissing ? error.limitation : this.#outage
     const planned = reason === undefined ? undefined : await this.plan(reason, client)

@@ -17,7 +17,7 @@ import {listRequiredFlags} from '../../operations/definitions/report/report.js'
 import {recoverInterruptedRuns} from '../../operations/recreate/index.js'
 import {listUnfinishedItems} from '../../operations/recreate/journal.js'
 import {IncompleteReplacementError} from '../../operations/recreate/rollback.js'
-import {writeText} from '../flags/definition_files.js'
+import {writeDefinitionsText} from '../flags/definition_files.js'
 import type {ApiCommand} from './api.js'
 import type {Printer} from './print.js'
 
@@ -158,7 +158,11 @@ export class PlanRunner {
         'dataError',
       )
     const definitions = await buildUndoDefinitions(this.command.client, changes)
-    await writeText(this.command.context, file, await serializeDefinitions(definitions, /\.json$/i.test(file)))
+    await writeDefinitionsText(
+      this.command.context,
+      file,
+      await serializeDefinitions(definitions, /\.json$/i.test(file)),
+    )
   }
 
   /** @throws ToolError (2) before anything is changed */

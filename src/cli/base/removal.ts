@@ -2,7 +2,7 @@ import type {Command} from '@oclif/core/command'
 import type {InferredFlags} from '@oclif/core/interfaces'
 import type {Row, Term} from '../../lib/erlang/term.js'
 import type {Columns} from '../../output/columns.js'
-import {type FormatterName, formatter} from '../../output/formatters/index.js'
+import {type FormatterName, loadFormatter} from '../../output/formatters/index.js'
 import {consent, selecting} from '../parser/flags.js'
 import type {Effect} from '../parser/load.js'
 import type {Selection} from '../views/conditions.js'
@@ -41,12 +41,12 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
     await super.init()
     const {match, where} = this.selecting
     if (match === undefined && where === undefined) return
-    const {readSelection} = await import('../views/conditions.js')
+    const {parseSelection} = await import('../views/conditions.js')
     const {columns, flags} = this.statics
     const isNarrowed = this.explicitVhost !== undefined && columns.vhost && !flags?.vhost
     const more = isNarrowed ? [`vhost=${this.explicitVhost}`] : []
     const all = [...(where ?? []), ...this.ownConditions(), ...more]
-    this.selection = readSelection({match, where: all}, columns, this.nameColumn)
+    this.selection = parseSelection({match, where: all}, columns, this.nameColumn)
   }
 
   /** What other options of the command mean as conditions. */
@@ -72,7 +72,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
   }
 
   protected override get listOptions() {
-    return {...super.listOptions, columns: this.statics.columns, key: [this.nameColumn], isChosen: true}
+    return {...super.listOptions, columns: this.statics.columns, keyFields: [this.nameColumn], hasExplicitColumns: true}
   }
 
   protected override fullBanner() {
@@ -88,7 +88,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
     return new Selected<R>({
       ...{client, targets, selection, columns: statics.columns, shown: statics.shownColumns, words: statics.words},
       vhost: statics.flags?.vhost ? flags.vhost : undefined,
-      layOut: async (rows: Row[]) => (await formatter('aligned')).rows(rows, this.formatOptions),
+      layOut: async (rows: Row[]) => (await loadFormatter('aligned')).formatRows(rows, this.formatOptions),
       print: (result) => this.printResultAs(result),
     })
   }

@@ -100,8 +100,8 @@ export class Selected<R> {
   /** Lists what there is, and what of it is selected. */
   private async look(shown: readonly string[]): Promise<Look<R>> {
     const {columns, selection, targets} = this.context
-    const needs = [this.nameColumn, ...shown].flatMap((name) => columns[name]?.needs ?? [])
-    const all = await targets.list([...new Set([...needs, ...selection.needs])])
+    const needs = [this.nameColumn, ...shown].flatMap((name) => columns[name]?.requiredFields ?? [])
+    const all = await targets.list([...new Set([...needs, ...selection.requiredFields])])
     if (all.length === 0) await this.expectVhost()
     const matching = all.filter((item) => selection.includes(item))
     const isSpared = (item: R) => isReserved(this.nameOf(item)) || targets.isSpared?.(item) === true

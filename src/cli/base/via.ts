@@ -1,7 +1,7 @@
 import type {Command} from '@oclif/core/command'
 
 import {UsageError} from '../../lib/errors.js'
-import {chosenColumns} from '../../output/columns.js'
+import {parseColumnNames} from '../../output/columns.js'
 import type {Effect} from '../parser/load.js'
 import {BaseCommand, type Route} from './base.js'
 
@@ -18,7 +18,7 @@ export abstract class ViaCommand<T extends typeof Command> extends BaseCommand<T
 
   protected override validate(): void {
     const {columns} = this.ctor as typeof ViaCommand
-    chosenColumns(columns, (this.args as {column?: string[]}).column ?? [])
+    parseColumnNames(columns, (this.args as {column?: string[]}).column ?? [])
   }
 
   protected override async route(): Promise<Route> {

@@ -1,6 +1,6 @@
 import {isFlag} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
-import {cellForTerminal} from '../../output/terminal.js'
+import {escapeLineForTerminal} from '../../output/terminal.js'
 import {findCommand} from '../parser/find_command.js'
 import {argumentsOf, globals, optionsOf, originalOptionsOf} from '../parser/flags.js'
 import type {Invocation, Program} from '../parser/invocation.js'
@@ -10,76 +10,96 @@ import {commandsOf} from '../parser/manifest.js'
 import {optionTyped, parseTokens, type Switches} from '../parser/tokenize.js'
 import {describeTopic} from '../parser/tools.js'
 import {readValues} from '../parser/values.js'
-import type {Offer} from './offer.js'
-import {type Place, valuesAt} from './values.js'
+import type {Completions} from './offer.js'
+import {type CompletionScope, completeValue} from './values.js'
 
 /**
- * Finds what the last word can become.
- * @throws ToolError for settings that cannot be used
+ * Finds the completions for the last token.
+ *
+ * @throws ToolError for invalid settings
  */
-export async function findCandidates(context: Context, program: Program, words: readonly string[]): Promise<Offer> {
+export async function findCandidates(
+  context: Context,
+  program: Program,
+  tokens: readonly string[],
+): Promise<Completions> {
   const {tool, manifest} = program
-  const before = words.slice(0, -1)
-  const start = words.at(-1) ?? ''
-  const commandLine = await parseCommandLine(before)
-  const found = await findCommand(context, commandLine, program)
-  const Class = found.command && (await loadCommand(manifest, found.command.id))
-  if (Class?.wrapsCommand || found.command?.id === 'help')
-    return findCandidates(context, program, words.toSpliced(commandLine.argIndexes[0] ?? 0, 1))
-  const options = !Class ? globals : tool.isCompatibilityMode ? originalOptionsOf(Class) : optionsOf(Class)
-  const offer = await offerAt({found, Class, options, before, start, context})
-  const candidates = offer.candidates.filter(
-    ({value}) => value !== '' && value.startsWith(start) && cellForTerminal(value) === value,
+  const precedingTokens = tokens.slice(0, -1)
+  const prefix = tokens.at(-1) ?? ''
+  const commandLine = await parseCommandLine(precedingTokens)
+  const invocation = await findCommand(context, commandLine, program)
+  const Class = invocation.command && (await loadCommand(manifest, invocation.command.id))
+  if (Class?.wrapsCommand || invocation.command?.id === 'help')
+    return findCandidates(context, program, tokens.toSpliced(commandLine.argIndexes[0] ?? 0, 1))
+  const flagDefinitions = !Class ? globals : tool.isCompatibilityMode ? originalOptionsOf(Class) : optionsOf(Class)
+  const completions = await completeAtCursor({invocation, Class, flagDefinitions, precedingTokens, prefix, context})
+  const candidates = completions.candidates.filter(
+    ({value}) => value !== '' && value.startsWith(prefix) && escapeLineForTerminal(value) === value,
   )
-  return {...offer, candidates}
+  return {...completions, candidates}
 }
 
-interface Cursor {
-  found: Invocation
+interface CursorPosition {
+  invocation: Invocation
   Class: CommandClass | undefined
-  options: Switches
-  before: readonly string[]
-  start: string
+  flagDefinitions: Switches
+  precedingTokens: readonly string[]
+  prefix: string
   context: Context
 }
 
-async function offerAt({found, Class, options, before, start, context}: Cursor): Promise<Offer> {
-  const given = await parseTokens(found.tokens, options)
-  const {flags} = await readValues({args: [], options: given.options}, {args: {}, flags: options})
-  const place = {id: found.command?.id ?? '', Class, flags, context}
-  const hasEnded = before.includes('--')
-  const last = before.at(-1) ?? ''
-  const open = !hasEnded && isFlag(last) ? optionTyped(last, options) : undefined
-  if (open !== undefined && options[open]?.type === 'option')
-    return withoutOptions(await offerValues(open, options, place, start))
-  if (!hasEnded && start.startsWith('-')) return offerOptions(start, options, given.options, place)
-  if (!Class) return offerCommands(found)
-  const name = argumentAt(argumentsOf(Class, given.options), given.args.length - found.nameLength)
+async function completeAtCursor({
+  invocation,
+  Class,
+  flagDefinitions,
+  precedingTokens,
+  prefix,
+  context,
+}: CursorPosition): Promise<Completions> {
+  const scanned = await parseTokens(invocation.tokens, flagDefinitions)
+  const {flags} = await readValues({args: [], options: scanned.options}, {args: {}, flags: flagDefinitions})
+  const scope = {id: invocation.command?.id ?? '', Class, flags, context}
+  const isAfterDoubleDash = precedingTokens.includes('--')
+  const previousToken = precedingTokens.at(-1) ?? ''
+  const pendingFlag =
+    !isAfterDoubleDash && isFlag(previousToken) ? optionTyped(previousToken, flagDefinitions) : undefined
+  if (pendingFlag !== undefined && flagDefinitions[pendingFlag]?.type === 'option')
+    return omitFlagLikeValues(await completeFlagValue(pendingFlag, flagDefinitions, scope, prefix))
+  if (!isAfterDoubleDash && prefix.startsWith('-')) return completeFlag(prefix, flagDefinitions, scanned.options, scope)
+  if (!Class) return completeCommand(invocation)
+  const name = findArgumentName(argumentsOf(Class, scanned.options), scanned.args.length - invocation.nameLength)
   if (name === undefined)
-    return start === '' && !hasEnded ? offerOptions(start, options, given.options, place) : {candidates: []}
-  const offer = await valuesAt({...place, name, kind: name, isArgument: true, start})
-  return hasEnded ? offer : withoutOptions(offer)
+    return prefix === '' && !isAfterDoubleDash
+      ? completeFlag(prefix, flagDefinitions, scanned.options, scope)
+      : {candidates: []}
+  const completions = await completeValue({...scope, name, placeholder: name, isArgument: true, prefix})
+  return isAfterDoubleDash ? completions : omitFlagLikeValues(completions)
 }
 
-/** The name of an argument; the last one may be repeated. */
-function argumentAt(args: CommandClass['args'], index: number): string | undefined {
+/** Returns the name of the argument at an index. The last argument may be variadic. */
+function findArgumentName(args: CommandClass['args'], index: number): string | undefined {
   const names = Object.keys(args)
-  const last = names.at(-1)
-  return names[index] ?? (last !== undefined && args[last]?.multiple ? last : undefined)
+  const lastName = names.at(-1)
+  return names[index] ?? (lastName !== undefined && args[lastName]?.multiple ? lastName : undefined)
 }
 
-const offerValues = (name: string, options: Switches, place: Place, start: string): Promise<Offer> => {
-  const kind = /^<(.*)>$/.exec((options[name] as {helpValue?: string}).helpValue ?? '')?.[1] ?? ''
-  return valuesAt({...place, name, kind, isArgument: false, start})
+const completeFlagValue = (
+  name: string,
+  flagDefinitions: Switches,
+  scope: CompletionScope,
+  prefix: string,
+): Promise<Completions> => {
+  const placeholder = /^<(.*)>$/.exec((flagDefinitions[name] as {helpValue?: string}).helpValue ?? '')?.[1] ?? ''
+  return completeValue({...scope, name, placeholder, isArgument: false, prefix})
 }
 
-/** A name that begins with a dash would be taken for an option. */
-const withoutOptions = (offer: Offer): Offer => ({
-  ...offer,
-  candidates: offer.candidates.filter(({value}) => !isFlag(value)),
+/** A value that begins with a dash would be parsed as a flag. */
+const omitFlagLikeValues = (completions: Completions): Completions => ({
+  ...completions,
+  candidates: completions.candidates.filter(({value}) => !isFlag(value)),
 })
 
-function offerCommands({manifest, tool, topic, name}: Invocation): Offer {
+function completeCommand({manifest, tool, topic, name}: Invocation): Completions {
   if (name !== '') return {candidates: []}
   const commands = [...commandsOf(manifest, topic).values()].map(({name: value, entry: {summary}}) => ({
     value,
@@ -97,23 +117,31 @@ function offerCommands({manifest, tool, topic, name}: Invocation): Offer {
   }
 }
 
-/** Offers options, or the values of one that stands before an `=`. */
-async function offerOptions(
-  start: string,
-  options: Switches,
-  given: ReadonlyMap<string, unknown>,
-  place: Place,
-): Promise<Offer> {
-  const at = start.indexOf('=')
-  if (at !== -1) {
-    const typed = start.slice(0, at + 1)
-    const name = optionTyped(start.slice(0, at), options)
-    if (name === undefined || options[name]?.type !== 'option') return {candidates: []}
-    const {candidates, ...offer} = await offerValues(name, options, place, start.slice(at + 1))
-    return {...offer, candidates: candidates.map(({value, summary}) => ({value: `${typed}${value}`, summary}))}
+/** Completes a flag name, or its value after `=`. */
+async function completeFlag(
+  prefix: string,
+  flagDefinitions: Switches,
+  usedFlags: ReadonlyMap<string, unknown>,
+  scope: CompletionScope,
+): Promise<Completions> {
+  const equalsIndex = prefix.indexOf('=')
+  if (equalsIndex !== -1) {
+    const flagPrefix = prefix.slice(0, equalsIndex + 1)
+    const name = optionTyped(prefix.slice(0, equalsIndex), flagDefinitions)
+    if (name === undefined || flagDefinitions[name]?.type !== 'option') return {candidates: []}
+    const {candidates, ...completions} = await completeFlagValue(
+      name,
+      flagDefinitions,
+      scope,
+      prefix.slice(equalsIndex + 1),
+    )
+    return {
+      ...completions,
+      candidates: candidates.map(({value, summary}) => ({value: `${flagPrefix}${value}`, summary})),
+    }
   }
-  const left = Object.entries(options).filter(
-    ([name, flag]) => !flag.hidden && (('multiple' in flag && flag.multiple) || !given.has(name)),
+  const availableFlags = Object.entries(flagDefinitions).filter(
+    ([name, flag]) => !flag.hidden && (('multiple' in flag && flag.multiple) || !usedFlags.has(name)),
   )
-  return {candidates: left.map(([name, {summary}]) => ({value: `--${name}`, summary}))}
+  return {candidates: availableFlags.map(([name, {summary}]) => ({value: `--${name}`, summary}))}
 }

@@ -7,65 +7,80 @@ import {Io} from '../../output/io.js'
 import {measureWidth} from '../../output/width.js'
 import type {Program} from '../parser/invocation.js'
 import {findCandidates} from './candidates.js'
-import type {Candidate, Offer} from './offer.js'
-import {quoteFor, readLine} from './shell_line.js'
+import type {CompletionCandidate, Completions} from './offer.js'
+import {escapeForBash, parseShellLine} from './shell_line.js'
 
-/** What the shell does with the answers, as in the protocol of cobra, a library of many Go programs. */
-const noSpace = 2
-const noFiles = 4
+/** Directives for the shell, as in the completion protocol of the Go library Cobra. */
+const noSpaceDirective = 2
+const noFilesDirective = 4
 
-const nothing: Offer = {candidates: []}
+const noCompletions: Completions = {candidates: []}
 
 /**
- * Tells a shell what can follow on a command line: one answer per line, and last `:` with a number for the shell. It prints
- * no errors, asks for no password and runs no commands.
+ * Prints the completions for a command line: one candidate per line, then `:` and a numeric directive for the shell. It
+ * prints no errors, never prompts for a password and runs no commands.
  *
- * @param words the words after the program's name; the last one is to be completed. If bash asks, they are in `COMP_LINE`,
- * and the only word is the text that bash will replace.
+ * @param tokens the arguments after the program name; the last one is completed. bash passes them in `COMP_LINE`
+ *   instead, and the only token is the text that it will replace.
  */
-export async function answerShell(context: Context, program: Program, words: readonly string[]): Promise<number> {
+export async function printCompletions(context: Context, program: Program, tokens: readonly string[]): Promise<number> {
   const {io, env} = context
-  // Nothing may appear beside what the user is typing.
-  const discard = {...io.stderr, isTTY: false, write: () => {}}
-  const silent = {...context, io: new Io({stdin: Readable.from([]), stdout: discard, stderr: discard}, io.options)}
-  const find = (words: readonly string[]) => findCandidates(silent, program, words).catch(() => nothing)
-  const {lines, offer} = await (env.COMP_LINE === undefined ? answerWords : answerBash)(words, find, env)
-  const directive = (offer.isOpen ? noSpace : 0) + (offer.isFile ? 0 : noFiles)
+  // No other output may appear while the user is typing.
+  const nullOutput = {...io.stderr, isTTY: false, write: () => {}}
+  const silentContext = {
+    ...context,
+    io: new Io({stdin: Readable.from([]), stdout: nullOutput, stderr: nullOutput}, io.options),
+  }
+  const findCompletions = (tokens: readonly string[]) =>
+    findCandidates(silentContext, program, tokens).catch(() => noCompletions)
+  const {lines, offer} = await (env.COMP_LINE === undefined ? completeTokens : completeBashLine)(
+    tokens,
+    findCompletions,
+    env,
+  )
+  const directive = (offer.isPartial ? noSpaceDirective : 0) + (offer.allowsFiles ? 0 : noFilesDirective)
   io.stdout.write([...lines, `:${directive}\n`].join('\n'))
   return exitCodes.success
 }
 
-type Find = (words: readonly string[]) => Promise<Offer>
+type FindCompletions = (tokens: readonly string[]) => Promise<Completions>
 
-async function answerWords(words: readonly string[], find: Find) {
-  const offer = await find(words.length > 0 ? words : [''])
+async function completeTokens(tokens: readonly string[], findCompletions: FindCompletions) {
+  const offer = await findCompletions(tokens.length > 0 ? tokens : [''])
   const lines = offer.candidates.map(({value, summary}) => (summary ? `${value}\t${summary}` : value))
   return {lines, offer}
 }
 
-/** bash prints answers as they are, and replaces only a part of the word. */
-async function answerBash([replaced = '']: readonly string[], find: Find, env: NodeJS.ProcessEnv) {
-  const line = [...(env.COMP_LINE ?? '')].slice(0, Number(env.COMP_POINT ?? Number.POSITIVE_INFINITY))
-  const {words, isRedirected} = readLine(line.join(''))
-  const offer = isRedirected ? {...nothing, isFile: true} : await find(words.slice(1))
-  const kept = readLine(line.slice(0, line.length - [...replaced].length).join(''))
-  const start = kept.words.at(-1)?.length ?? 0
-  const answers = offer.candidates.map(({value, summary}) => ({
-    value: quoteFor(kept.quote, value.slice(start)),
+/** bash inserts candidates without quoting them, and replaces only part of the token. */
+async function completeBashLine(
+  [replacedText = '']: readonly string[],
+  findCompletions: FindCompletions,
+  env: NodeJS.ProcessEnv,
+) {
+  const characters = [...(env.COMP_LINE ?? '')].slice(0, Number(env.COMP_POINT ?? Number.POSITIVE_INFINITY))
+  const {tokens, isRedirected} = parseShellLine(characters.join(''))
+  const offer = isRedirected ? {...noCompletions, allowsFiles: true} : await findCompletions(tokens.slice(1))
+  const unchangedPart = parseShellLine(characters.slice(0, characters.length - [...replacedText].length).join(''))
+  const start = unchangedPart.tokens.at(-1)?.length ?? 0
+  const candidates = offer.candidates.map(({value, summary}) => ({
+    value: escapeForBash(unchangedPart.quote, value.slice(start)),
     summary,
   }))
-  // With 63, which is `?`, bash only shows the answers and inserts none.
-  const isShown = env.COMP_TYPE === '63' && answers.length > 1
-  return {lines: isShown ? describe(answers, Number(env.COLUMNS) || 80) : answers.map(({value}) => value), offer}
+  // With `COMP_TYPE` 63 (`?`), bash only lists the candidates and inserts none.
+  const isListing = env.COMP_TYPE === '63' && candidates.length > 1
+  return {
+    lines: isListing ? formatWithSummaries(candidates, Number(env.COLUMNS) || 80) : candidates.map(({value}) => value),
+    offer,
+  }
 }
 
-/** Writes the summaries beside the values, as far as there is room for them. */
-function describe(answers: readonly Candidate[], columns: number): string[] {
-  const width = maxOf(answers.map(({value}) => measureWidth(value)))
-  return answers.map(({value, summary}) => {
-    const room = columns - width - 5
-    if (!summary || room < 10) return value
-    const text = summary.length > room ? `${summary.slice(0, room - 3)}...` : summary
+/** Appends the summaries to the values, truncated to the width of the terminal. */
+function formatWithSummaries(candidates: readonly CompletionCandidate[], columns: number): string[] {
+  const width = maxOf(candidates.map(({value}) => measureWidth(value)))
+  return candidates.map(({value, summary}) => {
+    const summaryWidth = columns - width - 5
+    if (!summary || summaryWidth < 10) return value
+    const text = summary.length > summaryWidth ? `${summary.slice(0, summaryWidth - 3)}...` : summary
     return `${value}${' '.repeat(width - measureWidth(value))}  (${text})`
   })
 }

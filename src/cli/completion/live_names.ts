@@ -4,49 +4,49 @@ import {resolveSettings, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
 import {NameCache} from './name_cache.js'
 
-/** How long somebody who has pressed Tab waits in all. `RMQCTL_TAB_MS` changes it. */
-const defaultMs = 500
-/** The broker gets at least this, however slowly this program has started. */
-const leastMs = 200
+/** The total time that a user waits after pressing Tab. `RMQCTL_TAB_MS` overrides it. */
+const defaultTimeoutMs = 500
+/** The minimum timeout for the request, however long startup has taken. */
+const minTimeoutMs = 200
 
-interface Place {
-  start: string
+interface NameQuery {
+  prefix: string
   flags: Record<string, unknown>
   context: Context
 }
 
 /**
- * Names of objects on the broker that begin with a text. If the broker is silent, these are the names that it had before.
+ * Fetches the names of objects on the broker that begin with a prefix. Falls back to the cache if the request fails.
  *
- * @throws ToolError for settings that cannot be used; a password that only a person or a program knows is one of these
+ * @throws ToolError for unusable settings, including a password that requires a prompt or a command
  */
-export async function liveNames(kind: NameKind, {start, flags, context}: Place): Promise<readonly string[]> {
+export async function fetchNames(kind: NameKind, {prefix, flags, context}: NameQuery): Promise<readonly string[]> {
   const {io, env} = context
   const settings = await resolveSettings(flags, context, true)
-  const cache = await NameCache.open(env, await describe(settings, kind))
-  if (cache.isFresh(start)) return cache.namesFor(start)
-  const timeout = Math.max((Number(env.RMQCTL_TAB_MS) || defaultMs) - performance.now(), leastMs) / 1000
+  const cache = await NameCache.open(env, await buildCacheKey(settings, kind))
+  if (cache.isFresh(prefix)) return cache.getNames(prefix)
+  const timeout = Math.max((Number(env.RMQCTL_TAB_MS) || defaultTimeoutMs) - performance.now(), minTimeoutMs) / 1000
   const client = connect(io, {...settings, retries: 0, timeout})
   try {
-    const names = await listNames(client, kind, settings.vhost, start)
-    await cache.keep(start, names)
+    const names = await listNames(client, kind, settings.vhost, prefix)
+    await cache.store(prefix, names)
     return names
   } catch {
-    await cache.noteFailure()
-    return cache.namesFor(start)
+    await cache.recordFailure()
+    return cache.getNames(prefix)
   } finally {
-    // A broker that is silent would keep its socket open for longer than anybody waits.
+    // Not awaited: an unresponsive broker would keep the socket open for too long.
     void client.close()
   }
 }
 
-/** What the names depend on. Different users see different names. */
-async function describe({targets, vhost}: Settings, kind: NameKind): Promise<string> {
-  const logins = await Promise.all(
+/** The key includes the user, because different users see different names. */
+async function buildCacheKey({targets, vhost}: Settings, kind: NameKind): Promise<string> {
+  const identities = await Promise.all(
     targets.map(async ({url, getCredentials}) => {
-      const found = await getCredentials()
-      return [url.href, 'token' in found ? found.token : found.username]
+      const resolved = await getCredentials()
+      return [url.href, 'token' in resolved ? resolved.token : resolved.username]
     }),
   )
-  return JSON.stringify([logins, vhost, kind])
+  return JSON.stringify([identities, vhost, kind])
 }

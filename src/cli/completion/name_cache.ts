@@ -5,99 +5,105 @@ import {dirname, isAbsolute, join} from 'node:path'
 import {findTrustProblem} from '../../lib/file_owners.js'
 import {readTextFile} from '../../output/input.js'
 
-const freshMs = 30_000
-const failureMs = 10_000
-const oldMs = 24 * 3600 * 1000
+const ttlMs = 30_000
+const failureBackoffMs = 10_000
+const maxFileAgeMs = 24 * 3600 * 1000
 
-/** The names that begin with a text, and when the broker returned them, in milliseconds. */
-interface Answer {
+/** The names that begin with a prefix, and when they were fetched, in milliseconds since the epoch. */
+interface CachedResponse {
   names: readonly string[]
   askedAt: number
 }
 
-interface Entry {
-  /** By the text that the names begin with. */
-  answers: Record<string, Answer>
-  /** When the broker last failed to answer. */
+interface CacheEntry {
+  /** The responses, by prefix. */
+  answers: Record<string, CachedResponse>
+  /** When a request last failed, in milliseconds since the epoch. */
   failedAt: number
 }
 
-/** How many answers are kept for one kind of objects. */
-const mostAnswers = 50
+/** The number of responses cached for each kind of object. */
+const maxResponses = 50
 
-/** The names of one kind of objects on the broker, in a file that only the user can read. */
+/** Caches the names of one kind of object on the broker, in a file that only the user can read. */
 export class NameCache {
   private constructor(
     private readonly file: string | undefined,
-    private readonly entry: Entry,
+    private readonly entry: CacheEntry,
   ) {}
 
-  /** @param question everything but the beginning of a name that the answers depend on; only its hash is stored */
-  static async open(env: NodeJS.ProcessEnv, question: string): Promise<NameCache> {
-    const xdg = env.XDG_CACHE_HOME
-    const caches = xdg && isAbsolute(xdg) ? xdg : join(env.HOME || homedir(), '.cache')
-    const file = join(caches, 'rmqctl', 'names', createHash('sha256').update(question).digest('hex'))
-    const unknown = {answers: {}, failedAt: 0}
-    // Root may have the home of another user, who must not lead it to other files.
-    if (await findTrustProblem(file)) return new NameCache(undefined, unknown)
+  /** @param cacheKey everything that the responses depend on, except the prefix; only its hash is stored */
+  static async open(env: NodeJS.ProcessEnv, cacheKey: string): Promise<NameCache> {
+    const xdgCacheHome = env.XDG_CACHE_HOME
+    const cacheHome = xdgCacheHome && isAbsolute(xdgCacheHome) ? xdgCacheHome : join(env.HOME || homedir(), '.cache')
+    const file = join(cacheHome, 'rmqctl', 'names', createHash('sha256').update(cacheKey).digest('hex'))
+    const emptyEntry = {answers: {}, failedAt: 0}
+    // Root may run with the home directory of another user, who must not be able to redirect it to other files.
+    if (await findTrustProblem(file)) return new NameCache(undefined, emptyEntry)
     const text = await readTextFile(file).catch(() => '')
-    return new NameCache(file, parse(text) ?? unknown)
+    return new NameCache(file, parseEntry(text) ?? emptyEntry)
   }
 
-  /** The names that begin with a text, as the broker knew them: also out of the answer to a shorter or a longer text. */
-  namesFor(start: string): readonly string[] {
+  /**
+   * Returns the cached names that begin with a prefix, if necessary from the responses for shorter or longer prefixes.
+   */
+  getNames(prefix: string): readonly string[] {
     const {answers} = this.entry
-    const known = Object.keys(answers).filter((text) => start.startsWith(text) || text.startsWith(start))
-    const names = known.flatMap((text) => answers[text]?.names ?? []).filter((name) => name.startsWith(start))
-    return [...new Set(answers[start]?.names ?? names)]
+    const relatedPrefixes = Object.keys(answers).filter(
+      (cachedPrefix) => prefix.startsWith(cachedPrefix) || cachedPrefix.startsWith(prefix),
+    )
+    const names = relatedPrefixes
+      .flatMap((cachedPrefix) => answers[cachedPrefix]?.names ?? [])
+      .filter((name) => name.startsWith(prefix))
+    return [...new Set(answers[prefix]?.names ?? names)]
   }
 
-  /** Whether not to ask again: the names are new, or the broker has just failed to return any. */
-  isFresh(start: string): boolean {
-    return isWithin(freshMs, this.entry.answers[start]?.askedAt ?? 0) || isWithin(failureMs, this.entry.failedAt)
+  /** Whether to skip the request: the cached names are recent, or a request has just failed. */
+  isFresh(prefix: string): boolean {
+    return isWithin(ttlMs, this.entry.answers[prefix]?.askedAt ?? 0) || isWithin(failureBackoffMs, this.entry.failedAt)
   }
 
-  keep(start: string, names: readonly string[]): Promise<void> {
-    const others = Object.entries(this.entry.answers).filter(([text]) => text !== start)
-    const answers = Object.fromEntries([...others, [start, {names, askedAt: Date.now()}]].slice(-mostAnswers))
+  store(prefix: string, names: readonly string[]): Promise<void> {
+    const otherResponses = Object.entries(this.entry.answers).filter(([cachedPrefix]) => cachedPrefix !== prefix)
+    const answers = Object.fromEntries([...otherResponses, [prefix, {names, askedAt: Date.now()}]].slice(-maxResponses))
     return this.#write({answers, failedAt: 0})
   }
 
-  noteFailure = (): Promise<void> => this.#write({...this.entry, failedAt: Date.now()})
+  recordFailure = (): Promise<void> => this.#write({...this.entry, failedAt: Date.now()})
 
-  async #write(entry: Entry): Promise<void> {
+  async #write(entry: CacheEntry): Promise<void> {
     const {file} = this
     if (file === undefined) return
-    const unfinished = `${file}.${process.pid}`
+    const temporaryFile = `${file}.${process.pid}`
     try {
       await mkdir(dirname(file), {recursive: true, mode: 0o700})
-      await writeFile(unfinished, JSON.stringify(entry), {mode: 0o600, flag: 'wx'})
-      await rename(unfinished, file)
-      await removeOld(dirname(file))
+      await writeFile(temporaryFile, JSON.stringify(entry), {mode: 0o600, flag: 'wx'})
+      await rename(temporaryFile, file)
+      await removeExpiredFiles(dirname(file))
     } catch {
-      // Without a cache, the broker is asked each time.
+      // Without a cache, every completion sends a request.
     }
   }
 }
 
-/** A clock that was set back must not make an entry last. */
-const isWithin = (ms: number, time: number) => Math.abs(Date.now() - time) < ms
+/** Uses the absolute difference, so that setting the clock back does not extend the life of an entry. */
+const isWithin = (durationMs: number, timestampMs: number) => Math.abs(Date.now() - timestampMs) < durationMs
 
-function parse(text: string): Entry | undefined {
+function parseEntry(text: string): CacheEntry | undefined {
   try {
-    const {answers, failedAt} = JSON.parse(text) as Entry
-    const isWhole = Object.values(answers).every(
+    const {answers, failedAt} = JSON.parse(text) as CacheEntry
+    const isValid = Object.values(answers).every(
       ({names}) => Array.isArray(names) && names.every((name) => typeof name === 'string'),
     )
-    return isWhole ? {answers, failedAt} : undefined
+    return isValid ? {answers, failedAt} : undefined
   } catch {
     return undefined
   }
 }
 
-async function removeOld(folder: string): Promise<void> {
-  for (const name of await readdir(folder)) {
-    const file = join(folder, name)
-    if (!isWithin(oldMs, (await stat(file)).mtimeMs)) await rm(file, {force: true})
+async function removeExpiredFiles(directory: string): Promise<void> {
+  for (const name of await readdir(directory)) {
+    const file = join(directory, name)
+    if (!isWithin(maxFileAgeMs, (await stat(file)).mtimeMs)) await rm(file, {force: true})
   }
 }

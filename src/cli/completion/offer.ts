@@ -1,14 +1,14 @@
-/** A word that can stand at the cursor. */
-export interface Candidate {
+/** A token that can be inserted at the cursor. */
+export interface CompletionCandidate {
   value: string
   summary?: string | undefined
 }
 
-/** What can follow. */
-export interface Offer {
-  candidates: readonly Candidate[]
-  /** Whether the shell may offer its own files. */
-  isFile?: boolean
-  /** Whether the word goes on after the answer, so that no space follows. */
-  isOpen?: boolean
+/** The completions at the cursor. */
+export interface Completions {
+  candidates: readonly CompletionCandidate[]
+  /** Whether the shell may complete file names. */
+  allowsFiles?: boolean
+  /** Whether the candidates are incomplete tokens, so that no space is appended. */
+  isPartial?: boolean
 }

@@ -1,7 +1,7 @@
-/** Functions for shells that ask `__complete`. They evaluate nothing of what it answers. */
-export const scripts = {
+/** Completion scripts by shell. They call `__complete` and never evaluate its output. */
+export const completionScripts = {
   bash: (name: string) => `# Completion of ${name} for bash
-${functionOf(name)}() {
+${toFunctionName(name)}() {
   local program=$1 line directive
   local -a lines=()
   case $program in '~/'*) program=$HOME/\${program:2} ;; esac
@@ -20,11 +20,11 @@ ${functionOf(name)}() {
   ((directive & 4)) || compopt -o default 2>/dev/null
   return 0
 }
-complete -F ${functionOf(name)} ${name}
+complete -F ${toFunctionName(name)} ${name}
 `,
 
   zsh: (name: string) => `#compdef ${name}
-${functionOf(name)}() {
+${toFunctionName(name)}() {
   local program=\${(Q)words[1]} line directive
   local -a lines values shown space
   [[ $program == '~/'* ]] && program=$HOME/\${program[3,-1]}
@@ -48,15 +48,15 @@ ${functionOf(name)}() {
     _files
   fi
 }
-if [[ $funcstack[1] == ${functionOf(name)} ]]; then
-  ${functionOf(name)}
+if [[ $funcstack[1] == ${toFunctionName(name)} ]]; then
+  ${toFunctionName(name)}
 else
-  compdef ${functionOf(name)} ${name}
+  compdef ${toFunctionName(name)} ${name}
 fi
 `,
 
   fish: (name: string) => `# Completion of ${name} for fish
-function ${functionOf(name)}
+function ${toFunctionName(name)}
     set -l words (commandline -opc)
     set -l typed (commandline -ct)
     # A quote may still be open.
@@ -72,7 +72,7 @@ function ${functionOf(name)}
         __fish_complete_path (commandline -ct)
     end
 end
-complete -c ${name} -f -a '(${functionOf(name)})'
+complete -c ${name} -f -a '(${toFunctionName(name)})'
 `,
 
   powershell: (name: string) => `# Completion of ${name} for PowerShell
@@ -100,7 +100,7 @@ Register-ArgumentCompleter -Native -CommandName '${name}' -ScriptBlock {
 `,
 }
 
-export type Shell = keyof typeof scripts
+export type Shell = keyof typeof completionScripts
 
 /** Such as `_rabbitmq_diagnostics`. */
-const functionOf = (name: string) => `_${name.replaceAll('-', '_')}`
+const toFunctionName = (name: string) => `_${name.replaceAll('-', '_')}`

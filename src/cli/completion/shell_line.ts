@@ -1,44 +1,44 @@
-/** The quote that is open at a place of a command line. */
-export type Quote = '' | "'" | '"'
+/** The unclosed quote at a position in a command line. */
+export type OpenQuote = '' | "'" | '"'
 
-/** A command line up to the cursor, as bash reads it. Variables and commands in it stay as they are written. */
-export interface Line {
-  /** The values of the words; the last one ends at the cursor and may be empty. */
-  words: string[]
-  quote: Quote
-  /** Whether the last word names the file of a redirection. */
+/** A command line up to the cursor, as bash parses it. Variables and command substitutions are not expanded. */
+export interface ParsedShellLine {
+  /** The unquoted tokens. The last one ends at the cursor and may be empty. */
+  tokens: string[]
+  quote: OpenQuote
+  /** Whether the last token is the target of a redirection. */
   isRedirected: boolean
 }
 
-const parts =
+const segmentPattern =
   /(?<blank>[ \t\n]+)|(?<sign>\d*[<>]+)|\\(?<escaped>.?)|'(?<single>[^']*)(?<singleEnd>'?)|"(?<double>(?:\\.|[^"\\])*\\?)(?<doubleEnd>"?)|(?<plain>[^ \t\n<>\\'"]+)/gsu
 
-/** Reads a command line without running or expanding anything. */
-export function readLine(text: string): Line {
-  const words: string[] = []
-  let word: string | undefined
-  let quote: Quote = ''
+/** Parses a command line without running or expanding anything. */
+export function parseShellLine(text: string): ParsedShellLine {
+  const tokens: string[] = []
+  let token: string | undefined
+  let quote: OpenQuote = ''
   let isRedirected = false
-  for (const {groups = {}} of text.matchAll(parts)) {
+  for (const {groups = {}} of text.matchAll(segmentPattern)) {
     const {blank, sign, escaped, single, singleEnd, double, doubleEnd, plain} = groups
     quote = singleEnd === '' ? "'" : doubleEnd === '' ? '"' : ''
     if (blank === undefined && sign === undefined) {
-      word = `${word ?? ''}${plain ?? escaped ?? single ?? double?.replace(/\\(["$`\\])/g, '$1')}`
+      token = `${token ?? ''}${plain ?? escaped ?? single ?? double?.replace(/\\(["$`\\])/g, '$1')}`
       continue
     }
-    if (word !== undefined && !isRedirected) words.push(word)
-    if (word !== undefined) isRedirected = false
+    if (token !== undefined && !isRedirected) tokens.push(token)
+    if (token !== undefined) isRedirected = false
     if (sign !== undefined) isRedirected = true
-    word = undefined
+    token = undefined
   }
-  return {words: [...words, word ?? ''], quote, isRedirected}
+  return {tokens: [...tokens, token ?? ''], quote, isRedirected}
 }
 
-/** Writes text so that bash reads it as it is, behind an open quote if there is one. The quote stays open. */
-export function quoteFor(quote: Quote, text: string): string {
+/** Escapes text so that bash reads it literally, inside the open quote if there is one. The quote stays open. */
+export function escapeForBash(quote: OpenQuote, text: string): string {
   if (quote === '') return text.replace(/[^\w@%+=:,./\-\u0080-\u{10ffff}]/gu, '\\$&')
   const quoted =
     quote === "'" ? text.replaceAll("'", `'\\''`) : text.replace(/["$`\\]/g, '\\$&').replaceAll('!', `"\\!"`)
-  // bash takes a quote at the start for the one that is open, and one at the end for the one that closes the word.
+  // bash treats a leading quote as the one that is already open, and a trailing quote as the one that closes the token.
   return `${quoted.startsWith(quote) ? quote : ''}${quoted}${quoted.endsWith(quote) ? quote : ''}`
 }

@@ -6,28 +6,28 @@ import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
 import type {Context} from '../../output/context.js'
 import {formatterNames} from '../../output/formatters/index.js'
 import type {CommandClass} from '../parser/load.js'
-import {liveNames} from './live_names.js'
-import type {Offer} from './offer.js'
+import {fetchNames} from './live_names.js'
+import type {Completions} from './offer.js'
 
-/** The command, and what its options say so far. */
-export interface Place {
+/** The command being completed, and the flags parsed so far. */
+export interface CompletionScope {
   id: string
   Class: CommandClass | undefined
   flags: Record<string, unknown>
   context: Context
 }
 
-/** The value of an argument or an option that is to be completed. */
-interface Wanted extends Place {
+/** The argument or flag whose value is being completed. */
+interface ValueQuery extends CompletionScope {
   name: string
-  /** The text in the place of the value in the help of an option, such as `file`; of an argument its name. */
-  kind: string
+  /** The value placeholder in the help of a flag, such as `file`, or the name of an argument. */
+  placeholder: string
   isArgument: boolean
-  start: string
+  prefix: string
 }
 
-/** Objects on the broker, by the names of arguments and of the values of options. */
-const live: Record<string, NameKind> = {
+/** The kind of broker object to complete, by argument name, flag name or placeholder. */
+const kindByName: Record<string, NameKind> = {
   destination: 'queues',
   exchange: 'exchanges',
   feature_flag: 'feature-flags',
@@ -40,8 +40,8 @@ const live: Record<string, NameKind> = {
   vhost: 'vhosts',
 }
 
-/** Objects that an argument `name` means. */
-const namedBy: Record<string, NameKind> = {
+/** The kind of broker object that the argument `name` refers to, by command. */
+const nameKindByCommand: Record<string, NameKind> = {
   clear_global_parameter: 'global-parameters',
   clear_operator_policy: 'operator-policies',
   clear_policy: 'policies',
@@ -55,16 +55,16 @@ const namedBy: Record<string, NameKind> = {
   'streams:set_stream_retention_policy': 'streams',
 }
 
-/** These commands use a word of `live` for something else. */
-const differently: Record<string, NameKind> = {'move_messages source': 'queues'}
+/** Exceptions to `kindByName`, by command and argument. */
+const kindOverrides: Record<string, NameKind> = {'move_messages source': 'queues'}
 
-/** These commands take a name that is new. */
-const creating = new Set(['add_user', 'add_vhost', 'declare_exchange', 'declare_queue'])
+/** Commands whose argument is a new name, which cannot be completed. */
+const creatingCommands = new Set(['add_user', 'add_vhost', 'declare_exchange', 'declare_queue'])
 
 const queueTypes = ['classic', 'quorum', 'stream']
 
-/** Values that are always the same, by the names of arguments and options. */
-const fixed: Record<string, readonly string[]> = {
+/** Fixed values, by argument or flag name, optionally preceded by the command. */
+const staticValues: Record<string, readonly string[]> = {
   'apply-to': ['all', 'classic_queues', 'exchanges', 'queues', 'quorum_queues', 'streams'],
   component_name: ['federation-upstream', 'federation-upstream-set', 'shovel'],
   'default-queue-type': queueTypes,
@@ -80,27 +80,29 @@ const fixed: Record<string, readonly string[]> = {
   'set_user_tags tag': ['administrator', 'impersonator', 'management', 'monitoring', 'policymaker'],
 }
 
-const offer = (names: readonly string[]): Offer => ({candidates: names.map((value) => ({value}))})
+const toCompletions = (names: readonly string[]): Completions => ({candidates: names.map((value) => ({value}))})
 
-/** Finds the values of an argument or an option. */
-export async function valuesAt(wanted: Wanted): Promise<Offer> {
-  const {id, Class, name, kind, isArgument} = wanted
-  const known = fixed[`${id} ${name}`] ?? fixed[name]
-  if (known) return offer(known)
+/** Finds the completions for the value of an argument or a flag. */
+export async function completeValue(query: ValueQuery): Promise<Completions> {
+  const {id, Class, name, placeholder, isArgument} = query
+  const values = staticValues[`${id} ${name}`] ?? staticValues[name]
+  if (values) return toCompletions(values)
   const columns = Object.keys(Class?.columns ?? {})
-  if (name === 'column' || kind === 'column') return offer(columns)
-  if (kind === 'condition' || kind === 'column=number')
-    return {...offer(columns.map((column) => `${column}=`)), isOpen: true}
-  if (name === 'profile') return offer(await listProfiles(wanted))
-  if (name === 'setting') return {...offer(settingKeys.map((key) => `${key}=`)), isOpen: true}
-  if (/^(file|file_path|directory|pidfile)$/.test(kind)) return {candidates: [], isFile: true}
-  const objects =
-    isArgument && name === 'name' ? namedBy[id] : (differently[`${id} ${name}`] ?? live[name] ?? live[kind])
-  if (!objects || (isArgument && creating.has(id))) return {candidates: []}
-  return offer(await liveNames(objects, wanted))
+  if (name === 'column' || placeholder === 'column') return toCompletions(columns)
+  if (placeholder === 'condition' || placeholder === 'column=number')
+    return {...toCompletions(columns.map((column) => `${column}=`)), isPartial: true}
+  if (name === 'profile') return toCompletions(await listProfiles(query))
+  if (name === 'setting') return {...toCompletions(settingKeys.map((key) => `${key}=`)), isPartial: true}
+  if (/^(file|file_path|directory|pidfile)$/.test(placeholder)) return {candidates: [], allowsFiles: true}
+  const kind =
+    isArgument && name === 'name'
+      ? nameKindByCommand[id]
+      : (kindOverrides[`${id} ${name}`] ?? kindByName[name] ?? kindByName[placeholder])
+  if (!kind || (isArgument && creatingCommands.has(id))) return {candidates: []}
+  return toCompletions(await fetchNames(kind, query))
 }
 
-async function listProfiles({flags, context}: Place): Promise<string[]> {
+async function listProfiles({flags, context}: CompletionScope): Promise<string[]> {
   const profiles = await readProfiles(findExplicitConfig(flags, context.env), context)
   return [...new Set([...profiles.tables.keys(), ...((await profiles.loadRabbitmqadminConfig())?.names ?? [])])]
 }

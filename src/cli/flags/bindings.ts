@@ -1,4 +1,4 @@
-/** What `declare_binding` and `delete_binding` share. */
+/** Arguments and flags that `declare_binding` and `delete_binding` share. */
 
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
@@ -20,7 +20,7 @@ export const bindingFlags = {
   ...timeout,
 }
 
-type Ends = {source: string; destination: string}
+type BindingArgs = {source: string; destination: string}
 
 interface BindingFlags {
   vhost: string
@@ -29,15 +29,14 @@ interface BindingFlags {
   'to-exchange': boolean
 }
 
-/** The binding that a command line describes. */
-export const bindingOf = async (ends: Ends, flags: BindingFlags): Promise<BindingIdentity> => ({
+export const parseBinding = async (args: BindingArgs, flags: BindingFlags): Promise<BindingIdentity> => ({
   vhost: flags.vhost,
-  ...ends,
+  ...args,
   destination_type: flags['to-exchange'] ? 'exchange' : 'queue',
   routing_key: flags['routing-key'] ?? '',
   arguments: await parsePairs('argument', flags.argument),
 })
 
 /** Such as `'events' to queue 'invoices'`. */
-export const describeBinding = ({source, destination}: Ends, flags: BindingFlags) =>
+export const describeBinding = ({source, destination}: BindingArgs, flags: BindingFlags) =>
   `'${source}' to ${flags['to-exchange'] ? 'exchange' : 'queue'} '${destination}' in vhost '${flags.vhost}'`

@@ -5,7 +5,7 @@ import {Atom, type Term, Tuple} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {isBase64} from '../../output/prompt.js'
 
-/** Erlang's names of ciphers and the matching names in OpenSSL, in the order in which RabbitMQ lists them. */
+/** Maps Erlang's cipher names to OpenSSL's, in the order in which RabbitMQ lists them. */
 const ciphers: Readonly<Record<string, string>> = {
   chacha20: 'chacha20',
   aes_256_ofb: 'aes-256-ofb',
@@ -64,30 +64,30 @@ const hashes: Readonly<Record<string, string>> = {
   md4: 'md4',
 }
 
-/** How to encrypt a value. The names are Erlang's. */
-export interface Method {
+/** The parameters for encrypting a value, with Erlang's names for the cipher and the hash. */
+export interface EncryptionMethod {
   cipher: string
   hash: string
-  /** How often the passphrase is hashed. */
+  /** The number of PBKDF2 iterations. */
   iterations: number
 }
 
-export const defaults: Method = {cipher: 'aes_128_cbc', hash: 'sha256', iterations: 1}
+export const defaultEncryptionMethod: EncryptionMethod = {cipher: 'aes_128_cbc', hash: 'sha256', iterations: 1}
 
 const saltLength = 16
 
 export const isCipher = (name: string) => Object.hasOwn(ciphers, name)
 export const isHash = (name: string) => Object.hasOwn(hashes, name)
 
-/** The ciphers that this Node.js supports. */
+/** The ciphers that this build of Node.js supports. */
 export const listUsableCiphers = () => selectUsable(ciphers, getCiphers())
 export const listUsableHashes = () => selectUsable(hashes, getHashes())
 
-const selectUsable = (all: Readonly<Record<string, string>>, known: string[]) =>
-  Object.keys(all).filter((name) => known.includes(all[name] ?? ''))
+const selectUsable = (opensslNames: Readonly<Record<string, string>>, supportedNames: string[]) =>
+  Object.keys(opensslNames).filter((name) => supportedNames.includes(opensslNames[name] ?? ''))
 
-/** @throws ToolError if this Node.js lacks the cipher or the hash */
-export function expectUsable({cipher, hash}: Method): void {
+/** @throws ToolError (69) if this build of Node.js lacks the cipher or the hash */
+export function assertUsable({cipher, hash}: EncryptionMethod): void {
   const hasCipher = listUsableCiphers().includes(cipher)
   if (hasCipher && listUsableHashes().includes(hash)) return
   const missing = hasCipher ? `hash ${hash}` : `cipher ${cipher}`
@@ -98,27 +98,28 @@ export function expectUsable({cipher, hash}: Method): void {
 }
 
 /**
- * Encrypts as RabbitMQ does. The result is a salt, an initialisation vector and the padded bytes, in Base64.
+ * Encrypts as RabbitMQ does. Returns the salt, the initialization vector and the padded ciphertext, in Base64.
+ *
  * @throws Error if the cipher cannot be used with the hash
  */
-export async function encrypt(plain: Buffer, passphrase: string, method: Method): Promise<string> {
-  const {name, keyLength, ivLength, blockSize} = describeCipher(method)
+export async function encrypt(plaintext: Buffer, passphrase: string, method: EncryptionMethod): Promise<string> {
+  const {name, keyLength, ivLength, blockSize} = getCipherParameters(method)
   const salt = randomBytes(saltLength)
-  const vector = randomBytes(ivLength)
-  const cipher = createCipheriv(name, await deriveKey(passphrase, salt, keyLength, method), vector).setAutoPadding(
-    false,
-  )
-  const padding = blockSize - (plain.length % blockSize)
-  const parts = [cipher.update(plain), cipher.update(Buffer.alloc(padding, padding)), cipher.final()]
-  return Buffer.concat([salt, vector, ...parts]).toString('base64')
+  const iv = randomBytes(ivLength)
+  const cipher = createCipheriv(name, await deriveKey(passphrase, salt, keyLength, method), iv).setAutoPadding(false)
+  const padding = blockSize - (plaintext.length % blockSize)
+  const parts = [cipher.update(plaintext), cipher.update(Buffer.alloc(padding, padding)), cipher.final()]
+  return Buffer.concat([salt, iv, ...parts]).toString('base64')
 }
 
-/** @throws Error if the input is not valid or the passphrase is wrong; a wrong passphrase may also give wrong bytes */
-export async function decrypt(base64: string, passphrase: string, method: Method): Promise<Buffer> {
-  const {name, keyLength, ivLength} = describeCipher(method)
+/**
+ * @throws Error if the input is invalid or the passphrase is wrong; a wrong passphrase may also yield garbage instead
+ */
+export async function decrypt(base64: string, passphrase: string, method: EncryptionMethod): Promise<Buffer> {
+  const {name, keyLength, ivLength} = getCipherParameters(method)
   const bytes = decodeBase64(base64)
-  const [salt, vector] = [bytes.subarray(0, saltLength), bytes.subarray(saltLength, saltLength + ivLength)]
-  const decipher = createDecipheriv(name, await deriveKey(passphrase, salt, keyLength, method), vector)
+  const [salt, iv] = [bytes.subarray(0, saltLength), bytes.subarray(saltLength, saltLength + ivLength)]
+  const decipher = createDecipheriv(name, await deriveKey(passphrase, salt, keyLength, method), iv)
   decipher.setAutoPadding(false)
   const padded = Buffer.concat([decipher.update(bytes.subarray(saltLength + ivLength)), decipher.final()])
   const padding = padded.at(-1)
@@ -126,7 +127,7 @@ export async function decrypt(base64: string, passphrase: string, method: Method
   return padded.subarray(0, padded.length - padding)
 }
 
-function describeCipher({cipher}: Method) {
+function getCipherParameters({cipher}: EncryptionMethod) {
   const name = ciphers[cipher] ?? ''
   const info = getCipherInfo(name)
   if (!info) throw new RangeError('unknown cipher')
@@ -134,13 +135,18 @@ function describeCipher({cipher}: Method) {
   return {name, keyLength, ivLength, blockSize}
 }
 
-/** Erlang cannot derive a key with a hash of variable length. */
-function deriveKey(passphrase: string, salt: Buffer, length: number, {hash, iterations}: Method): Promise<Buffer> {
+/** Erlang cannot derive a key with a variable-length hash. */
+function deriveKey(
+  passphrase: string,
+  salt: Buffer,
+  length: number,
+  {hash, iterations}: EncryptionMethod,
+): Promise<Buffer> {
   if (hash.startsWith('shake')) throw new RangeError('a hash of variable length')
   return promisify(pbkdf2)(passphrase, salt, iterations, length, hashes[hash] ?? '')
 }
 
-/** Like Erlang, ignores white space and rejects all other characters. */
+/** Like Erlang, ignores whitespace and rejects all other invalid characters. */
 function decodeBase64(text: string): Buffer {
   const compact = text.replace(/[ \t\r\n]/g, '')
   if (!isBase64(compact)) throw new RangeError('not valid Base64')
@@ -148,12 +154,13 @@ function decodeBase64(text: string): Buffer {
 }
 
 /**
- * Extracts the Base64 text from a configuration value, which is a text or `{encrypted, Text}`.
+ * Extracts the Base64 ciphertext from a configuration value, which is a string or `{encrypted, Text}`.
+ *
  * @throws SyntaxError
  */
-export function getEncryptedPart(term: Term): string {
-  const [tag, inner] = term instanceof Tuple && term.elements.length === 2 ? term.elements : []
-  const text = termToString(tag instanceof Atom && tag.name === 'encrypted' ? inner : term)
+export function extractCiphertext(term: Term): string {
+  const [tag, value] = term instanceof Tuple && term.elements.length === 2 ? term.elements : []
+  const text = termToString(tag instanceof Atom && tag.name === 'encrypted' ? value : term)
   if (text === undefined) throw new SyntaxError('not an encrypted value')
   return text
 }

@@ -18,62 +18,65 @@ export const formatFlag = {
 }
 
 /**
- * Erlang's format keeps types that JSON does not have, so it cannot be converted without loss.
- * @throws UsageError for an unknown format; ToolError (69) for erlang
+ * The Erlang format preserves types that JSON lacks, so it cannot be converted without loss.
+ *
+ * @throws UsageError for an unknown format; ToolError (69) for `erlang`
  */
-export function expectJson(format: string): void {
+export function assertJsonFormat(format: string): void {
   const name = format.toLowerCase()
   if (name !== 'json' && name !== 'erlang') throw UsageError.badArgument('Format should be either json or erlang')
   if (name === 'json') return
   throw new MissingFromApi('the management API supports definitions only as JSON', 'use --format json')
 }
 
-export function expectThere(path: string, what: 'File' | 'Directory'): void {
-  if (!existsSync(path)) throw UsageError.badArgument(`${what} ${path} does not exist`)
+export function assertPathExists(path: string, kind: 'File' | 'Directory'): void {
+  if (!existsSync(path)) throw UsageError.badArgument(`${kind} ${path} does not exist`)
 }
 
 /** @throws ToolError (65) */
-export async function writeText({shutdown}: Context, path: string, text: string): Promise<void> {
+export async function writeDefinitionsText({shutdown}: Context, path: string, text: string): Promise<void> {
   await replaceFile(shutdown, path, text).catch((error: unknown) => {
-    throw fileError(error, path, 'write to')
+    throw toFileError(error, path, 'write to')
   })
 }
 
-/** Reads a file, or standard input. @throws ToolError (65) */
-export async function readText(io: Io, path: string | undefined): Promise<string> {
+/** Reads a file, or standard input if `path` is `undefined`. @throws ToolError (65) */
+export async function readDefinitionsText(io: Io, path: string | undefined): Promise<string> {
   if (path === undefined) return readStdinText(io)
   const text = await readTextFile(path).catch((error: unknown) => {
-    throw error instanceof NotText ? error : fileError(error, path, 'read from')
+    throw error instanceof NotText ? error : toFileError(error, path, 'read from')
   })
-  if (text === '') throw dataError(`File ${path} is zero-sized`)
+  if (text === '') throw createDataError(`File ${path} is zero-sized`)
   return text
 }
 
-/** The error does not quote the text, which may hold secrets. @throws ToolError (65) */
+/** The error does not quote the text, which may contain secrets. @throws ToolError (65) */
 export async function parseDefinitions(text: string): Promise<JsonObject> {
   const value = await parseUserJson(text).catch(async () => {
-    throw dataError(`Failed to deserialise input (format: JSON) (error: ${await reasonIn(text)})`)
+    throw createDataError(`Failed to deserialise input (format: JSON) (error: ${await describeJsonError(text)})`)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
-  throw dataError('Failed to deserialise input (format: JSON) (error: it is not a JSON object)')
+  throw createDataError('Failed to deserialise input (format: JSON) (error: it is not a JSON object)')
 }
 
-async function reasonIn(text: string): Promise<string> {
+async function describeJsonError(text: string): Promise<string> {
   if (isTooDeep(text)) return 'it is nested too deeply'
   const {position, reason} = await findSyntaxError(text)
   return `${position}: ${reason}`
 }
 
-function fileError(error: unknown, path: string, doing: 'write to' | 'read from'): ToolError {
+function toFileError(error: unknown, path: string, operation: 'write to' | 'read from'): ToolError {
   const {code = ''} = error as NodeJS.ErrnoException
-  const texts: Record<string, string> = {
+  const messages: Record<string, string> = {
     ENOENT: `Parent directory or file ${path} does not exist`,
     ENOTDIR: `Parent directory of file ${path} is not a directory`,
     ENOSPC: `No space left on device hosting ${path}`,
-    EACCES: `No permissions to ${doing} file ${path} or its parent directory`,
+    EACCES: `No permissions to ${operation} file ${path} or its parent directory`,
     EISDIR: `Path ${path} is a directory`,
   }
-  return dataError(texts[path === '' ? 'EISDIR' : code] ?? `Could not ${doing} file ${path}: ${code.toLowerCase()}`)
+  return createDataError(
+    messages[path === '' ? 'EISDIR' : code] ?? `Could not ${operation} file ${path}: ${code.toLowerCase()}`,
+  )
 }
 
-const dataError = (text: string) => new ToolError(text, 'dataError', {layout: 'block'})
+const createDataError = (text: string) => new ToolError(text, 'dataError', {layout: 'block'})

@@ -1,9 +1,9 @@
-/** Arguments and options that the commands for definitions files share. */
+/** Arguments and flags that the commands for definitions files share. */
 
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
-export const files = {
+export const definitionFileArgs = {
   file: Args.string({
     required: true,
     multiple: true,
@@ -43,7 +43,7 @@ interface ScopeFlags {
   only?: string[] | undefined
 }
 
-export const reachOf = (flags: ScopeFlags) => ({
+export const toScopeOptions = (flags: ScopeFlags) => ({
   prune: flags.prune,
   pruneUsers: flags['prune-users'],
   pruneVhosts: flags['prune-vhosts'],

@@ -6,56 +6,68 @@ import {ToolError} from '../../lib/errors.js'
 import {isTooDeep, type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Io} from '../../output/io.js'
 
-const jsonError = (message: string) => new ToolError(message, 'unavailable', {layout: 'block'})
-const decodingError = () => jsonError('JSON decoding error. Reason: badarg')
+const createJsonError = (message: string) => new ToolError(message, 'unavailable', {layout: 'block'})
+const createDecodingError = () => createJsonError('JSON decoding error. Reason: badarg')
 
 /**
- * Reads a JSON value from the command line. The original's error is that of 3.10.8, which does not quote the value.
+ * Parses a JSON argument. In compatibility mode the error is that of rabbitmqctl 3.10.8, which does not quote the
+ * value.
+ *
  * @throws ToolError (69)
  */
 export async function parseJsonArgument(io: Io, text: string): Promise<Json> {
   try {
     return (await parseUserJson(text)) as Json
   } catch {
-    throw io.options.isCompatibilityMode ? decodingError() : await explainedError(text)
+    throw io.options.isCompatibilityMode ? createDecodingError() : await createDetailedError(text)
   }
 }
 
 /**
- * Reads a JSON object from the command line. Not for secrets: from 4.0 on, the error quotes the text.
+ * Parses an argument that must be a JSON object. Do not use it for secrets: from 4.0 on, the error quotes the text.
  *
- * @param what a noun with its article, such as `The definition of a policy`
- * @throws ToolError (69) with the text of the broker's release
+ * @param subject a noun phrase, such as `The definition of a policy`
+ * @throws ToolError (69) with the message of the broker's version
  */
-export async function parseObjectArgument(client: HttpClient, io: Io, text: string, what: string): Promise<JsonObject> {
+export async function parseObjectArgument(
+  client: HttpClient,
+  io: Io,
+  text: string,
+  subject: string,
+): Promise<JsonObject> {
   const value = await parseJsonArgument(io, text).catch(async (error) => {
     if (!io.options.isCompatibilityMode) throw error
-    throw (await overview.getMajorVersion(client)) < 4 ? decodingError() : quotingError(text)
+    throw (await overview.getMajorVersion(client)) < 4 ? createDecodingError() : createQuotingError(text)
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
-  throw jsonError(`${what} must be a JSON object`)
+  throw createJsonError(`${subject} must be a JSON object`)
 }
 
-/** For people: where the text stops being JSON, and how to write it. */
-async function explainedError(text: string): Promise<ToolError> {
+/** An error that gives the position of the syntax error and advice on quoting. */
+async function createDetailedError(text: string): Promise<ToolError> {
   const advice = `Names and texts need double quotes, and the shell needs single quotes around all: '{"max-length":1000}'`
-  return new ToolError(`the value is not valid JSON: ${await findFault(text)}.\n${advice}`, 'unavailable')
+  return new ToolError(`the value is not valid JSON: ${await describeSyntaxError(text)}.\n${advice}`, 'unavailable')
 }
 
-/** Quotes at most a few characters, since the value may be secret. JSON.parse would quote more, and not name the place. */
-async function findFault(text: string): Promise<string> {
+/**
+ * Quotes at most a few characters, since the value may be secret. `JSON.parse` would quote more, and omit the position.
+ */
+async function describeSyntaxError(text: string): Promise<string> {
   if (isTooDeep(text)) return 'it is nested too deeply'
   const {parse} = await import('lossless-json')
   try {
     parse(text, undefined, {onDuplicateKey: ({newValue}) => newValue})
     return 'it cannot be read'
   } catch (error) {
-    return (error as Error).message.replace(/at position (\d+)$/, (_, at) => `at character ${Number(at) + 1}`)
+    return (error as Error).message.replace(
+      /at position (\d+)$/,
+      (_, position) => `at character ${Number(position) + 1}`,
+    )
   }
 }
 
-function quotingError(text: string): ToolError {
-  const start = 'Could not parse JSON document: '
+function createQuotingError(text: string): ToolError {
+  const prefix = 'Could not parse JSON document: '
   const reason = new Tuple([atom('error'), new Tuple([atom('failed_to_decode_json'), text])])
-  return jsonError(start + prettyPrintAfter(start, reason))
+  return createJsonError(prefix + prettyPrintAfter(prefix, reason))
 }

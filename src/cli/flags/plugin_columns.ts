@@ -1,31 +1,31 @@
-/** The columns of the lists that come with plugins: connections, publishers and consumers of other protocols. */
+/** Column selection for the list commands of plugins: connections, publishers and consumers of other protocols. */
 
 import * as Flags from '@oclif/core/flags'
 import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
 
-export const verbose = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
+export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
 
-/** The columns that a release prints: with -V, and by default. */
+/** The columns that a RabbitMQ version prints with `-V`, and by default. */
 interface ColumnSet {
   all: readonly string[]
   defaults: readonly string[]
 }
 
-/** Up to 3.x the columns were others. */
-export interface ColumnSets {
-  old: ColumnSet
+/** `legacy` applies up to 3.x, `current` from 4.0 on. */
+export interface PluginColumnSets {
+  legacy: ColumnSet
   current: ColumnSet
 }
 
-/** @param asked the columns on the command line, which count for nothing beside -V */
+/** @param requestedColumns the columns on the command line, which are ignored with `-V` */
 export async function choosePluginColumns(
   client: HttpClient,
-  {old, current}: ColumnSets,
+  {legacy, current}: PluginColumnSets,
   isVerbose: boolean,
-  asked: string[] | undefined,
+  requestedColumns: string[] | undefined,
 ): Promise<string[]> {
-  if (asked && !isVerbose) return asked
-  const {all, defaults} = (await overview.getMajorVersion(client)) < 4 ? old : current
+  if (requestedColumns && !isVerbose) return requestedColumns
+  const {all, defaults} = (await overview.getMajorVersion(client)) < 4 ? legacy : current
   return [...(isVerbose ? all : defaults)]
 }

@@ -30,7 +30,7 @@ export const policyFlags = {
   }),
 }
 
-/** The API answers 500 if the definition is not an object, so this is checked first. */
+/** The API returns 500 if the definition is not an object, so this is validated first. */
 export async function parsePolicy(
   client: HttpClient,
   io: Io,
@@ -41,7 +41,7 @@ export async function parsePolicy(
   return {pattern, definition: settings, priority, 'apply-to': applyTo}
 }
 
-/** The definition is printed as JSON text. */
+/** The definition is printed as a JSON string. */
 export type ListedPolicy = Omit<NamedPolicy, 'definition'> & {definition: string}
 
 export const policyColumns = fields<ListedPolicy>()(
@@ -56,8 +56,8 @@ export const policyColumns = fields<ListedPolicy>()(
 export const stringifyDefinitions = (policies: NamedPolicy[]): Promise<ListedPolicy[]> =>
   Promise.all(policies.map(async (policy) => ({...policy, definition: await stringify(policy.definition)})))
 
-/** For lists that print the definition as an Erlang term, not as JSON text. */
-export const mirrorColumns = {
+/** For lists that print the definition as an Erlang term instead of a JSON string. */
+export const mirroringPolicyColumns = {
   ...fields<NamedPolicy>()('vhost', 'name', 'pattern', 'apply-to'),
   ...fields<NamedPolicy>((definition) => propertyList(definition as JsonObject))('definition'),
   ...fields<NamedPolicy>()('priority'),

@@ -1,4 +1,4 @@
-/** The settings that `config add` and `config edit` take. */
+/** The arguments and flags that `config add` and `config edit` share. */
 
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
@@ -33,17 +33,17 @@ export const settingFlags = {
 type SettingFlags = ConnectionFlags & {ask?: string | undefined}
 
 /**
- * @param words such as `username=alice`
- * @param unset keys to remove
- * @throws UsageError for a setting that is unknown, or given twice
+ * @param assignments such as `username=alice`
+ * @param unsetKeys keys to remove
+ * @throws UsageError for an unknown or duplicate setting
  */
-export function readSettings(
-  words: readonly string[] = [],
+export function parseSettings(
+  assignments: readonly string[] = [],
   flags: SettingFlags,
-  unset: readonly string[] = [],
+  unsetKeys: readonly string[] = [],
 ): ProfileChanges {
   const {ask} = flags
-  const changes = parseProfileChanges(words, flags, unset)
+  const changes = parseProfileChanges(assignments, flags, unsetKeys)
   if (ask !== undefined && !listSecretKeys().includes(parseSettingKey(ask)))
     throw new UsageError(`--ask reads one of ${listSecretKeys().join(', ')}.`)
   if (ask !== undefined && changes.has(ask)) throw new UsageError(`${ask} is given twice.`)
@@ -51,8 +51,8 @@ export function readSettings(
   return changes
 }
 
-/** Adds the secret that --ask names, from standard input or a terminal. */
-export async function addSecret(
+/** Reads the secret that `--ask` names from standard input or a terminal, and adds it to the changes. */
+export async function promptAndAddSecret(
   context: Context,
   changes: ProfileChanges,
   key: string,
@@ -64,11 +64,12 @@ export async function addSecret(
 }
 
 /**
- * Checks a profile as it will be after the changes.
- * @returns warnings, such as about a file that this machine does not have
- * @throws UsageError for a changed value that can never be used
+ * Validates a profile with the changes applied.
+ *
+ * @returns warnings, for example about a file that does not exist on this machine
+ * @throws UsageError for a changed value that is malformed
  */
-export async function checkSettings(
+export async function validateSettings(
   context: Context,
   changes: ProfileChanges,
   current: Readonly<Record<string, unknown>>,
@@ -78,7 +79,7 @@ export async function checkSettings(
   const merged = Object.entries({...current, ...Object.fromEntries(changes)})
   const table = Object.fromEntries(merged.filter(([, value]) => value !== undefined))
   const findings = await checkProfile(context, table, profile, file)
-  const broken = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
-  if (broken) throw new UsageError(broken.message)
+  const malformed = findings.find(({setting = '', isMalformed}) => isMalformed && changes.has(setting))
+  if (malformed) throw new UsageError(malformed.message)
   return findings.flatMap(({verdict, message}) => (verdict === 'ok' ? [] : [message]))
 }

@@ -2,18 +2,18 @@ import * as Flags from '@oclif/core/flags'
 
 import {UsageError} from '../../lib/errors.js'
 
-const names = ['quorum', 'stream', 'classic']
+const queueTypes = ['quorum', 'stream', 'classic']
 
-export const defaultQueueType = {
+export const defaultQueueTypeFlag = {
   'default-queue-type': Flags.string({
     helpValue: '<type>',
     summary: 'Type of queues that are declared without one: quorum, classic or stream',
   }),
 }
 
-/** 3.10.8 would store an unknown type and then refuse to declare any queue. @throws UsageError (65) */
-export function expectQueueType(type: string | undefined): void {
-  if (type === undefined || names.includes(type)) return
+/** RabbitMQ 3.10.8 would store an unknown type and then refuse to declare any queue. @throws UsageError (65) */
+export function assertQueueType(type: string | undefined): void {
+  if (type === undefined || queueTypes.includes(type)) return
   if (type === '') throw UsageError.badArgument('Default queue type must not be an empty string')
-  throw UsageError.badArgument(`Default queue type must be one of: ${names.join(', ')}. Provided: ${type}`)
+  throw UsageError.badArgument(`Default queue type must be one of: ${queueTypes.join(', ')}. Provided: ${type}`)
 }

@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 
 import {UsageError} from '../../lib/errors.js'
 
-export const membership = {
+export const membershipFlag = {
   membership: Flags.string({
     helpValue: '<promotable|voter>',
     summary: 'Let the new replica vote once it has caught up (promotable, the default) or at once (voter)',
@@ -10,12 +10,12 @@ export const membership = {
 }
 
 /** @throws UsageError for an unknown membership */
-export function expectMembership(name: string | undefined): void {
+export function assertMembership(name: string | undefined): void {
   if (name !== undefined && !['promotable', 'voter', 'non_voter'].includes(name))
     throw new UsageError(`"voter status '${name}' is not recognised."`)
 }
 
-export const patterns = {
+export const patternFlags = {
   'vhost-pattern': Flags.string({
     default: '.*',
     helpValue: '<pattern>',
@@ -28,6 +28,6 @@ export const patterns = {
   }),
 }
 
-export const errorsOnly = {
+export const errorsOnlyFlag = {
   'errors-only': Flags.boolean({summary: 'Print only the queues whose change failed'}),
 }

@@ -4,32 +4,32 @@ import * as Flags from '@oclif/core/flags'
 
 import {UsageError} from '../../lib/errors.js'
 
-export const signingKey = {
+export const signingKeyFlags = {
   json: Flags.string({helpValue: '<key>', summary: 'Key as JSON'}),
   pem: Flags.string({helpValue: '<key>', summary: 'Public key as PEM'}),
   'pem-file': Flags.string({helpValue: '<file>', summary: "File with the public key, on the node's machine"}),
 }
 
-/** The members that a key of each type must have. */
-const members: Record<string, string[]> = {oct: ['k'], RSA: ['n', 'e'], EC: ['crv', 'x', 'y']}
+/** By key type (`kty`). */
+const requiredJwkFields: Record<string, string[]> = {oct: ['k'], RSA: ['n', 'e'], EC: ['crv', 'x', 'y']}
 
-type Given = {[F in keyof typeof signingKey]?: string | undefined}
+type SigningKeyFlags = {[F in keyof typeof signingKeyFlags]?: string | undefined}
 
 /** @throws UsageError unless exactly one valid key is given */
-export function expectKey({json, pem, 'pem-file': file}: Given): void {
-  const given = [json, pem, file].filter((key) => key !== undefined)
-  if (given.length === 0) throw UsageError.badArgument('No key specified')
-  if (given.length > 1) throw UsageError.badArgument('There can be only one key type')
-  if (json !== undefined) expectJsonKey(json)
+export function assertSigningKey({json, pem, 'pem-file': file}: SigningKeyFlags): void {
+  const keys = [json, pem, file].filter((key) => key !== undefined)
+  if (keys.length === 0) throw UsageError.badArgument('No key specified')
+  if (keys.length > 1) throw UsageError.badArgument('There can be only one key type')
+  if (json !== undefined) assertJsonKey(json)
   if (pem !== undefined && !isPublicKey(pem)) throw new UsageError('"Unable to read a key from the PEM string"')
 }
 
-function expectJsonKey(json: string): void {
+function assertJsonKey(json: string): void {
   const key = parseKey(json)
   const type = key.kty
   if (typeof type !== 'string') throw UsageError.badArgument('Json key should contain "kty" field')
-  const isComplete = (members[type] ?? []).every((member) => member in key)
-  // "fot" is a typo of the original.
+  const isComplete = (requiredJwkFields[type] ?? []).every((field) => field in key)
+  // "fot" is a typo in rabbitmqctl.
   if (!isComplete) throw UsageError.badArgument(`Key fields are missing fot kty ${JSON.stringify(type)}`)
 }
 

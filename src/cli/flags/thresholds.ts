@@ -1,35 +1,36 @@
 import {UsageError} from '../../lib/errors.js'
 
 const units = ['', 'k', 'kB', 'kiB', 'M', 'MB', 'MiB', 'G', 'GB', 'GiB']
-const badArgument = () => new UsageError('Bad argument.', 'dataError')
+const createBadArgumentError = () => new UsageError('Bad argument.', 'dataError')
 
-/** Whether Erlang would read the text as a number, such as `1`, `0.5` or `1.0e-3`. */
-const isNumber = (text: string) => /^[-+]?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text)
+/** Whether Erlang would parse the text as a number, such as `1`, `0.5` or `1.0e-3`. */
+const isErlangNumber = (text: string) => /^[-+]?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text)
 
 /** Accepts `1000`, `2GB` or `mem_relative` with a fraction. @throws UsageError */
-export function expectDiskLimit(limit: string, fraction: string | undefined): void {
+export function assertDiskLimit(limit: string, fraction: string | undefined): void {
   if (limit === 'mem_relative') {
     if (fraction === undefined) throw UsageError.notEnoughArguments()
-    if (!isNumber(fraction) || Number(fraction) < 0) throw badArgument()
+    if (!isErlangNumber(fraction) || Number(fraction) < 0) throw createBadArgumentError()
     return
   }
   if (fraction !== undefined) throw UsageError.tooManyArguments()
   const [, number, unit = ''] = /^([-+]?\d+)(.*)$/s.exec(limit) ?? []
-  if (number === undefined || !units.includes(unit) || (unit !== '' && Number(number) < 0)) throw badArgument()
+  if (number === undefined || !units.includes(unit) || (unit !== '' && Number(number) < 0))
+    throw createBadArgumentError()
 }
 
 /** Accepts a fraction between 0 and 1, or `absolute` with a size such as `2GB`. @throws UsageError */
-export function expectWatermark(fraction: string, value: string | undefined): void {
+export function assertWatermark(fraction: string, value: string | undefined): void {
   if (fraction === 'absolute') {
     if (value === undefined) throw UsageError.notEnoughArguments()
     const [, number, unit = ''] = /^([-+]?\d+)(.*)$/s.exec(value) ?? []
-    if (number === undefined) throw badArgument()
+    if (number === undefined) throw createBadArgumentError()
     if (unit.startsWith('.')) throw UsageError.badArgument('The threshold should be an integer.')
     if (!units.includes(unit)) throw UsageError.badArgument('Invalid units.')
     return
   }
   if (value !== undefined) throw UsageError.tooManyArguments()
-  if (!isNumber(fraction)) throw badArgument()
+  if (!isErlangNumber(fraction)) throw createBadArgumentError()
   if (Number(fraction) < 0 || Number(fraction) > 1)
     throw UsageError.badArgument('The threshold should be a fraction between 0.0 and 1.0')
 }

@@ -1,34 +1,35 @@
-/** Parts of the help that all pages share. */
+/** Helpers that all help pages share. */
 
 import type {Command, Entry} from '../parser/manifest.js'
 import type {Tool} from '../parser/tools.js'
 import {withoutVariable} from '../parser/variables.js'
 
-type Option = Entry['flags'][string]
+type ManifestFlag = Entry['flags'][string]
 
-export const visibleOptions = (flags: Entry['flags']): Option[] => Object.values(flags).filter(({hidden}) => !hidden)
+export const listVisibleFlags = (flags: Entry['flags']): ManifestFlag[] =>
+  Object.values(flags).filter(({hidden}) => !hidden)
 
 /** Such as `-p, --vhost <vhost>`. */
-export const optionText = ({name, char, helpValue}: Pick<Option, 'name' | 'char' | 'helpValue'>): string =>
+export const formatFlagUsage = ({name, char, helpValue}: Pick<ManifestFlag, 'name' | 'char' | 'helpValue'>): string =>
   `${char ? `-${char}, ` : ''}--${name}${helpValue ? ` ${helpValue}` : ''}`
 
-/** The description of an argument. That of columns, or of conditions on them, names them. */
+/** Returns the description of an argument. For a column or a condition, it appends the available columns. */
 export const describeArgument = ({name, description = ''}: Entry['args'][string], {columns}: Entry): string =>
   columns && /^(column|condition)$/.test(name) ? `${description}: ${columns.join(', ')}` : description
 
-/** The description of an option. That of --where names the columns, unless an argument does. */
-export const describeOption = ({name, summary = ''}: Option, {args, columns}: Entry): string =>
+/** Returns the description of a flag. For `--where`, it appends the available columns unless an argument lists them. */
+export const describeFlag = ({name, summary = ''}: ManifestFlag, {args, columns}: Entry): string =>
   name === 'where' && columns && !args.column ? `${summary}. Columns: ${columns.join(', ')}` : summary
 
-/** The examples, with the name that the tool was called by. */
-export function examplesOf(tool: Tool, {entry, topic, name}: Command): string[] {
-  const call = topic === tool.topic ? name : `${topic} ${name}`
+/** Returns the examples of a command, with the name under which the tool was invoked. */
+export function formatExamples(tool: Tool, {entry, topic, name}: Command): string[] {
+  const commandName = topic === tool.topic ? name : `${topic} ${name}`
   return entry.examples.map((example) =>
-    example.replace('<%= config.bin %>', tool.name).replace('<%= command.id %>', call),
+    example.replace('<%= config.bin %>', tool.name).replace('<%= command.id %>', commandName),
   )
 }
 
 export const guideUrl = (guide: string): string => `https://www.rabbitmq.com/docs/${guide}`
 
-/** How variables and profiles stand in for the options of the connection. */
+/** Explains how environment variables and profiles replace the connection flags. */
 export const settingsNote = `Instead of an option --some-name, you can set the variable RMQCTL_SOME_NAME (for --node: RABBITMQ_NODENAME; for --aliases-file: RABBITMQ_CLI_ALIASES_FILE) or the key some_name of a profile (except for --config, --profile, --trace-http, --dry-run and --aliases-file). RMQCTL_DRY_RUN leaves read-only commands as they are. These have neither: ${withoutVariable.map((name) => `--${name}`).join(', ')}, and the options of single commands, such as --allow-data-loss. Some settings have no option: the passphrase of a key (RMQCTL_KEY_PASSPHRASE, key_passphrase), and the keys password_command and token_command. The first of these wins: options, the profile of --profile, variables, the profile of RMQCTL_PROFILE, the profile of 'config use', the profile default.`

@@ -1,13 +1,13 @@
 import type {Io} from '../../output/io.js'
 import type {Invocation} from '../parser/invocation.js'
 import type {Tool} from '../parser/tools.js'
-import type {Pages} from './pages.js'
+import type {HelpPages} from './pages.js'
 
-/** Chooses the pages: RabbitMQ's tools have their own layout. */
-export const pagesOf = async ({isCompatibilityMode}: Tool): Promise<Pages> =>
-  isCompatibilityMode ? (await import('./original.js')).original : (await import('./own.js')).own
+/** Loads the help pages for a tool. Compatibility mode uses the layout of RabbitMQ's CLI tools. */
+export const loadHelpPages = async ({isCompatibilityMode}: Tool): Promise<HelpPages> =>
+  isCompatibilityMode ? (await import('./original.js')).compatibilityPages : (await import('./own.js')).rmqctlPages
 
-/** Prints the help of the command that was called. */
+/** Prints the help of the invoked command. */
 export async function printHelp(io: Io, {tool, command}: Pick<Invocation, 'tool' | 'command'>): Promise<void> {
-  if (command) io.print(`${(await pagesOf(tool)).command(tool, command, io.stdout)}\n`)
+  if (command) io.print(`${(await loadHelpPages(tool)).formatCommand(tool, command, io.stdout)}\n`)
 }

@@ -3,43 +3,43 @@ import {shared} from '../parser/flags.js'
 import {commandsOf} from '../parser/manifest.js'
 import type {Switches} from '../parser/tokenize.js'
 import {type Bold, usageOf} from '../parser/usage.js'
-import {describeArgument, examplesOf, guideUrl, optionText, settingsNote, visibleOptions} from './entries.js'
-import type {Pages} from './pages.js'
+import {describeArgument, formatExamples, formatFlagUsage, guideUrl, listVisibleFlags, settingsNote} from './entries.js'
+import type {HelpPages} from './pages.js'
 
-/** The pages as RabbitMQ's tools lay them out. */
-export const original: Pages = {
-  start: ({io}, invocation) => original.commands(invocation, io.stderr),
+/** The help pages in the layout of RabbitMQ's CLI tools. */
+export const compatibilityPages: HelpPages = {
+  formatOverview: ({io}, invocation) => compatibilityPages.formatIndex(invocation, io.stderr),
 
-  commands(invocation, stream) {
+  formatIndex(invocation, stream) {
     const {name} = invocation.tool
     return [
       `\n${bold(stream)('Usage')}\n\n`,
       `${name} [--node <node>] [--timeout <timeout>] [--longnames] [--quiet] <command> [<command options>]`,
       `\n\nAvailable commands:\n`,
-      original.list(invocation, stream),
+      compatibilityPages.formatCommandList(invocation, stream),
       `\nUse '${name} help <command>' to learn more about a specific command`,
     ].join('')
   },
 
-  list({manifest, tool}, stream) {
+  formatCommandList({manifest, tool}, stream) {
     const commands = [...commandsOf(manifest, tool.topic).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     const width = Math.max(...commands.map(({name}) => name.length))
-    const sections = [...new Set(commands.map(({entry}) => entry.section))].sort(sectionOrder)
-    const blocks = sections.map((section) => {
-      const own = commands.filter(({entry}) => entry.section === section)
-      const lines = own.map(({name, entry}) => `   ${name.padEnd(width)}  ${entry.summary}\n`)
-      return `\n${bold(stream)(section)}:\n\n${lines.join('')}`
+    const sections = [...new Set(commands.map(({entry}) => entry.section))].sort(compareSections)
+    const blocks = sections.map((sectionName) => {
+      const sectionCommands = commands.filter(({entry}) => entry.section === sectionName)
+      const lines = sectionCommands.map(({name, entry}) => `   ${name.padEnd(width)}  ${entry.summary}\n`)
+      return `\n${bold(stream)(sectionName)}:\n\n${lines.join('')}`
     })
     return blocks.join('')
   },
 
-  command(tool, command, stream) {
+  formatCommand(tool, command, stream) {
     const {entry} = command
     const args = Object.values(entry.args).map((arg) => `<${arg.name}>\n\t${describeArgument(arg, entry)}\n`)
-    const flags = visibleOptions(entry.flags)
+    const flags = listVisibleFlags(entry.flags)
       .filter(({isExtension}) => !isExtension)
-      .map((flag) => `${optionText(flag)}\n\t${flag.summary}\n`)
-    const examples = examplesOf(tool, command).map((example) => ` ${example}\n`)
+      .map((flag) => `${formatFlagUsage(flag)}\n\t${flag.summary}\n`)
+    const examples = formatExamples(tool, command).map((example) => ` ${example}\n`)
     const guides = entry.guides.map((guide) => ` * ${guideUrl(guide)}\n`)
     return `${[
       usageOf(tool, command, bold(stream)),
@@ -47,20 +47,22 @@ export const original: Pages = {
       ...(entry.limitation ? [`Over HTTP: ${entry.limitation}.\n`] : []),
       ...(entry.viaReason ? [`The node's own ${tool.name} does it, by --via: ${entry.viaReason}.\n`] : []),
       ...(entry.access ? [`The user needs ${entry.access}.\n`] : []),
-      ...section('Arguments and Options', [...args, ...flags], bold(stream)),
-      ...section('Examples', examples, bold(stream)),
-      ...section('Relevant Doc Guides', guides, bold(stream)),
-      ...Object.entries(shared).map(([heading, switches]) => `${bold(stream)(heading)}\n\n${optionTable(switches)}`),
+      ...formatSection('Arguments and Options', [...args, ...flags], bold(stream)),
+      ...formatSection('Examples', examples, bold(stream)),
+      ...formatSection('Relevant Doc Guides', guides, bold(stream)),
+      ...Object.entries(shared).map(
+        ([heading, flagDefinitions]) => `${bold(stream)(heading)}\n\n${formatFlagTable(flagDefinitions)}`,
+      ),
       settingsNote,
     ].join('\n\n')}\n`
   },
 }
 
-const section = (heading: string, lines: string[], bold: Bold) =>
+const formatSection = (heading: string, lines: string[], bold: Bold) =>
   lines.length === 0 ? [] : [[`${bold(heading)}\n`, ...lines].join('\n')]
 
-function optionTable(switches: Switches): string {
-  const rows = Object.entries(switches)
+function formatFlagTable(flagDefinitions: Switches): string {
+  const rows = Object.entries(flagDefinitions)
     .filter(([, {hidden}]) => !hidden)
     .map(([name, flag]) => {
       const value = flag.type === 'option' ? ` ${flag.helpValue ?? '<value>'}` : ''
@@ -74,7 +76,9 @@ function optionTable(switches: Switches): string {
   return rows.map(([short, long, summary]) => `${short.padEnd(3)}${long.padEnd(width + 2)}${summary}`).join('\n')
 }
 
-/** RabbitMQ's tools print these sections first, then others by name, then those of plugins, then the last ones. */
+/**
+ * RabbitMQ's CLI tools print these sections first, then the others by name, then those of plugins, then `lastSections`.
+ */
 const firstSections = [
   'Help',
   'Nodes',
@@ -89,11 +93,11 @@ const firstSections = [
 ]
 const lastSections = ['Other', 'Deprecated']
 
-/** Sorts sections as RabbitMQ's tools print them. */
-export const sectionOrder = (one: string, other: string) => rank(one) - rank(other) || (one < other ? -1 : 1)
+/** Orders sections as RabbitMQ's CLI tools do. */
+export const compareSections = (a: string, b: string) => rank(a) - rank(b) || (a < b ? -1 : 1)
 
-function rank(section: string): number {
-  if (firstSections.includes(section)) return firstSections.indexOf(section)
-  if (lastSections.includes(section)) return firstSections.length + 2 + lastSections.indexOf(section)
-  return firstSections.length + (section.endsWith(' plugin') ? 1 : 0)
+function rank(sectionName: string): number {
+  if (firstSections.includes(sectionName)) return firstSections.indexOf(sectionName)
+  if (lastSections.includes(sectionName)) return firstSections.length + 2 + lastSections.indexOf(sectionName)
+  return firstSections.length + (sectionName.endsWith(' plugin') ? 1 : 0)
 }

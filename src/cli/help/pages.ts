@@ -4,13 +4,13 @@ import type {Invocation} from '../parser/invocation.js'
 import type {Command} from '../parser/manifest.js'
 import type {Tool} from '../parser/tools.js'
 
-/** The texts of the help, without the last line feed. They are made for the stream that will show them. */
-export interface Pages {
-  /** For a call without a command. It is made for stderr. */
-  start(context: Context, invocation: Invocation): Promise<string> | string
-  /** All commands of the tool or the topic that was called, and how to learn more. */
-  commands(invocation: Invocation, stream: Output): string
-  /** Only the commands. */
-  list(invocation: Invocation, stream: Output): string
-  command(tool: Tool, command: Command, stream: Output): string
+/** Formats help pages for the stream that will display them, without a trailing newline. */
+export interface HelpPages {
+  /** The page for an invocation without a command, formatted for stderr. */
+  formatOverview(context: Context, invocation: Invocation): Promise<string> | string
+  /** The usage line, all commands of the invoked tool or topic, and where to find more help. */
+  formatIndex(invocation: Invocation, stream: Output): string
+  /** Only the list of commands. */
+  formatCommandList(invocation: Invocation, stream: Output): string
+  formatCommand(tool: Tool, command: Command, stream: Output): string
 }

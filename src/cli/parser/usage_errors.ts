@@ -1,7 +1,7 @@
 import {ConnectionRefused, type ToolError, UnknownColumns, type UsageError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import {paragraph, widthOf} from '../../output/entries.js'
+import {formatParagraph, getWrapWidth} from '../../output/entries.js'
 import type {Output} from '../../output/io.js'
 import {connectionWords} from './connection_args.js'
 import {globals} from './flags.js'
@@ -57,7 +57,7 @@ export async function describeUsageError(stream: Output, error: UsageError, invo
   return [
     `Error: ${redactSecrets(inOneLine(error.message))}`,
     ...(advice ? [advice] : []),
-    ...(command ? [paragraph(`Usage: ${callOf(tool, command)}`, widthOf(stream), 2)] : []),
+    ...(command ? [formatParagraph(`Usage: ${callOf(tool, command)}`, getWrapWidth(stream), 2)] : []),
   ].join('\n')
 }
 

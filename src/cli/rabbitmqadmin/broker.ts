@@ -1,44 +1,44 @@
 import type {HttpClient} from '../../client/http/client.js'
 import type {Context} from '../../output/context.js'
-import {type Configuration, isOn} from './configuration.js'
+import {type AdminConfiguration, isEnabled} from './configuration.js'
 import {openConnection} from './connection.js'
-import {explainFailure} from './explain_failure.js'
-import {Failure} from './failures.js'
+import {translateError} from './explain_failure.js'
+import {AdminCommandError} from './failures.js'
 
-/** What the options say about the work itself. */
-interface Settings {
+/** The settings that affect commands, as opposed to the connection. */
+interface CommandSettings {
   format: string
-  /** The virtual host, if one was chosen. */
+  /** The virtual host, if one was specified. */
   vhost: string | undefined
-  /** The virtual host to use otherwise, unless a command works on all of them. */
+  /** The default virtual host, except for commands that cover all virtual hosts. */
   declareVhost: string
   sort: string | undefined
   isSortReversed: boolean
   depth: number
-  /** Whether a depth was chosen. Then all columns are printed. */
+  /** Whether a depth was specified, in which case all columns are printed. */
   hasDepth: boolean
   isVerbose: boolean
 }
 
 function parseDepth(text = '1'): number {
   if (/^\d+$/.test(text)) return Number(text)
-  throw new Failure(`The depth must be a whole number, not ${text}.`)
+  throw new AdminCommandError(`The depth must be a whole number, not ${text}.`)
 }
 
-/** A connection to a broker, and how to speak about it. */
-export class Broker {
+/** A connection to a broker, with the settings and the error reporting of rabbitmqadmin. */
+export class AdminSession {
   readonly #requestTimeout: number
 
   private constructor(
     readonly context: Context,
     readonly client: HttpClient,
-    readonly settings: Settings,
+    readonly settings: CommandSettings,
     requestTimeout: number,
   ) {
     this.#requestTimeout = requestTimeout
   }
 
-  static async connect(configuration: Configuration, context: Context): Promise<Broker> {
+  static async connect(configuration: AdminConfiguration, context: Context): Promise<AdminSession> {
     const {client, vhost, requestTimeout} = await openConnection(configuration, context)
     const {values} = configuration
     const settings = {
@@ -46,48 +46,49 @@ export class Broker {
       vhost: values.vhost || vhost,
       declareVhost: values.declare_vhost ?? '/',
       sort: values.sort,
-      isSortReversed: isOn(values.sort_reverse),
+      isSortReversed: isEnabled(values.sort_reverse),
       depth: parseDepth(values.depth),
       hasDepth: values.depth !== undefined,
-      isVerbose: isOn(values.verbose ?? 'True'),
+      isVerbose: isEnabled(values.verbose ?? 'True'),
     }
-    return new Broker(context, client, settings, requestTimeout)
+    return new AdminSession(context, client, settings, requestTimeout)
   }
 
-  /** The host that answers, for messages. */
+  /** The host in use, for messages. */
   get host(): string {
     return new URL(this.client.url).hostname
   }
 
-  /** Prints a remark, unless `--quiet` is given. */
-  say(sentence: string): void {
-    if (this.settings.isVerbose) this.context.io.log(sentence)
+  /** Prints a status message, unless `--quiet` is set. */
+  log(message: string): void {
+    if (this.settings.isVerbose) this.context.io.log(message)
   }
 
   /**
-   * Sends requests. If one of them fails, the error has the words of the original.
-   * @param address what the original calls the object: its path and query below `/api`
+   * Sends requests, and converts a failure to the error message of rabbitmqadmin.
+   *
+   * @param apiPath the path and query below `/api`, by which rabbitmqadmin names the object in errors
    */
-  async send<T>(address: string, requests: (client: HttpClient) => Promise<T>): Promise<T> {
-    const stopWatching = this.#watch()
+  async send<T>(apiPath: string, sendRequests: (client: HttpClient) => Promise<T>): Promise<T> {
+    const removeHook = this.#reportChangesOnShutdown()
     try {
-      return await requests(this.client)
+      return await sendRequests(this.client)
     } catch (error) {
       const {pathname} = new URL(this.client.url)
-      throw explainFailure(error, `${pathname.replace(/\/$/, '')}/api${address}`, this.#requestTimeout)
+      throw translateError(error, `${pathname.replace(/\/$/, '')}/api${apiPath}`, this.#requestTimeout)
     } finally {
-      stopWatching()
+      removeHook()
     }
   }
 
-  /** If a change is interrupted, says that it may have taken effect. */
-  #watch(): () => void {
+  /** Warns that an interrupted change may have taken effect. Returns a function that removes the shutdown hook. */
+  #reportChangesOnShutdown(): () => void {
     const {changes} = this.client
-    let stopWatching = () => {}
+    let removeHook = () => {}
     changes.beforeFirstChange = async () => {
       const {summarizeChanges} = await import('../../client/http/unknown_outcomes.js')
-      stopWatching = this.context.shutdown.addHook(() => this.context.io.error(summarizeChanges(changes)))
+      removeHook = this.context.shutdown.addHook(() => this.context.io.error(summarizeChanges(changes)))
     }
-    return () => stopWatching()
+    return () => removeHook()
   }
 }

@@ -4,24 +4,33 @@ import {queueTotalsOnly} from '../../client/api/statistics.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
-import type {Broker} from './broker.js'
+import type {AdminSession} from './broker.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
-import {Refusal} from './failures.js'
-import {expectFormat, formatList} from './formats.js'
+import {AdminUsageError} from './failures.js'
+import {formatList, validateFormat} from './formats.js'
 import {getMessages, publishMessage} from './messages.js'
-import {closable, declarable, deletable, type Listing, listable, purgeable, type Syntax, showable} from './objects.js'
-import {type Body, fillIn, parseWords, withQueueType} from './words.js'
+import {
+  type CommandSyntax,
+  closableResources,
+  declarableResources,
+  deletableResources,
+  type ListingSpec,
+  listableResources,
+  purgeableResources,
+  showableResources,
+} from './objects.js'
+import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './words.js'
 
-type Command = (broker: Broker, words: readonly string[]) => Promise<void>
+type Command = (session: AdminSession, args: readonly string[]) => Promise<void>
 
 /** The commands that need a broker. */
 export const commands: Readonly<Record<string, Command>> = {
-  list: (broker, words) => printObjects(broker, words, 'list', listable),
-  show: (broker, words) => printObjects(broker, words, 'show', showable),
+  list: (session, args) => printObjects(session, args, 'list', listableResources),
+  show: (session, args) => printObjects(session, args, 'show', showableResources),
   declare,
-  delete: (broker, words) => remove(broker, words, deletable, 'deleted'),
-  close: (broker, words) => remove(broker, words, closable, 'closed'),
-  purge: (broker, words) => remove(broker, words, purgeable, 'purged'),
+  delete: (session, args) => remove(session, args, deletableResources, 'deleted'),
+  close: (session, args) => remove(session, args, closableResources, 'closed'),
+  purge: (session, args) => remove(session, args, purgeableResources, 'purged'),
   publish: publishMessage,
   get: getMessages,
   export: exportDefinitions,
@@ -29,34 +38,37 @@ export const commands: Readonly<Record<string, Command>> = {
 }
 
 async function printObjects(
-  broker: Broker,
-  [noun = '', ...chosen]: readonly string[],
+  session: AdminSession,
+  [noun = '', ...requestedColumns]: readonly string[],
   verb: 'list' | 'show',
-  known: Readonly<Record<string, Listing>>,
+  resources: Readonly<Record<string, ListingSpec>>,
 ): Promise<void> {
-  if (!Object.hasOwn(known, noun)) throw new Refusal(`Don't know how to ${verb} ${noun || 'nothing'}`)
-  const {isInVhost, json, columns: usual = []} = known[noun] as Listing
-  const {settings} = broker
-  const format = expectFormat(settings.format)
-  const isWhole = settings.hasDepth || format.includes('json')
-  const columns = chosen.length > 0 || isWhole ? chosen : usual
+  if (!Object.hasOwn(resources, noun)) throw new AdminUsageError(`Don't know how to ${verb} ${noun || 'nothing'}`)
+  const {isVhostScoped, json, columns: defaultColumns = []} = resources[noun] as ListingSpec
+  const {settings} = session
+  const format = validateFormat(settings.format)
+  const printsAllColumns = settings.hasDepth || format.includes('json')
+  const columns = requestedColumns.length > 0 || printsAllColumns ? requestedColumns : defaultColumns
   const query = {
     ...(columns.length > 0 && {columns: columns.join()}),
     ...(settings.sort && {sort: settings.sort}),
     ...(settings.isSortReversed && {sort_reverse: 'true'}),
   }
   const resource = `/${noun.replaceAll('_', '-')}`
-  const at = isInVhost && settings.vhost ? resource + path`/${settings.vhost}` : resource
-  const items = await broker.send(withQuery(at, query), async (client) =>
+  const listPath = isVhostScoped && settings.vhost ? resource + path`/${settings.vhost}` : resource
+  const items = await session.send(withQuery(listPath, query), async (client) =>
     verb === 'show'
-      ? [await client.get<JsonObject>(at, query)]
-      : client.list<JsonObject>(at, {...query, ...(noun === 'queues' && liveTotals(columns, settings.sort))}),
+      ? [await client.get<JsonObject>(listPath, query)]
+      : client.list<JsonObject>(listPath, {
+          ...query,
+          ...(noun === 'queues' && getTotalsOnlyQuery(columns, settings.sort)),
+        }),
   )
-  broker.context.io.print(await formatList(items, format, {...settings, columns, json}))
+  session.context.io.print(await formatList(items, format, {...settings, columns, json}))
 }
 
-/** Has the broker leave its statistics alone, if neither the columns nor the order need them. */
-const liveTotals = (columns: readonly string[], sort = 'name') =>
+/** Returns the query parameters that skip statistics, if neither the columns nor the sort order need them. */
+const getTotalsOnlyQuery = (columns: readonly string[], sort = 'name') =>
   columns.length > 0 && queues.needsNoStatistics([...columns, sort]) ? queueTotalsOnly : {}
 
 function withQuery(path: string, query: Readonly<Record<string, string>>): string {
@@ -64,44 +76,44 @@ function withQuery(path: string, query: Readonly<Record<string, string>>): strin
   return pairs.length === 0 ? path : `${path}?${pairs.join('&')}`
 }
 
-interface Named {
+interface ResourceRequest {
   noun: string
-  body: Body
+  body: AdminRequestBody
   path: string
 }
 
-async function readObject(
-  {settings}: Broker,
-  [noun, ...words]: readonly string[],
-  known: Readonly<Record<string, Syntax>>,
-): Promise<Named> {
-  if (noun === undefined) throw new Refusal('Type not specified')
-  if (!Object.hasOwn(known, noun)) throw new Refusal(`Type ${noun} not recognised`)
-  const syntax = known[noun] as Syntax
-  const body = await parseWords(words, syntax, settings)
-  return {noun, body, path: fillIn(syntax.path, body)}
+async function parseResourceRequest(
+  {settings}: AdminSession,
+  [noun, ...args]: readonly string[],
+  resources: Readonly<Record<string, CommandSyntax>>,
+): Promise<ResourceRequest> {
+  if (noun === undefined) throw new AdminUsageError('Type not specified')
+  if (!Object.hasOwn(resources, noun)) throw new AdminUsageError(`Type ${noun} not recognised`)
+  const syntax = resources[noun] as CommandSyntax
+  const body = await parseArgs(args, syntax, settings)
+  return {noun, body, path: expandPathTemplate(syntax.path, body)}
 }
 
-async function declare(broker: Broker, words: readonly string[]): Promise<void> {
-  const {noun, body, path} = await readObject(broker, words, declarable)
-  await broker.send(path, async (client) => {
+async function declare(session: AdminSession, args: readonly string[]): Promise<void> {
+  const {noun, body, path} = await parseResourceRequest(session, args, declarableResources)
+  await session.send(path, async (client) => {
     if (noun === 'binding') await client.post(path, body, {outcomeIfLost: 'undone'})
     else if (noun === 'vhost') await declareVhost(client, path, body)
     else if (noun === 'exchange')
       await exchanges.declareWith(client, String(body.vhost), String(body.name), () => client.put(path, body))
     else await client.put(path, noun === 'queue' ? withQueueType(body) : body)
   })
-  broker.say(`${noun} declared`)
+  session.log(`${noun} declared`)
 }
 
-/** A PUT to a virtual host that exists would erase its description and its tags. */
+/** A PUT to an existing virtual host would erase its description and tags. */
 async function declareVhost(
   client: HttpClient,
   path: string,
-  {name, tracing, default_queue_type: type}: Body,
+  {name, tracing, default_queue_type: type}: AdminRequestBody,
 ): Promise<void> {
   if (!(await vhosts.exists(client, String(name)))) {
-    // 3.10 reads the type by another name.
+    // RabbitMQ 3.10 reads the type from `defaultqueuetype`.
     await client.put(path, {tracing, default_queue_type: type, defaultqueuetype: type})
     return
   }
@@ -114,22 +126,27 @@ async function declareVhost(
 
 function parseBoolean(text: string): boolean {
   if (text === 'true' || text === 'false') return text === 'true'
-  throw new Refusal(`tracing must be true or false, not ${text}`)
+  throw new AdminUsageError(`tracing must be true or false, not ${text}`)
 }
 
 async function remove(
-  broker: Broker,
-  words: readonly string[],
-  known: Readonly<Record<string, Syntax>>,
-  done: string,
+  session: AdminSession,
+  args: readonly string[],
+  resources: Readonly<Record<string, CommandSyntax>>,
+  pastTense: string,
 ): Promise<void> {
-  const {noun, body, path} = await readObject(broker, words, known)
-  await broker.send(path, (client) =>
-    client.delete(path, {outcomeIfLost: noun === 'queue' ? fateOfQueue(client, body, done) : 'undone'}),
+  const {noun, body, path} = await parseResourceRequest(session, args, resources)
+  await session.send(path, (client) =>
+    client.delete(path, {
+      outcomeIfLost: noun === 'queue' ? createQueueOutcomeCheck(client, body, pastTense) : 'undone',
+    }),
   )
-  broker.say(`${noun} ${done}`)
+  session.log(`${noun} ${pastTense}`)
 }
 
-/** Finds out what became of a queue if the answer is lost. Its messages may have come since. */
-const fateOfQueue = (client: HttpClient, {vhost, name}: Body, done: string) =>
-  done === 'purged' ? 'unknown' : () => queues.checkDeletionOutcome(client, String(vhost), String(name))
+/**
+ * Determines the outcome of a deletion if the response is lost. That of a purge is unknown, since new messages may have
+ * arrived.
+ */
+const createQueueOutcomeCheck = (client: HttpClient, {vhost, name}: AdminRequestBody, pastTense: string) =>
+  pastTense === 'purged' ? 'unknown' : () => queues.checkDeletionOutcome(client, String(vhost), String(name))

@@ -1,40 +1,47 @@
 import {formatNames} from './formats.js'
-import {closable, declarable, deletable, listable, purgeable, showable} from './objects.js'
-import {options} from './options.js'
+import {
+  closableResources,
+  declarableResources,
+  deletableResources,
+  listableResources,
+  purgeableResources,
+  showableResources,
+} from './objects.js'
+import {adminFlags} from './options.js'
 
-/** Commands that complete the names of what is there, by the words and options in front of them. */
-const live = {
+/** Flags whose values are completed by listing objects on the broker. */
+const resourceByFlag = {
   '-V|--vhost': 'vhosts',
   '-u|--username': 'users',
 }
 
-/** Writes a script that completes the words of rabbitmqadmin in bash. */
-export function completionScript(commands: readonly string[]): string {
+/** Generates the bash completion script for rabbitmqadmin. */
+export function generateCompletionScript(commands: readonly string[]): string {
   const nouns = {
-    list: listable,
-    show: showable,
-    declare: declarable,
-    delete: deletable,
-    close: closable,
-    purge: purgeable,
+    list: listableResources,
+    show: showableResources,
+    declare: declarableResources,
+    delete: deletableResources,
+    close: closableResources,
+    purge: purgeableResources,
   }
-  const fixed = [
-    ...Object.entries(nouns).map(([verb, known]) => [verb, Object.keys(known)] as const),
+  const staticCompletions = [
+    ...Object.entries(nouns).map(([verb, resources]) => [verb, Object.keys(resources)] as const),
     ['help', ['subcommands', 'config']] as const,
     ['-f|--format', formatNames] as const,
   ]
-  const long = Object.values(options).map((option) => option.long)
+  const longFlags = Object.values(adminFlags).map((flag) => flag.long)
   return `# Completes the words of rabbitmqadmin. Load it with: source <(rabbitmqadmin --bash-completion)
 _rabbitmqadmin() {
   local word=\${COMP_WORDS[COMP_CWORD]} words
   case \${COMP_WORDS[COMP_CWORD - 1]} in
-${fixed.map(([before, words]) => `    ${before}) words='${words.join(' ')}' ;;`).join('\n')}
-${Object.entries(live)
-  .map(([before, noun]) => `    ${before}) words=$(rabbitmqadmin -q -f bash list ${noun} 2>/dev/null) ;;`)
+${staticCompletions.map(([previousToken, candidates]) => `    ${previousToken}) words='${candidates.join(' ')}' ;;`).join('\n')}
+${Object.entries(resourceByFlag)
+  .map(([previousToken, noun]) => `    ${previousToken}) words=$(rabbitmqadmin -q -f bash list ${noun} 2>/dev/null) ;;`)
   .join('\n')}
     export|import|-c|--config|--ssl-*-file) COMPREPLY=($(compgen -f -- "$word")); return ;;
     -H|--host) COMPREPLY=($(compgen -A hostname -- "$word")); return ;;
-    *) words='${[...commands, 'help', ...long].join(' ')}' ;;
+    *) words='${[...commands, 'help', ...longFlags].join(' ')}' ;;
   esac
   COMPREPLY=($(compgen -W "$words" -- "$word"))
 }

@@ -7,28 +7,28 @@ import {
   parseIni,
 } from '../../config/rabbitmqadmin/ini.js'
 import {readTextFileSync} from '../../output/input.js'
-import {Failure, Refusal} from './failures.js'
-import {type Key, options, type Values} from './options.js'
+import {AdminCommandError, AdminUsageError} from './failures.js'
+import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './options.js'
 
-export interface Configuration {
+export interface AdminConfiguration {
   /** The configuration file, if there is one. */
   file: string | undefined
-  /** The section that was looked for. */
+  /** The name of the requested section. */
   node: string
-  /** What the section says. */
-  fromFile: Values
-  /** The same, with the options of the command line in front. */
-  values: Values
+  /** The values in that section. */
+  fileValues: AdminSettingValues
+  /** The effective values: flags take precedence over the file. */
+  values: AdminSettingValues
 }
 
-/** Reads the section that the command line asks for. The options of the command line win over it. */
-export function configure(typed: Values, env: NodeJS.ProcessEnv): Configuration {
-  const {node = 'default'} = typed
-  const file = typed.config ?? findDefaultFile(env)
-  if (typed.config !== undefined && !isFile(typed.config))
-    throw new Refusal(`Could not read config file '${typed.config}'`)
-  const fromFile = file === undefined ? {} : readSection(file, node)
-  return {file, node, fromFile, values: {...fromFile, ...typed}}
+/** Reads the section that `--node` selects from the configuration file, and merges the flags over it. */
+export function loadConfiguration(flagValues: AdminSettingValues, env: NodeJS.ProcessEnv): AdminConfiguration {
+  const {node = 'default'} = flagValues
+  const file = flagValues.config ?? findDefaultFile(env)
+  if (flagValues.config !== undefined && !isFile(flagValues.config))
+    throw new AdminUsageError(`Could not read config file '${flagValues.config}'`)
+  const fileValues = file === undefined ? {} : readSection(file, node)
+  return {file, node, fileValues, values: {...fileValues, ...flagValues}}
 }
 
 function findDefaultFile({USERPROFILE, HOME}: NodeJS.ProcessEnv): string | undefined {
@@ -39,20 +39,23 @@ function findDefaultFile({USERPROFILE, HOME}: NodeJS.ProcessEnv): string | undef
 
 const isFile = (path: string) => statSync(path, {throwIfNoEntry: false})?.isFile() === true
 
-const isKnown = (key: string): key is Key => key === 'declare_vhost' || (key !== 'help' && Object.hasOwn(options, key))
+const isKnownKey = (key: string): key is AdminSettingKey =>
+  key === 'declare_vhost' || (key !== 'help' && Object.hasOwn(adminFlags, key))
 
-function readSection(file: string, node: string): Values {
+function readSection(file: string, node: string): AdminSettingValues {
   const ini = readIni(file)
   if (!ini.has(node) && node !== 'DEFAULT') {
     if (node === 'default') return {}
-    throw new Refusal(`Could not read section '${node}' in config file '${file}':\n   No section: '${node}'`)
+    throw new AdminUsageError(`Could not read section '${node}' in config file '${file}':\n   No section: '${node}'`)
   }
   const section = interpolate(ini, node, file)
-  const unknown = [...section.keys()].find((key) => !isKnown(key))
-  if (unknown !== undefined)
-    throw new Failure(`There is no setting '${unknown}', which section '${node}' of ${file} has.`)
+  const unknownKey = [...section.keys()].find((key) => !isKnownKey(key))
+  if (unknownKey !== undefined)
+    throw new AdminCommandError(`There is no setting '${unknownKey}', which section '${node}' of ${file} has.`)
   if (/^["']/.test(section.get('hostname') ?? ''))
-    throw new Failure(`${file} is written for version 2 of rabbitmqadmin: version 1 needs values without quotes.`)
+    throw new AdminCommandError(
+      `${file} is written for version 2 of rabbitmqadmin: version 1 needs values without quotes.`,
+    )
   return Object.fromEntries(section)
 }
 
@@ -60,8 +63,8 @@ function readIni(file: string): IniDocument {
   try {
     return parseIni(readTextFileSync(file))
   } catch (error) {
-    if (error instanceof IniError) throw new Failure(`Line ${error.line} of ${file} cannot be read.`)
-    throw new Failure(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`)
+    if (error instanceof IniError) throw new AdminCommandError(`Line ${error.line} of ${file} cannot be read.`)
+    throw new AdminCommandError(`The file ${file} cannot be read (${(error as NodeJS.ErrnoException).code}).`)
   }
 }
 
@@ -70,9 +73,10 @@ function interpolate(ini: IniDocument, node: string, file: string): ReadonlyMap<
     return interpolateSection(ini, node)
   } catch (error) {
     if (!(error instanceof IniError)) throw error
-    throw new Failure(`Section '${node}' of ${file} has a single %: write %% for one.`)
+    throw new AdminCommandError(`Section '${node}' of ${file} has a single %: write %% for one.`)
   }
 }
 
-/** Whether a switch is on. As in Python, every text but `False` is true. */
-export const isOn = (value: string | undefined): boolean => value !== undefined && value !== '' && value !== 'False'
+/** Whether a boolean setting is on. As in the Python script, every non-empty string except `False` is true. */
+export const isEnabled = (value: string | undefined): boolean =>
+  value !== undefined && value !== '' && value !== 'False'

@@ -1,8 +1,8 @@
 import {rabbitmqadminExitCodes as exitCodes} from '../../lib/errors.js'
 
-/** A command line that rabbitmqadmin refuses, with a hint at its help. */
-export class Refusal extends Error {
-  override name = 'Refusal'
+/** An invalid command line. The report refers to `--help`. */
+export class AdminUsageError extends Error {
+  override name = 'AdminUsageError'
   readonly exitCode: number = exitCodes.failure
 
   get report(): string {
@@ -10,9 +10,9 @@ export class Refusal extends Error {
   }
 }
 
-/** An option that rabbitmqadmin does not have, or a value that it cannot take. */
-export class BadOption extends Refusal {
-  override name = 'BadOption'
+/** An unknown flag, or an invalid flag value. */
+export class AdminFlagError extends AdminUsageError {
+  override name = 'AdminFlagError'
   override readonly exitCode = exitCodes.badOption
 
   override get report(): string {
@@ -20,9 +20,9 @@ export class BadOption extends Refusal {
   }
 }
 
-/** A command that did not succeed. */
-export class Failure extends Error {
-  override name = 'Failure'
+/** A command that failed. */
+export class AdminCommandError extends Error {
+  override name = 'AdminCommandError'
   readonly exitCode = exitCodes.failure
 
   get report(): string {

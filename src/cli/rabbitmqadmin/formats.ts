@@ -1,34 +1,41 @@
 import {compareBytes} from '../../lib/byte_order.js'
 import {isObject, type Json, type JsonObject, stringify} from '../../lib/json.js'
-import {Refusal} from './failures.js'
-import {dumps, dumpsPretty, str} from './python.js'
+import {AdminUsageError} from './failures.js'
+import {dumps, dumpsPretty, pythonStr} from './python.js'
 
-/** A cell is null if the broker says so, which is not the same as nothing. */
-export interface Table {
+/** A cell is `null` if the broker returned `null`, and an empty string if the field is missing. */
+export interface AdminTable {
   columns: readonly string[]
   rows: readonly (readonly (string | null)[])[]
 }
 
-export interface ListOptions {
-  /** The columns to print. Without any, all are printed. */
+export interface AdminListOptions {
+  /** The columns to print. If empty, all are printed. */
   columns: readonly string[]
-  /** Columns that stay JSON. */
+  /** Columns that are printed as JSON instead of being flattened. */
   json?: readonly string[] | undefined
-  /** How many levels of nested values become columns, if no columns are chosen. */
+  /** How many levels of nested values become columns, if no columns are selected. */
   depth: number
-  /** Whether to print headers and remarks. */
+  /** Whether to print headers and status messages. */
   isVerbose: boolean
 }
 
 const leadingColumns = ['vhost', 'name', 'type', 'source', 'destination', 'destination_type', 'routing_key']
 
-/** Turns the members of objects into columns such as `queue_totals.messages`. */
-export function tabulate(items: readonly JsonObject[], {columns: chosen, json = [], depth}: ListOptions): Table {
-  const isWhole = chosen.length === 0
-  const levels = isWhole ? depth : Number.POSITIVE_INFINITY
-  const all = items.map((item) => new Map(flatten(item, levels, json)))
-  const columns = isWhole ? [...new Set(all.flatMap((cells) => [...cells.keys()]))].sort(compareColumns) : chosen
-  const rows = all.map((cells) => columns.map((column) => cells.get(column) ?? (cells.has(column) ? null : '')))
+/** Flattens the fields of objects into columns such as `queue_totals.messages`. */
+export function tabulate(
+  items: readonly JsonObject[],
+  {columns: requestedColumns, json = [], depth}: AdminListOptions,
+): AdminTable {
+  const printsAllColumns = requestedColumns.length === 0
+  const levels = printsAllColumns ? depth : Number.POSITIVE_INFINITY
+  const flattenedItems = items.map((item) => new Map(flatten(item, levels, json)))
+  const columns = printsAllColumns
+    ? [...new Set(flattenedItems.flatMap((cells) => [...cells.keys()]))].sort(compareColumns)
+    : requestedColumns
+  const rows = flattenedItems.map((cells) =>
+    columns.map((column) => cells.get(column) ?? (cells.has(column) ? null : '')),
+  )
   return {columns, rows}
 }
 
@@ -40,84 +47,90 @@ function* flatten(
 ): Generator<[column: string, cell: string | null]> {
   for (const [name, value] of Object.entries(item)) {
     const column = prefix + name
-    if (!isObject(value)) yield [column, printCell(value)]
+    if (!isObject(value)) yield [column, formatCell(value)]
     else if (json.includes(name)) yield [column, dumps(value)]
     else if (levels > 1) yield* flatten(value, levels - 1, json, `${column}.`)
   }
 }
 
-function printCell(value: Json): string | null {
+function formatCell(value: Json): string | null {
   if (value === null) return null
-  if (!Array.isArray(value)) return str(value)
+  if (!Array.isArray(value)) return pythonStr(value)
   return value.every((item) => typeof item === 'string') ? value.join(' ') : dumps(value)
 }
 
-function compareColumns(one: string, other: string): number {
-  const [first, second] = [one, other].map((column) => leadingColumns.indexOf(column)) as [number, number]
-  if (first === -1 && second === -1) return compareBytes(one, other)
-  return first === -1 ? 1 : second === -1 ? -1 : first - second
+function compareColumns(a: string, b: string): number {
+  const [rankA, rankB] = [a, b].map((column) => leadingColumns.indexOf(column)) as [number, number]
+  if (rankA === -1 && rankB === -1) return compareBytes(a, b)
+  return rankA === -1 ? 1 : rankB === -1 ? -1 : rankA - rankB
 }
 
-type Print = (table: Table, isVerbose: boolean) => string[]
+type TableFormatter = (table: AdminTable, isVerbose: boolean) => string[]
 
-const printTsv: Print = ({columns, rows}, isVerbose) =>
+const formatTsv: TableFormatter = ({columns, rows}, isVerbose) =>
   [...(isVerbose ? [columns] : []), ...rows].map((cells) => cells.map((cell) => cell ?? '').join('\t'))
 
-const printLong: Print = ({columns, rows}) => {
-  const width = Math.max(...columns.map(lengthOf))
-  const line = `\n${'-'.repeat(80)}\n`
-  const printRow = (cells: readonly (string | null)[]) =>
-    columns.map((column, i) => `${' '.repeat(width - lengthOf(column))}${column}: ${cells[i] ?? 'None'}`)
-  return [line, ...rows.flatMap((cells) => [...printRow(cells), line])]
+const formatLong: TableFormatter = ({columns, rows}) => {
+  const width = Math.max(...columns.map(countCodePoints))
+  const separator = `\n${'-'.repeat(80)}\n`
+  const formatRow = (cells: readonly (string | null)[]) =>
+    columns.map((column, i) => `${' '.repeat(width - countCodePoints(column))}${column}: ${cells[i] ?? 'None'}`)
+  return [separator, ...rows.flatMap((cells) => [...formatRow(cells), separator])]
 }
 
-const printTable: Print = ({columns, rows}) => {
+const formatTable: TableFormatter = ({columns, rows}) => {
   const widths = columns.map((column, i) =>
-    rows.reduce((widest, cells) => Math.max(widest, lengthOf(cells[i] ?? '')), lengthOf(column)),
+    rows.reduce((widest, cells) => Math.max(widest, countCodePoints(cells[i] ?? '')), countCodePoints(column)),
   )
-  const bar = `+${widths.map((width) => `${'-'.repeat(width + 2)}+`).join('')}`
-  const printRow = (cells: readonly (string | null)[], before: (space: number) => number) =>
+  const border = `+${widths.map((width) => `${'-'.repeat(width + 2)}+`).join('')}`
+  const formatRow = (cells: readonly (string | null)[], getLeftPadding: (padding: number) => number) =>
     `|${cells
       .map((cell, i) => {
-        const space = (widths[i] ?? 0) - lengthOf(cell ?? '')
-        const left = before(space)
-        return ` ${' '.repeat(left)}${cell ?? ''}${' '.repeat(space - left)} |`
+        const padding = (widths[i] ?? 0) - countCodePoints(cell ?? '')
+        const leftPadding = getLeftPadding(padding)
+        return ` ${' '.repeat(leftPadding)}${cell ?? ''}${' '.repeat(padding - leftPadding)} |`
       })
       .join('')}`
-  const head = printRow(columns, (space) => Math.floor(space / 2))
-  return [bar, head, bar, ...rows.map((cells) => printRow(cells, () => 0)), bar]
+  const header = formatRow(columns, (padding) => Math.floor(padding / 2))
+  return [border, header, border, ...rows.map((cells) => formatRow(cells, () => 0)), border]
 }
 
-const printPairs: Print = ({columns, rows}) =>
+const formatKeyValuePairs: TableFormatter = ({columns, rows}) =>
   rows.map((cells) => columns.map((column, i) => `${column}="${cells[i] ?? 'None'}"`).join(' '))
 
-const printNames: Print = ({columns, rows}) => {
-  const at = columns.indexOf('name')
-  return at === -1 ? [] : [rows.map((cells) => cells[at] ?? '').join(' ')]
+const formatBashNames: TableFormatter = ({columns, rows}) => {
+  const nameIndex = columns.indexOf('name')
+  return nameIndex === -1 ? [] : [rows.map((cells) => cells[nameIndex] ?? '').join(' ')]
 }
 
-/** In characters, as Python counts them. */
-const lengthOf = (text: string) => (/^[\0-\x7f]*$/.test(text) ? text.length : [...text].length)
+/** The length as Python's `len` counts it. */
+const countCodePoints = (text: string) => (/^[\0-\x7f]*$/.test(text) ? text.length : [...text].length)
 
-const tables: Readonly<Record<string, Print>> = {
-  tsv: printTsv,
-  long: printLong,
-  table: printTable,
-  kvp: printPairs,
-  bash: printNames,
+const tableFormatters: Readonly<Record<string, TableFormatter>> = {
+  tsv: formatTsv,
+  long: formatLong,
+  table: formatTable,
+  kvp: formatKeyValuePairs,
+  bash: formatBashNames,
 }
 
-export const formatNames = ['raw_json', 'pretty_json', ...Object.keys(tables)]
+export const formatNames = ['raw_json', 'pretty_json', ...Object.keys(tableFormatters)]
 
-/** Checked before a request is sent, so that no message is taken from a queue that then cannot be printed. */
-export function expectFormat(format: string): string {
+/** Call it before sending a request, so that no message is removed from a queue and then cannot be printed. */
+export function validateFormat(format: string): string {
   if (formatNames.includes(format)) return format
-  throw new Refusal(`Format ${format} not recognised`)
+  throw new AdminUsageError(`Format ${format} not recognised`)
 }
 
-export async function formatList(items: readonly JsonObject[], format: string, options: ListOptions): Promise<string> {
+export async function formatList(
+  items: readonly JsonObject[],
+  format: string,
+  options: AdminListOptions,
+): Promise<string> {
   if (format === 'raw_json') return `${await stringify(items)}\n`
   if (format === 'pretty_json') return `${dumpsPretty(items)}\n`
   if (items.length === 0) return options.isVerbose ? 'No items\n' : ''
-  return (tables[format]?.(tabulate(items, options), options.isVerbose) ?? []).map((line) => `${line}\n`).join('')
+  return (tableFormatters[format]?.(tabulate(items, options), options.isVerbose) ?? [])
+    .map((line) => `${line}\n`)
+    .join('')
 }

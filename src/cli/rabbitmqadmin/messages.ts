@@ -8,109 +8,113 @@ import type {Context} from '../../output/context.js'
 import {flushDurably} from '../../output/delivery.js'
 import {readBytes} from '../../output/input_streams.js'
 import type {Io} from '../../output/io.js'
-import type {Broker} from './broker.js'
-import {Failure, Refusal} from './failures.js'
-import {expectFormat, formatList} from './formats.js'
+import type {AdminSession} from './broker.js'
+import {AdminCommandError, AdminUsageError} from './failures.js'
+import {formatList, validateFormat} from './formats.js'
 import * as objects from './objects.js'
-import {fillIn, parseWords} from './words.js'
+import {expandPathTemplate, parseArgs} from './words.js'
 
-/** Publishes a message. Without a `payload`, it is read from stdin. */
-export async function publishMessage(broker: Broker, words: readonly string[]): Promise<void> {
-  const body = await parseWords(words, objects.publish, broker.settings)
-  const path = fillIn(objects.publish.path, body)
+/** Publishes a message. Without a `payload` argument, the payload is read from stdin. */
+export async function publishMessage(session: AdminSession, args: readonly string[]): Promise<void> {
+  const body = await parseArgs(args, objects.publishSyntax, session.settings)
+  const path = expandPathTemplate(objects.publishSyntax.path, body)
   const message =
-    'payload' in body ? body : {...body, payload: await readBase64(broker.context.io), payload_encoding: 'base64'}
-  const {value, source} = await broker.send(path, (client) => client.postAndRead(path, message))
+    'payload' in body ? body : {...body, payload: await readBase64(session.context.io), payload_encoding: 'base64'}
+  const {value, source} = await session.send(path, (client) => client.postAndRead(path, message))
   const {routed} = validateObject<{routed: boolean}>(value, {routed: 'boolean'}, source)
-  broker.say(routed ? 'Message published' : 'Message published but NOT routed')
+  session.log(routed ? 'Message published' : 'Message published but NOT routed')
 }
 
 const readBase64 = async (io: Io) => (await readBytes(io, '-')).toString('base64')
 
-/** Older releases, such as 4.0, fail at other words with an error of the server. */
+/** Older versions, such as 4.0, respond to other values with a server error. */
 const ackModes = ['ack_requeue_true', 'ack_requeue_false', 'reject_requeue_true', 'reject_requeue_false']
 
 /** Prints messages, or writes the payload of one to a file. */
-export async function getMessages(broker: Broker, words: readonly string[]): Promise<void> {
-  const {settings, context} = broker
-  const format = expectFormat(settings.format)
-  const body = await parseWords(words, objects.get, settings)
-  const path = fillIn(objects.get.path, body)
+export async function getMessages(session: AdminSession, args: readonly string[]): Promise<void> {
+  const {settings, context} = session
+  const format = validateFormat(settings.format)
+  const body = await parseArgs(args, objects.getSyntax, settings)
+  const path = expandPathTemplate(objects.getSyntax.path, body)
   const {payload_file: file, ackmode, count} = body
   if (!ackModes.includes(String(ackmode)))
-    throw new Failure(`Invalid ackmode value: ${ackmode}. Valid values are: ${ackModes.join(', ')}`)
-  if (file && count !== '1') throw new Refusal('Cannot get multiple messages using payload_file')
-  const get = async () => {
-    const {value, source} = await broker.send(path, (client) => client.postAndRead(path, body))
+    throw new AdminCommandError(`Invalid ackmode value: ${ackmode}. Valid values are: ${ackModes.join(', ')}`)
+  if (file && count !== '1') throw new AdminUsageError('Cannot get multiple messages using payload_file')
+  const fetchMessages = async () => {
+    const {value, source} = await session.send(path, (client) => client.postAndRead(path, body))
     return validateList<JsonObject>(value, {}, source)
   }
-  const output = async (request: Get) => {
+  const printMessages = async (request: FetchMessages) => {
     const messages = file ? await writePayload(String(file), request) : await request()
     const columns = file ? ['routing_key', 'exchange', 'message_count', 'payload_bytes', 'redelivered'] : []
     context.io.print(await formatList(messages, format, {...settings, columns}))
   }
-  if (String(ackmode).endsWith('_requeue_true')) await output(get)
-  else await withRecoveryFile(context, String(body.queue), get, output)
+  if (String(ackmode).endsWith('_requeue_true')) await printMessages(fetchMessages)
+  else await withRecoveryFile(context, String(body.queue), fetchMessages, printMessages)
 }
 
-type Get = () => Promise<JsonObject[]>
+type FetchMessages = () => Promise<JsonObject[]>
 
 /**
- * Saves removed messages to a file if their output fails or is interrupted. They are not read before they are removed,
- * as by `get_messages`: scripts that share a queue rely on the single request to get each message once.
+ * Saves removed messages to a file if printing them fails or is interrupted. Unlike `get_messages`, this does not read
+ * them before removing them: scripts that share a queue rely on the single request to get each message once.
  */
 async function withRecoveryFile(
   context: Context,
   queue: string,
-  get: Get,
-  output: (get: Get) => Promise<void>,
+  fetchMessages: FetchMessages,
+  printMessages: (fetchMessages: FetchMessages) => Promise<void>,
 ): Promise<void> {
-  let removal: Promise<JsonObject[]> | undefined
-  let saving: Promise<void> | undefined
-  const save = () => (saving ??= saveRemoved(context.io, queue, removal))
-  const release = context.shutdown.addHook(save)
+  let removalRequest: Promise<JsonObject[]> | undefined
+  let pendingSave: Promise<void> | undefined
+  const save = () => (pendingSave ??= saveRemovedMessages(context.io, queue, removalRequest))
+  const removeHook = context.shutdown.addHook(save)
   try {
-    await output(() => (removal = get()))
+    await printMessages(() => (removalRequest = fetchMessages()))
     await flushDurably(context)
   } catch (error) {
     await save()
     throw error
   } finally {
-    // Otherwise the program would end before an interruption has saved the messages.
-    await saving
-    release()
+    // Otherwise the process could exit before the shutdown hook has saved the messages.
+    await pendingSave
+    removeHook()
   }
 }
 
-async function saveRemoved(io: Io, queue: string, removal: Promise<JsonObject[]> | undefined): Promise<void> {
-  const messages = (await removal?.catch(() => undefined)) ?? []
-  const removed = new RecoveryBuffer()
-  removed.add(messages.map((message) => ({...message, queue}) as unknown as ReceivedMessage))
-  const saved = await removed.writeToFile()
+async function saveRemovedMessages(
+  io: Io,
+  queue: string,
+  removalRequest: Promise<JsonObject[]> | undefined,
+): Promise<void> {
+  const messages = (await removalRequest?.catch(() => undefined)) ?? []
+  const recoveryBuffer = new RecoveryBuffer()
+  recoveryBuffer.add(messages.map((message) => ({...message, queue}) as unknown as ReceivedMessage))
+  const saved = await recoveryBuffer.writeToFile()
   if (!saved) return
   const {count, file, lines} = saved
-  const copy =
+  const recoveryNote =
     file === undefined
       ? `No copy can be saved, so here it is:\n${lines}`
       : `A copy is in ${file}, which rmqctl publish_message --from restores.`
-  io.error(`The output may lack ${pluralize(count, 'message')} removed from '${queue}'. ${copy}`)
+  io.error(`The output may lack ${pluralize(count, 'message')} removed from '${queue}'. ${recoveryNote}`)
 }
 
-/** Opens the file first, so that no message is taken from its queue that then cannot be written. */
-async function writePayload(path: string, get: Get): Promise<JsonObject[]> {
-  const fail = ({code}: NodeJS.ErrnoException) => {
-    throw new Failure(`The file ${path} cannot be written (${code}).`)
+/** Opens the file first, so that no message is removed from its queue and then cannot be written. */
+async function writePayload(path: string, fetchMessages: FetchMessages): Promise<JsonObject[]> {
+  const throwWriteError = ({code}: NodeJS.ErrnoException) => {
+    throw new AdminCommandError(`The file ${path} cannot be written (${code}).`)
   }
-  const file = await open(path, 'a').catch(fail)
+  const file = await open(path, 'a').catch(throwWriteError)
   let isWritten = false
   try {
-    const messages = await get()
+    const messages = await fetchMessages()
     const [message] = messages
-    if (!message) throw new Failure('The queue is empty: no file was written.')
+    if (!message) throw new AdminCommandError('The queue is empty: no file was written.')
     const {payload, payload_encoding: encoding} = message
-    await file.truncate().catch(fail)
-    await file.writeFile(Buffer.from(String(payload), encoding === 'base64' ? 'base64' : 'utf8')).catch(fail)
-    await file.sync().catch(fail)
+    await file.truncate().catch(throwWriteError)
+    await file.writeFile(Buffer.from(String(payload), encoding === 'base64' ? 'base64' : 'utf8')).catch(throwWriteError)
+    await file.sync().catch(throwWriteError)
     isWritten = true
     return messages
   } finally {

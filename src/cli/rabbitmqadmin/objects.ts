@@ -1,27 +1,27 @@
 import type {Json} from '../../lib/json.js'
 
-/** The words `name=value` that a command takes. */
-export interface Syntax {
-  /** Words that must be there. Of a list, one is enough. */
+/** The `name=value` arguments that a command takes. */
+export interface CommandSyntax {
+  /** Required arguments. Of a nested list, one is enough. */
   mandatory: ReadonlyArray<string | readonly string[]>
-  /** Other words, with their defaults. */
+  /** Optional arguments, with their defaults. */
   optional?: Readonly<Record<string, Json | undefined>>
-  /** Words whose values are JSON. */
+  /** Arguments whose values are JSON. */
   json?: readonly string[]
-  /** The path of the request, below `/api`. */
+  /** The path template of the request, below `/api`. */
   path: string
 }
 
-const exchange = '/exchanges/{vhost}/{name}'
-const queue = '/queues/{vhost}/{name}'
-const bindings = '/bindings/{vhost}/e/{source}/{destination_letter}/{destination}'
-const vhost = '/vhosts/{name}'
-const user = '/users/{name}'
-const permission = '/permissions/{vhost}/{user}'
-const parameter = '/parameters/{component}/{vhost}/{name}'
-const policy = '/policies/{vhost}/{name}'
-const operatorPolicy = '/operator-policies/{vhost}/{name}'
-const vhostLimit = '/vhost-limits/{vhost}/{name}'
+const exchangePath = '/exchanges/{vhost}/{name}'
+const queuePath = '/queues/{vhost}/{name}'
+const bindingsPath = '/bindings/{vhost}/e/{source}/{destination_letter}/{destination}'
+const vhostPath = '/vhosts/{name}'
+const userPath = '/users/{name}'
+const permissionPath = '/permissions/{vhost}/{user}'
+const parameterPath = '/parameters/{component}/{vhost}/{name}'
+const policyPath = '/policies/{vhost}/{name}'
+const operatorPolicyPath = '/operator-policies/{vhost}/{name}'
+const vhostLimitPath = '/vhost-limits/{vhost}/{name}'
 
 const policySyntax = {
   mandatory: ['name', 'pattern', 'definition'],
@@ -29,93 +29,93 @@ const policySyntax = {
   json: ['definition', 'priority'],
 }
 
-export const declarable: Readonly<Record<string, Syntax>> = {
+export const declarableResources: Readonly<Record<string, CommandSyntax>> = {
   exchange: {
     mandatory: ['name', 'type'],
     optional: {auto_delete: 'false', durable: 'true', internal: 'false', arguments: {}},
     json: ['arguments'],
-    path: exchange,
+    path: exchangePath,
   },
   queue: {
     mandatory: ['name'],
     optional: {auto_delete: 'false', durable: 'true', arguments: {}, node: undefined, queue_type: undefined},
     json: ['arguments'],
-    path: queue,
+    path: queuePath,
   },
   binding: {
     mandatory: ['source', 'destination'],
     optional: {destination_type: 'queue', routing_key: '', arguments: {}},
     json: ['arguments'],
-    path: bindings,
+    path: bindingsPath,
   },
-  vhost: {mandatory: ['name'], optional: {tracing: undefined, default_queue_type: undefined}, path: vhost},
+  vhost: {mandatory: ['name'], optional: {tracing: undefined, default_queue_type: undefined}, path: vhostPath},
   user: {
     mandatory: ['name', ['password', 'password_hash'], 'tags'],
     optional: {hashing_algorithm: undefined},
-    path: user,
+    path: userPath,
   },
-  permission: {mandatory: ['vhost', 'user', 'configure', 'write', 'read'], path: permission},
-  parameter: {mandatory: ['component', 'name', 'value'], json: ['value'], path: parameter},
-  policy: {...policySyntax, path: policy},
-  operator_policy: {...policySyntax, path: operatorPolicy},
-  vhost_limit: {mandatory: ['vhost', 'name', 'value'], json: ['value'], path: vhostLimit},
+  permission: {mandatory: ['vhost', 'user', 'configure', 'write', 'read'], path: permissionPath},
+  parameter: {mandatory: ['component', 'name', 'value'], json: ['value'], path: parameterPath},
+  policy: {...policySyntax, path: policyPath},
+  operator_policy: {...policySyntax, path: operatorPolicyPath},
+  vhost_limit: {mandatory: ['vhost', 'name', 'value'], json: ['value'], path: vhostLimitPath},
 }
 
-export const deletable: Readonly<Record<string, Syntax>> = {
-  exchange: {mandatory: ['name'], path: exchange},
-  queue: {mandatory: ['name'], path: queue},
+export const deletableResources: Readonly<Record<string, CommandSyntax>> = {
+  exchange: {mandatory: ['name'], path: exchangePath},
+  queue: {mandatory: ['name'], path: queuePath},
   binding: {
     mandatory: ['source', 'destination_type', 'destination'],
     optional: {properties_key: '~'},
-    path: `${bindings}/{properties_key}`,
+    path: `${bindingsPath}/{properties_key}`,
   },
-  vhost: {mandatory: ['name'], path: vhost},
-  user: {mandatory: ['name'], path: user},
-  permission: {mandatory: ['vhost', 'user'], path: permission},
-  parameter: {mandatory: ['component', 'name'], path: parameter},
-  policy: {mandatory: ['name'], path: policy},
-  operator_policy: {mandatory: ['name'], path: operatorPolicy},
-  vhost_limit: {mandatory: ['vhost', 'name'], path: vhostLimit},
+  vhost: {mandatory: ['name'], path: vhostPath},
+  user: {mandatory: ['name'], path: userPath},
+  permission: {mandatory: ['vhost', 'user'], path: permissionPath},
+  parameter: {mandatory: ['component', 'name'], path: parameterPath},
+  policy: {mandatory: ['name'], path: policyPath},
+  operator_policy: {mandatory: ['name'], path: operatorPolicyPath},
+  vhost_limit: {mandatory: ['vhost', 'name'], path: vhostLimitPath},
 }
 
-export const closable: Readonly<Record<string, Syntax>> = {
+export const closableResources: Readonly<Record<string, CommandSyntax>> = {
   connection: {mandatory: ['name'], path: '/connections/{name}'},
 }
 
-export const purgeable: Readonly<Record<string, Syntax>> = {
-  queue: {mandatory: ['name'], path: `${queue}/contents`},
+export const purgeableResources: Readonly<Record<string, CommandSyntax>> = {
+  queue: {mandatory: ['name'], path: `${queuePath}/contents`},
 }
 
-export const publish: Syntax = {
+export const publishSyntax: CommandSyntax = {
   mandatory: ['routing_key'],
   optional: {payload: undefined, properties: {}, exchange: 'amq.default', payload_encoding: 'string'},
   json: ['properties'],
   path: '/exchanges/{vhost}/{exchange}/publish',
 }
 
-export const get: Syntax = {
+export const getSyntax: CommandSyntax = {
   mandatory: ['queue'],
   optional: {count: '1', ackmode: 'ack_requeue_true', payload_file: undefined, encoding: 'auto'},
   path: '/queues/{vhost}/{queue}/get',
 }
 
-/** What can be listed or shown. */
-export interface Listing {
+/** A resource that can be listed or shown. */
+export interface ListingSpec {
   /** Whether `--vhost` selects the virtual host. */
-  isInVhost?: boolean
-  /** The columns that are printed if nobody asks for others. Without them, all are printed. */
+  isVhostScoped?: boolean
+  /** The default columns. If omitted, all columns are printed. */
   columns?: readonly string[]
-  /** Columns that stay JSON. */
+  /** Columns that are printed as JSON instead of being flattened. */
   json?: readonly string[]
 }
 
-export const listable: Readonly<Record<string, Listing>> = {
+export const listableResources: Readonly<Record<string, ListingSpec>> = {
   connections: {columns: ['name', 'user', 'channels']},
   channels: {columns: ['name', 'user']},
-  consumers: {isInVhost: true},
-  exchanges: {isInVhost: true, columns: ['name', 'type']},
-  queues: {isInVhost: true, columns: ['name', 'messages']},
-  bindings: {isInVhost: true, columns: ['source', 'destination', 'routing_key']},
+  consumers: {isVhostScoped: true},
+  exchanges: {isVhostScoped: true, columns: ['name', 'type']},
+  queues: {isVhostScoped: true, columns: ['name', 'messages']},
+  bindings: {isVhostScoped: true, columns: ['source', 'destination', 'routing_key']},
   users: {},
   vhosts: {columns: ['name', 'messages']},
   permissions: {},
@@ -126,6 +126,6 @@ export const listable: Readonly<Record<string, Listing>> = {
   vhost_limits: {json: ['value']},
 }
 
-export const showable: Readonly<Record<string, Listing>> = {
+export const showableResources: Readonly<Record<string, ListingSpec>> = {
   overview: {columns: ['rabbitmq_version', 'cluster_name', 'queue_totals.messages', 'object_totals.queues']},
 }

@@ -1,17 +1,17 @@
-import {BadOption} from './failures.js'
+import {AdminFlagError} from './failures.js'
 
-interface Option {
+interface FlagDefinition {
   short?: string
   long: string
-  /** What help calls its value. A switch has none. */
+  /** The name of the value in the help. A boolean flag has none. */
   value?: string
-  /** What a switch sets. */
-  sets?: 'True' | 'False'
+  /** The value that a boolean flag sets. */
+  constValue?: 'True' | 'False'
   summary: string
 }
 
-/** The options of rabbitmqadmin, by their keys in its configuration file. */
-export const options = {
+/** The flags of rabbitmqadmin, by their keys in its configuration file. */
+export const adminFlags = {
   config: {short: '-c', long: '--config', value: 'CONFIG', summary: 'configuration file (~/.rabbitmqadmin.conf)'},
   node: {short: '-N', long: '--node', value: 'NODE', summary: 'section of the configuration file (default)'},
   hostname: {short: '-H', long: '--host', value: 'HOST', summary: 'host of the management API (localhost)'},
@@ -31,17 +31,17 @@ export const options = {
     value: 'URI',
     summary: 'host, port, user and password in one URI, such as http://guest:guest@localhost:15672',
   },
-  verbose: {short: '-q', long: '--quiet', sets: 'False', summary: 'print results only'},
-  ssl: {short: '-s', long: '--ssl', sets: 'True', summary: 'use TLS'},
+  verbose: {short: '-q', long: '--quiet', constValue: 'False', summary: 'print results only'},
+  ssl: {short: '-s', long: '--ssl', constValue: 'True', summary: 'use TLS'},
   ssl_key_file: {long: '--ssl-key-file', value: 'FILE', summary: 'key of the client certificate, in PEM'},
   ssl_cert_file: {long: '--ssl-cert-file', value: 'FILE', summary: 'client certificate, in PEM'},
   ssl_ca_cert_file: {long: '--ssl-ca-cert-file', value: 'FILE', summary: 'CA certificates to trust, in PEM'},
   ssl_disable_hostname_verification: {
     long: '--ssl-disable-hostname-verification',
-    sets: 'True',
+    constValue: 'True',
     summary: 'accept a trusted certificate that is for another host',
   },
-  ssl_insecure: {short: '-k', long: '--ssl-insecure', sets: 'True', summary: 'accept any certificate'},
+  ssl_insecure: {short: '-k', long: '--ssl-insecure', constValue: 'True', summary: 'accept any certificate'},
   request_timeout: {
     short: '-t',
     long: '--request-timeout',
@@ -55,78 +55,89 @@ export const options = {
     summary: 'raw_json, pretty_json, tsv, long, table, kvp or bash (table)',
   },
   sort: {short: '-S', long: '--sort', value: 'COLUMN', summary: 'column to sort a list by'},
-  sort_reverse: {short: '-R', long: '--sort-reverse', sets: 'True', summary: 'sort in descending order'},
+  sort_reverse: {short: '-R', long: '--sort-reverse', constValue: 'True', summary: 'sort in descending order'},
   depth: {short: '-d', long: '--depth', value: 'DEPTH', summary: 'how many levels of nested values become columns (1)'},
-  bash_completion: {long: '--bash-completion', sets: 'True', summary: 'print a completion script for bash'},
-  version: {long: '--version', sets: 'True', summary: 'print the version'},
-  help: {short: '-h', long: '--help', sets: 'True', summary: 'print this help'},
-} as const satisfies Record<string, Option>
+  bash_completion: {long: '--bash-completion', constValue: 'True', summary: 'print a completion script for bash'},
+  version: {long: '--version', constValue: 'True', summary: 'print the version'},
+  help: {short: '-h', long: '--help', constValue: 'True', summary: 'print this help'},
+} as const satisfies Record<string, FlagDefinition>
 
-export type Key = keyof typeof options
+export type AdminSettingKey = keyof typeof adminFlags
 
-/** Values as the configuration file has them: a switch is `True` or `False`. */
-export type Values = Partial<Record<Key | 'declare_vhost', string>>
+/** Values as they appear in the configuration file: a boolean is `True` or `False`. */
+export type AdminSettingValues = Partial<Record<AdminSettingKey | 'declare_vhost', string>>
 
-export interface CommandLine {
-  values: Values
-  words: string[]
+export interface AdminCommandLine {
+  values: AdminSettingValues
+  args: string[]
 }
 
-const all: ReadonlyArray<readonly [Key, Option]> = Object.entries(options) as [Key, Option][]
+const flagEntries: ReadonlyArray<readonly [AdminSettingKey, FlagDefinition]> = Object.entries(adminFlags) as [
+  AdminSettingKey,
+  FlagDefinition,
+][]
 
 /**
- * Reads a command line as Python's optparse does. Options may stand anywhere before `--`. A long option may be shortened if
- * no other one begins like it. The last one of a kind wins.
+ * Parses a command line as Python's optparse does. Flags may appear anywhere before `--`, a long flag may be
+ * abbreviated to a unique prefix, and the last occurrence of a flag wins.
  *
- * @throws BadOption
+ * @throws AdminFlagError
  */
-export function parseCommandLine(argv: readonly string[]): CommandLine {
-  const values: Values = {}
-  const words: string[] = []
-  const left = [...argv]
-  /** @param attached the value, if it is in the same word */
-  const set = ([key, {value, sets}]: readonly [Key, Option], name: string, attached?: string) => {
-    const text = value === undefined ? sets : (attached ?? left.shift())
-    if (text === undefined) throw new BadOption(`${name} option requires 1 argument`)
+export function parseCommandLine(argv: readonly string[]): AdminCommandLine {
+  const values: AdminSettingValues = {}
+  const args: string[] = []
+  const remaining = [...argv]
+  /** @param inlineValue the value, if it is part of the same token */
+  const setFlag = (
+    [key, {value, constValue}]: readonly [AdminSettingKey, FlagDefinition],
+    name: string,
+    inlineValue?: string,
+  ) => {
+    const text = value === undefined ? constValue : (inlineValue ?? remaining.shift())
+    if (text === undefined) throw new AdminFlagError(`${name} option requires 1 argument`)
     if (key === 'request_timeout' && !/^\s*[+-]?\d+\s*$/.test(text))
-      throw new BadOption(`option ${name}: invalid integer value: '${text}'`)
+      throw new AdminFlagError(`option ${name}: invalid integer value: '${text}'`)
     values[key] = text
   }
-  while (left.length > 0 && values.help === undefined) {
-    const word = left.shift() as string
-    if (word === '--') return {values, words: [...words, ...left]}
-    if (word.startsWith('--')) {
-      const [, typed = '', attached] = /^([^=]*)(?:=(.*))?$/s.exec(word) ?? []
-      const option = findLong(typed)
-      const {long, value} = option[1]
-      if (value === undefined && attached !== undefined) throw new BadOption(`${long} option does not take a value`)
-      set(option, long, attached)
-    } else if (word.startsWith('-') && word !== '-') {
-      setShort(word, set)
-    } else words.push(word)
+  while (remaining.length > 0 && values.help === undefined) {
+    const token = remaining.shift() as string
+    if (token === '--') return {values, args: [...args, ...remaining]}
+    if (token.startsWith('--')) {
+      const [, prefix = '', inlineValue] = /^([^=]*)(?:=(.*))?$/s.exec(token) ?? []
+      const flag = findLongFlag(prefix)
+      const {long, value} = flag[1]
+      if (value === undefined && inlineValue !== undefined)
+        throw new AdminFlagError(`${long} option does not take a value`)
+      setFlag(flag, long, inlineValue)
+    } else if (token.startsWith('-') && token !== '-') {
+      parseShortFlags(token, setFlag)
+    } else args.push(token)
   }
-  return {values, words}
+  return {values, args}
 }
 
-function findLong(typed: string): readonly [Key, Option] {
-  const near = all.filter(([, {long}]) => long.startsWith(typed))
-  const [first] = near
-  const exact = near.find(([, {long}]) => long === typed)
-  if (exact) return exact
-  if (!first) throw new BadOption(`no such option: ${typed}`)
-  if (near.length === 1) return first
-  const names = near.map(([, {long}]) => long).sort()
-  throw new BadOption(`ambiguous option: ${typed} (${names.join(', ')}?)`)
+function findLongFlag(prefix: string): readonly [AdminSettingKey, FlagDefinition] {
+  const matches = flagEntries.filter(([, {long}]) => long.startsWith(prefix))
+  const [firstMatch] = matches
+  const exactMatch = matches.find(([, {long}]) => long === prefix)
+  if (exactMatch) return exactMatch
+  if (!firstMatch) throw new AdminFlagError(`no such option: ${prefix}`)
+  if (matches.length === 1) return firstMatch
+  const names = matches.map(([, {long}]) => long).sort()
+  throw new AdminFlagError(`ambiguous option: ${prefix} (${names.join(', ')}?)`)
 }
 
-/** Reads a word such as `-qf` or `-Hmq1`: switches, and an option whose value follows. */
-function setShort(word: string, set: (option: readonly [Key, Option], name: string, attached?: string) => void): void {
-  const letters = [...word.slice(1)]
+/** Parses a token such as `-qf` or `-Hmq1`: boolean flags, optionally followed by one flag that takes a value. */
+function parseShortFlags(
+  token: string,
+  setFlag: (flag: readonly [AdminSettingKey, FlagDefinition], name: string, inlineValue?: string) => void,
+): void {
+  const letters = [...token.slice(1)]
   while (letters.length > 0) {
     const name = `-${letters.shift()}`
-    const option = all.find(([, {short}]) => short === name)
-    if (!option) throw new BadOption(`no such option: ${name}`)
-    const attached = option[1].value === undefined ? undefined : letters.splice(0).join('')
-    set(option, name, attached || undefined)
+    const flag = flagEntries.find(([, {short}]) => short === name)
+    if (!flag) throw new AdminFlagError(`no such option: ${name}`)
+    const inlineValue = flag[1].value === undefined ? undefined : letters.splice(0).join('')
+    setFlag(flag, name, inlineValue || undefined)
   }
 }

@@ -2,42 +2,43 @@ import {assertNoNewline} from '../../client/api/session.js'
 import {path} from '../../client/http/client.js'
 import {isObject, type Json, parseUserJson} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'
-import {Refusal} from './failures.js'
-import type {Syntax} from './objects.js'
+import {AdminUsageError} from './failures.js'
+import type {CommandSyntax} from './objects.js'
 
-/** The words of a command with their defaults, as they are sent to the broker. */
-export type Body = Record<string, Json>
+/** The arguments of a command with their defaults, as sent to the broker. */
+export type AdminRequestBody = Record<string, Json>
 
-/** The virtual host that was chosen, and the one to use otherwise. */
-interface Vhosts {
+/** The specified virtual host, and the default. */
+interface VhostSettings {
   vhost: string | undefined
   declareVhost: string
 }
 
 /**
- * Reads words such as `name=orders durable=true`.
- * @throws Refusal
+ * Parses arguments such as `name=orders durable=true`.
+ *
+ * @throws AdminUsageError
  */
-export async function parseWords(
-  words: readonly string[],
-  syntax: Syntax,
-  {vhost, declareVhost}: Vhosts,
-): Promise<Body> {
+export async function parseArgs(
+  args: readonly string[],
+  syntax: CommandSyntax,
+  {vhost, declareVhost}: VhostSettings,
+): Promise<AdminRequestBody> {
   const {mandatory, optional = {}, json = []} = syntax
-  const known = new Set([...mandatory.flat(), ...Object.keys(optional)])
-  const body: Body = {}
+  const knownNames = new Set([...mandatory.flat(), ...Object.keys(optional)])
+  const body: AdminRequestBody = {}
   for (const [name, value] of Object.entries(optional)) if (value !== undefined) body[name] = value
-  for (const [at, word] of words.entries()) {
-    const [, name, value = ''] = /^([^=]*)=(.*)$/s.exec(word) ?? []
+  for (const [index, arg] of args.entries()) {
+    const [, name, value = ''] = /^([^=]*)=(.*)$/s.exec(arg) ?? []
     if (name === undefined)
-      throw new Refusal(`Argument "${hideSecret(word, words[at - 1])}" not in the name=value format`)
-    if (!known.has(name)) throw new Refusal(`Argument "${name}" is not recognised`)
+      throw new AdminUsageError(`Argument "${redactArg(arg, args[index - 1])}" not in the name=value format`)
+    if (!knownNames.has(name)) throw new AdminUsageError(`Argument "${name}" is not recognised`)
     body[name] = json.includes(name) ? await parseJson(value) : value
   }
-  for (const each of mandatory) {
-    const names = [each].flat()
+  for (const alternatives of mandatory) {
+    const names = [alternatives].flat()
     if (names.some((name) => name in body)) continue
-    throw new Refusal(
+    throw new AdminUsageError(
       names.length === 1
         ? `mandatory argument "${names[0]}" is required`
         : `one of mandatory arguments "[${names.map((name) => `'${name}'`).join(', ')}]" is required`,
@@ -46,42 +47,43 @@ export async function parseWords(
   return mandatory.includes('vhost') ? body : {...body, vhost: vhost || declareVhost}
 }
 
-/** A word without an equals sign may be a password, as in `password= hunter2` or `password hunter2`. */
-const hideSecret = (word: string, previous = '') => redactSecrets(word, previous.replace(/=.*$/s, ''))
+/** An argument without an equals sign may be a password, as in `password= hunter2` or `password hunter2`. */
+const redactArg = (arg: string, previous = '') => redactSecrets(arg, previous.replace(/=.*$/s, ''))
 
 async function parseJson(text: string): Promise<Json> {
   try {
     return (await parseUserJson(text)) as Json
   } catch {
-    throw new InvalidJson(redactSecrets(text))
+    throw new InvalidJsonError(redactSecrets(text))
   }
 }
 
-class InvalidJson extends Refusal {
+class InvalidJsonError extends AdminUsageError {
   override get report() {
     return `ERROR: Could not parse JSON:\n  ${this.message}`
   }
 }
 
 /**
- * Fills in the names of a path.
- * @throws InvalidName if one is missing or cannot be part of a path
+ * Replaces the placeholders of a path template with encoded values from the body.
+ *
+ * @throws InvalidName if a value is missing or cannot be a path segment
  */
-export function fillIn(template: string, body: Body): string {
+export function expandPathTemplate(template: string, body: AdminRequestBody): string {
   const type = body.destination_type
-  const values: Body = {...body, ...(typeof type === 'string' && {destination_letter: type.slice(0, 1)})}
-  const isAmqp = /^\/(queues|exchanges|bindings)\//.test(template)
+  const values: AdminRequestBody = {...body, ...(typeof type === 'string' && {destination_letter: type.slice(0, 1)})}
+  const isAmqpResource = /^\/(queues|exchanges|bindings)\//.test(template)
   return template.replace(/\/\{(\w+)\}/g, (_, name: string) => {
     const value = String(values[name] ?? '')
-    if (isAmqp && name !== 'vhost') assertNoNewline(value)
+    if (isAmqpResource && name !== 'vhost') assertNoNewline(value)
     return path`/${value}`
   })
 }
 
-/** Adds the type of a new queue to its arguments, where the broker looks for it. */
-export function withQueueType(body: Body): Body {
-  const {queue_type: type, arguments: given} = body
+/** Copies `queue_type` to the queue argument `x-queue-type`, which is where the broker reads it. */
+export function withQueueType(body: AdminRequestBody): AdminRequestBody {
+  const {queue_type: type, arguments: queueArguments} = body
   if (type === undefined) return body
-  if (!isObject(given)) throw new Refusal('arguments must be a JSON object')
-  return {...body, arguments: {...given, 'x-queue-type': type}}
+  if (!isObject(queueArguments)) throw new AdminUsageError('arguments must be a JSON object')
+  return {...body, arguments: {...queueArguments, 'x-queue-type': type}}
 }

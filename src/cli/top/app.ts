@@ -1,114 +1,119 @@
 import type {ReadStream, WriteStream} from 'node:tty'
 import type {Context} from '../../output/context.js'
-import {type Listener, Session} from '../../output/screen/session.js'
-import {secondsBetween} from './monitor.js'
-import {type Choice, press, type Snapshot} from './state.js'
-import {draw, type Pace, rowsBeside} from './view.js'
+import {type ScreenListener, ScreenSession} from '../../output/screen/session.js'
+import {getRefreshInterval} from './monitor.js'
+import {applyKey, type TopSnapshot, type TopViewState} from './state.js'
+import {drawScreen, type RefreshStatus, reservedRows} from './view.js'
 
-interface Options {
+interface TopAppOptions {
   context: Context
   input: ReadStream
   output: WriteStream
-  look(choice: Choice, rows: number): Promise<Snapshot>
+  fetchSnapshot(viewState: TopViewState, rows: number): Promise<TopSnapshot>
 }
 
-/** The interactive program. It shows the last answer until there is a newer one, and asks again after each pause. */
-export class App implements Listener {
-  readonly #session: Session
-  #pace: Omit<Pace, 'seconds'> = {}
+/** The interactive mode of `top`. It polls the broker, and shows the last snapshot until a newer one arrives. */
+export class TopApp implements ScreenListener {
+  readonly #session: ScreenSession
+  #refreshStatus: Omit<RefreshStatus, 'seconds'> = {}
   #timer: NodeJS.Timeout | undefined
-  #isAsking = false
-  /** Whether the choice has changed since the broker was asked. */
+  #isFetching = false
+  /** Whether the view state has changed since the request in flight was sent. */
   #isStale = false
-  #end = () => {}
+  #quit = () => {}
 
   constructor(
-    private snapshot: Snapshot,
-    private choice: Choice,
-    private readonly options: Options,
+    private snapshot: TopSnapshot,
+    private viewState: TopViewState,
+    private readonly options: TopAppOptions,
   ) {
-    this.#session = new Session(options.context, options.input, options.output, this)
+    this.#session = new ScreenSession(options.context, options.input, options.output, this)
   }
 
-  /** Resolves when somebody ends the program. */
+  /** Resolves when the user quits. */
   async run(): Promise<void> {
-    const ended = new Promise<void>((resolve) => {
-      this.#end = resolve
+    const finished = new Promise<void>((resolve) => {
+      this.#quit = resolve
     })
     this.#session.open()
     try {
       this.redraw()
-      this.#plan()
-      await ended
+      this.#scheduleRefresh()
+      await finished
     } finally {
       clearTimeout(this.#timer)
       this.#session.close()
     }
   }
 
-  press(key: string): void {
-    const next = press(this.choice, key, this.snapshot)
-    if (!next) {
-      this.#end()
+  onKey(key: string): void {
+    const nextState = applyKey(this.viewState, key, this.snapshot)
+    if (!nextState) {
+      this.#quit()
       return
     }
-    const isOther = (['vhost', 'filter', 'sort', 'isReversed', 'view'] as const).some(
-      (part) => next[part] !== this.choice[part],
+    const hasQueryChanged = (['vhost', 'filter', 'sort', 'isReversed', 'view'] as const).some(
+      (field) => nextState[field] !== this.viewState[field],
     )
-    const goesOn = this.choice.isPaused && !next.isPaused
-    this.choice = next
+    const isResumed = this.viewState.isPaused && !nextState.isPaused
+    this.viewState = nextState
     this.redraw()
-    if (isOther || goesOn) void this.#ask()
-    else if (!this.#isAsking) this.#plan()
+    if (hasQueryChanged || isResumed) void this.#refresh()
+    else if (!this.#isFetching) this.#scheduleRefresh()
   }
 
-  hangUp(): void {
-    this.#end()
+  onHangUp(): void {
+    this.#quit()
   }
 
   redraw(): void {
     const {size} = this.#session
-    const pace = {...this.#pace, seconds: this.#seconds}
+    const refreshStatus = {...this.#refreshStatus, seconds: this.#interval}
     this.#session.draw(
-      draw(this.snapshot, this.choice, pace, {...size, isAscii: this.options.context.io.options.isAscii}),
+      drawScreen(this.snapshot, this.viewState, refreshStatus, {
+        ...size,
+        isAscii: this.options.context.io.options.isAscii,
+      }),
     )
   }
 
-  get #seconds(): number {
-    return secondsBetween(this.snapshot, this.choice)
+  get #interval(): number {
+    return getRefreshInterval(this.snapshot, this.viewState)
   }
 
-  #plan(): void {
+  #scheduleRefresh(): void {
     clearTimeout(this.#timer)
-    if (!this.choice.isPaused) this.#timer = setTimeout(() => void this.#ask(), this.#seconds * 1000)
+    if (!this.viewState.isPaused) this.#timer = setTimeout(() => void this.#refresh(), this.#interval * 1000)
   }
 
-  /** Never asks twice at the same time. */
-  async #ask(): Promise<void> {
+  /** At most one refresh is in flight at a time. */
+  async #refresh(): Promise<void> {
     clearTimeout(this.#timer)
-    this.#isStale = this.#isAsking
-    if (this.#isAsking) return
-    this.#isAsking = true
+    this.#isStale = this.#isFetching
+    if (this.#isFetching) return
+    this.#isFetching = true
     try {
-      this.snapshot = await this.options.look(this.choice, this.#session.size.rows - rowsBeside)
-      const {outage} = this.#pace
-      if (outage) this.#pace = {wasAway: {from: outage.since, to: new Date()}}
-      this.#follow()
+      this.snapshot = await this.options.fetchSnapshot(this.viewState, this.#session.size.rows - reservedRows)
+      const {outage} = this.#refreshStatus
+      if (outage) this.#refreshStatus = {lastOutage: {from: outage.since, to: new Date()}}
+      this.#followSelection()
     } catch (error) {
-      const since = this.#pace.outage?.since ?? new Date()
-      this.#pace = {outage: {reason: (error as Error).message, since}}
+      const since = this.#refreshStatus.outage?.since ?? new Date()
+      this.#refreshStatus = {outage: {reason: (error as Error).message, since}}
     }
-    this.#isAsking = false
+    this.#isFetching = false
     this.redraw()
-    if (this.#isStale) await this.#ask()
-    else this.#plan()
+    if (this.#isStale) await this.#refresh()
+    else this.#scheduleRefresh()
   }
 
-  /** Keeps the cursor on the same queue when the order has changed. */
-  #follow(): void {
-    const {chosen, view} = this.choice
-    if (!chosen || view === 'vhosts') return
-    const at = this.snapshot.queues.findIndex(({vhost, name}) => vhost === chosen.vhost && name === chosen.name)
-    if (at !== -1) this.choice = {...this.choice, cursor: at}
+  /** Keeps the cursor on the same queue when the order changes. */
+  #followSelection(): void {
+    const {selectedQueue, view} = this.viewState
+    if (!selectedQueue || view === 'vhosts') return
+    const index = this.snapshot.queues.findIndex(
+      ({vhost, name}) => vhost === selectedQueue.vhost && name === selectedQueue.name,
+    )
+    if (index !== -1) this.viewState = {...this.viewState, cursor: index}
   }
 }

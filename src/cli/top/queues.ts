@@ -1,78 +1,88 @@
 import type {MetricDetails, MonitoredQueue} from '../../client/api/monitor.js'
 import {formatCount, formatPerSecond, formatSize, toPlainNumber} from '../../lib/numbers.js'
-import type {Line} from '../../output/screen/lines.js'
-import {chart, sparkline} from '../../output/screen/sparkline.js'
-import {type Choice, isDescending} from './state.js'
-import {type Column, table} from './table.js'
+import type {ScreenLine} from '../../output/screen/lines.js'
+import {drawChart, drawSparkline} from '../../output/screen/sparkline.js'
+import {isDescending, type TopViewState} from './state.js'
+import {drawTable, type ScreenColumn} from './table.js'
 
-export interface Look {
+export interface Viewport {
   columns: number
   rows: number
-  /** Whether the terminal shows only ASCII. */
+  /** Whether the terminal supports only ASCII. */
   isAscii: boolean
 }
 
-/** The numbers of messages in the last five minutes, the oldest first. */
-export const historyOf = ({messages_details: details}: Pick<MonitoredQueue, 'messages_details'>): number[] =>
-  samplesOf(details)
+/** Returns the message counts of the last five minutes, oldest first. */
+export const getMessageHistory = ({messages_details: details}: Pick<MonitoredQueue, 'messages_details'>): number[] =>
+  getSamples(details)
 
-export const samplesOf = (details: MetricDetails | undefined): number[] =>
+export const getSamples = (details: MetricDetails | undefined): number[] =>
   (details?.samples ?? []).map(({sample}) => toPlainNumber(sample)).reverse()
 
-export const publishRate = ({message_stats: stats}: MonitoredQueue) => stats?.publish_details?.rate
-export const deliverRate = ({message_stats: stats}: MonitoredQueue) => stats?.deliver_get_details?.rate
+export const getPublishRate = ({message_stats: stats}: MonitoredQueue) => stats?.publish_details?.rate
+export const getDeliverRate = ({message_stats: stats}: MonitoredQueue) => stats?.deliver_get_details?.rate
 
-/** Whether messages wait, and nobody takes them. */
-const isAbandoned = ({consumers, messages_ready: ready = 0}: MonitoredQueue) => consumers === 0 && ready > 0
+/** Whether the queue has ready messages and no consumers. */
+const hasUnconsumedMessages = ({consumers, messages_ready: ready = 0}: MonitoredQueue) => consumers === 0 && ready > 0
 
-const columnsOf = ({isAscii}: Look): (Column<MonitoredQueue> & {sort?: Choice['sort']})[] => [
-  {head: 'VHOST', width: 10, from: 80, text: ({vhost}) => vhost, sort: 'vhost'},
-  {head: 'QUEUE', width: 14, isWide: true, text: ({name}) => name, sort: 'name'},
-  {head: 'TYPE', width: 8, from: 90, text: ({type}) => type},
-  {head: 'READY', width: 10, isRight: true, text: (queue) => formatCount(queue.messages_ready), sort: 'messages_ready'},
+const createQueueColumns = ({isAscii}: Viewport): (ScreenColumn<MonitoredQueue> & {sort?: TopViewState['sort']})[] => [
+  {heading: 'VHOST', width: 10, minScreenWidth: 80, text: ({vhost}) => vhost, sort: 'vhost'},
+  {heading: 'QUEUE', width: 14, expands: true, text: ({name}) => name, sort: 'name'},
+  {heading: 'TYPE', width: 8, minScreenWidth: 90, text: ({type}) => type},
   {
-    head: 'UNACKED',
+    heading: 'READY',
+    width: 10,
+    isRightAligned: true,
+    text: (queue) => formatCount(queue.messages_ready),
+    sort: 'messages_ready',
+  },
+  {
+    heading: 'UNACKED',
     width: 8,
-    isRight: true,
+    isRightAligned: true,
     text: (queue) => formatCount(queue.messages_unacknowledged),
     sort: 'messages_unacknowledged',
   },
-  {head: 'IN/S', width: 7, isRight: true, text: (queue) => formatPerSecond(publishRate(queue))},
-  {head: 'OUT/S', width: 7, isRight: true, text: (queue) => formatPerSecond(deliverRate(queue))},
+  {heading: 'IN/S', width: 7, isRightAligned: true, text: (queue) => formatPerSecond(getPublishRate(queue))},
+  {heading: 'OUT/S', width: 7, isRightAligned: true, text: (queue) => formatPerSecond(getDeliverRate(queue))},
   {
-    head: 'CONS',
+    heading: 'CONS',
     width: 5,
-    isRight: true,
-    text: (queue) => (isAbandoned(queue) ? 'none' : formatCount(queue.consumers)),
-    style: (queue) => (isAbandoned(queue) ? 'yellow' : undefined),
+    isRightAligned: true,
+    text: (queue) => (hasUnconsumedMessages(queue) ? 'none' : formatCount(queue.consumers)),
+    style: (queue) => (hasUnconsumedMessages(queue) ? 'yellow' : undefined),
   },
   {
-    head: 'MESSAGES, 5 MIN',
+    heading: 'MESSAGES, 5 MIN',
     width: 15,
-    from: 100,
-    text: (queue) => sparkline(historyOf(queue), 15, isAscii),
+    minScreenWidth: 100,
+    text: (queue) => drawSparkline(getMessageHistory(queue), 15, isAscii),
     style: () => 'cyan',
   },
 ]
 
-/** The list of queues, with a mark at the column that it is sorted by. */
-export function queueTable(queues: readonly MonitoredQueue[], choice: Choice, look: Look): Line[] {
-  const [down, up] = look.isAscii ? ['v', '^'] : ['▼', '▲']
-  const mark = isDescending(choice) ? down : up
-  const columns = columnsOf(look).map((column) =>
-    column.sort === choice.sort ? {...column, head: `${column.head}${mark}`} : column,
+/** Draws the list of queues, with an indicator on the sort column. */
+export function drawQueueTable(
+  queues: readonly MonitoredQueue[],
+  viewState: TopViewState,
+  viewport: Viewport,
+): ScreenLine[] {
+  const [down, up] = viewport.isAscii ? ['v', '^'] : ['▼', '▲']
+  const sortIndicator = isDescending(viewState) ? down : up
+  const columns = createQueueColumns(viewport).map((column) =>
+    column.sort === viewState.sort ? {...column, heading: `${column.heading}${sortIndicator}`} : column,
   )
-  const room = Math.max(1, look.rows)
-  const first = Math.max(0, Math.min(choice.cursor - room + 1, queues.length - room))
-  const cursor = choice.cursor - first
-  return table(columns, queues.slice(first, first + room), {...look, cursor})
+  const visibleRows = Math.max(1, viewport.rows)
+  const scrollOffset = Math.max(0, Math.min(viewState.cursor - visibleRows + 1, queues.length - visibleRows))
+  const cursor = viewState.cursor - scrollOffset
+  return drawTable(columns, queues.slice(scrollOffset, scrollOffset + visibleRows), {...viewport, cursor})
 }
 
-/** One queue with a chart of its messages. */
-export function queueDetails(queue: MonitoredQueue, {columns, rows, isAscii}: Look): Line[] {
+/** Draws the details of one queue, with a chart of its message count. */
+export function drawQueueDetails(queue: MonitoredQueue, {columns, rows, isAscii}: Viewport): ScreenLine[] {
   const {vhost, name, type, state = '', policy, members, node, leader, memory, consumers} = queue
-  const values = historyOf(queue)
-  const facts: [string, string][] = [
+  const values = getMessageHistory(queue)
+  const properties: [string, string][] = [
     ['virtual host', vhost],
     ['type', `${type}${state && `, ${state}`}`],
     ['leader', leader ?? node ?? ''],
@@ -84,20 +94,27 @@ export function queueDetails(queue: MonitoredQueue, {columns, rows, isAscii}: Lo
       'messages',
       `${formatCount(queue.messages_ready)} ready, ${formatCount(queue.messages_unacknowledged)} unacknowledged`,
     ],
-    ['a second', `${formatPerSecond(publishRate(queue)) || '-'} in, ${formatPerSecond(deliverRate(queue)) || '-'} out`],
+    [
+      'a second',
+      `${formatPerSecond(getPublishRate(queue)) || '-'} in, ${formatPerSecond(getDeliverRate(queue)) || '-'} out`,
+    ],
   ]
-  const shown = facts.filter(([, text]) => text !== '').map(([label, text]): Line => [` ${label.padEnd(13)}`, text])
-  const height = Math.min(10, rows - shown.length - 3)
-  if (height < 2 || values.length === 0) return [[{text: ` ${name}`, style: 'bold'}], ...shown]
-  // Each value gets several columns, so that five minutes fill the width.
-  const wide = values.flatMap((value) =>
+  const propertyLines = properties
+    .filter(([, text]) => text !== '')
+    .map(([label, text]): ScreenLine => [` ${label.padEnd(13)}`, text])
+  const height = Math.min(10, rows - propertyLines.length - 3)
+  if (height < 2 || values.length === 0) return [[{text: ` ${name}`, style: 'bold'}], ...propertyLines]
+  // Each value spans several columns, so that five minutes fill the width.
+  const stretchedValues = values.flatMap((value) =>
     Array<number>(Math.max(1, Math.floor((columns - 2) / values.length))).fill(value),
   )
   return [
     [{text: ` ${name}`, style: 'bold'}],
-    ...shown,
+    ...propertyLines,
     [],
     [` messages in the last 5 minutes, at most ${formatCount(Math.max(...values))}`],
-    ...chart(wide, columns - 2, height, isAscii).map((text): Line => [{text: ` ${text}`, style: 'cyan'}]),
+    ...drawChart(stretchedValues, columns - 2, height, isAscii).map(
+      (text): ScreenLine => [{text: ` ${text}`, style: 'cyan'}],
+    ),
   ]
 }

@@ -6,147 +6,164 @@ import type {
   QueueSelection,
 } from '../../client/api/monitor.js'
 
-/** What the broker said last. */
-export interface Snapshot {
+/** The data from the last refresh. */
+export interface TopSnapshot {
   totals: ClusterTotals
   nodes: MonitoredNode[]
   queues: MonitoredQueue[]
-  /** How many queues there are to choose from. */
-  count: number
+  /** The total number of matching queues. */
+  queueCount: number
   connections: MonitoredConnection[]
   vhosts: string[]
-  /** Why there are no queues. */
+  /** Explains why the list of queues is empty. */
   hint?: string | undefined
-  /** How long the broker took for all answers. */
+  /** The duration of all requests of the refresh. */
   tookMs: number
-  at: Date
+  fetchedAt: Date
 }
 
-/** What somebody has chosen to see. */
-export interface Choice {
+/** The state that the user controls with the keyboard. */
+export interface TopViewState {
   view: 'queues' | 'details' | 'nodes' | 'connections' | 'vhosts' | 'help'
   cursor: number
-  /** The queue under the cursor, which may move. */
-  chosen?: Pick<MonitoredQueue, 'vhost' | 'name' | 'type'> | undefined
+  /** The queue under the cursor. Its row may change between refreshes. */
+  selectedQueue?: Pick<MonitoredQueue, 'vhost' | 'name' | 'type'> | undefined
   vhost?: string | undefined
-  /** A part of the name of a virtual host, while one is chosen. */
+  /** The filter text in the virtual host picker. */
   vhostFilter: string
   filter: string
-  /** Whether the filter is being typed. */
-  isTyping: boolean
+  isEditingFilter: boolean
   sort: QueueSelection['sort']
   isReversed: boolean
   isPaused: boolean
-  /** The least number of seconds between two refreshes. */
+  /** The minimum interval between refreshes. */
   seconds: number
 }
 
-export const sorts: readonly QueueSelection['sort'][] = ['messages_ready', 'messages_unacknowledged', 'name', 'vhost']
+export const sortKeys: readonly QueueSelection['sort'][] = [
+  'messages_ready',
+  'messages_unacknowledged',
+  'name',
+  'vhost',
+]
 export const intervals: readonly number[] = [5, 10, 15, 30, 60]
 
-export const firstChoice = (vhost?: string): Choice => ({
-  ...{view: 'queues', cursor: 0, vhost, vhostFilter: '', filter: '', isTyping: false},
+export const createViewState = (vhost?: string): TopViewState => ({
+  ...{view: 'queues', cursor: 0, vhost, vhostFilter: '', filter: '', isEditingFilter: false},
   ...{sort: 'messages_ready', isReversed: false, isPaused: false, seconds: 5},
 })
 
-/** Numbers begin with the greatest, names with the first. */
-export const isDescending = ({sort, isReversed}: Choice): boolean => sort.startsWith('messages') !== isReversed
+/** By default, counts sort in descending order and names in ascending order. */
+export const isDescending = ({sort, isReversed}: TopViewState): boolean => sort.startsWith('messages') !== isReversed
 
-const next = <T>(all: readonly T[], one: T, step = 1): T =>
-  all[Math.min(all.length - 1, Math.max(0, all.indexOf(one) + step))] as T
+const stepThrough = <T>(values: readonly T[], current: T, step = 1): T =>
+  values[Math.min(values.length - 1, Math.max(0, values.indexOf(current) + step))] as T
 
-/** Finds out what a key changes. Nothing for `q`, which ends the program. */
-export function press(choice: Choice, key: string, snapshot: Snapshot): Choice | undefined {
-  if (choice.isTyping) return {...choice, ...typeFilter(choice, key)}
-  if (key === 'q' && choice.view !== 'vhosts') return undefined
-  const {view, cursor} = choice
-  const rows = view === 'vhosts' ? vhostsToChoose(choice, snapshot).length : snapshot.queues.length
-  const moves: Record<string, number> = {
+/** Returns the state after a key press, or `undefined` for `q`, which quits. */
+export function applyKey(viewState: TopViewState, key: string, snapshot: TopSnapshot): TopViewState | undefined {
+  if (viewState.isEditingFilter) return {...viewState, ...applyFilterKey(viewState, key)}
+  if (key === 'q' && viewState.view !== 'vhosts') return undefined
+  const {view, cursor} = viewState
+  const rowCount = view === 'vhosts' ? listVhostOptions(viewState, snapshot).length : snapshot.queues.length
+  const cursorOffsets: Record<string, number> = {
     up: -1,
     down: 1,
     ...(view !== 'vhosts' && {k: -1, j: 1}),
     pageup: -10,
     pagedown: 10,
-    home: -rows,
-    end: rows,
+    home: -rowCount,
+    end: rowCount,
   }
-  const move = moves[key]
-  if (move !== undefined) {
-    const at = Math.max(0, Math.min(rows - 1, cursor + move))
-    return view === 'vhosts' ? {...choice, cursor: at} : {...choice, cursor: at, chosen: snapshot.queues[at]}
+  const offset = cursorOffsets[key]
+  if (offset !== undefined) {
+    const index = Math.max(0, Math.min(rowCount - 1, cursor + offset))
+    return view === 'vhosts'
+      ? {...viewState, cursor: index}
+      : {...viewState, cursor: index, selectedQueue: snapshot.queues[index]}
   }
   if (key === 'escape') {
-    if (view !== 'queues') return {...choice, view: 'queues', cursor: 0}
-    return {...choice, filter: ''}
+    if (view !== 'queues') return {...viewState, view: 'queues', cursor: 0}
+    return {...viewState, filter: ''}
   }
-  if (key === 'return' || key === 'enter') return enter(choice, snapshot)
-  if (view === 'vhosts') return {...choice, vhostFilter: typeKey(choice.vhostFilter, key), cursor: 0}
-  return toggle(choice, key)
+  if (key === 'return' || key === 'enter') return applyEnter(viewState, snapshot)
+  if (view === 'vhosts') return {...viewState, vhostFilter: editText(viewState.vhostFilter, key), cursor: 0}
+  return applyShortcut(viewState, key)
 }
 
-/** The virtual hosts whose names have the text that was typed; nothing stands for all of them together. */
-export const vhostsToChoose = (
-  {vhostFilter: text}: Pick<Choice, 'vhostFilter'>,
-  {vhosts}: Pick<Snapshot, 'vhosts'>,
+/** Returns the virtual hosts that match the filter. `undefined` stands for all virtual hosts. */
+export const listVhostOptions = (
+  {vhostFilter: text}: Pick<TopViewState, 'vhostFilter'>,
+  {vhosts}: Pick<TopSnapshot, 'vhosts'>,
 ): (string | undefined)[] => [
   ...(text === '' ? [undefined] : []),
   ...vhosts.filter((name) => name.toLowerCase().includes(text.toLowerCase())),
 ]
 
-function enter(choice: Choice, snapshot: Snapshot): Choice {
-  const {view, cursor} = choice
+function applyEnter(viewState: TopViewState, snapshot: TopSnapshot): TopViewState {
+  const {view, cursor} = viewState
   if (view === 'vhosts') {
-    const all = vhostsToChoose(choice, snapshot)
-    return all.length === 0
-      ? choice
-      : {...choice, view: 'queues', cursor: 0, chosen: undefined, vhostFilter: '', vhost: all[cursor]}
+    const vhostOptions = listVhostOptions(viewState, snapshot)
+    return vhostOptions.length === 0
+      ? viewState
+      : {
+          ...viewState,
+          view: 'queues',
+          cursor: 0,
+          selectedQueue: undefined,
+          vhostFilter: '',
+          vhost: vhostOptions[cursor],
+        }
   }
-  const chosen = choice.chosen ?? snapshot.queues[cursor]
-  return view === 'queues' && chosen ? {...choice, view: 'details', chosen} : choice
+  const selectedQueue = viewState.selectedQueue ?? snapshot.queues[cursor]
+  return view === 'queues' && selectedQueue ? {...viewState, view: 'details', selectedQueue} : viewState
 }
 
-function toggle(choice: Choice, key: string): Choice {
-  const show = (view: Choice['view']): Choice => ({
-    ...choice,
-    view: choice.view === view ? 'queues' : view,
+function applyShortcut(viewState: TopViewState, key: string): TopViewState {
+  const toggleView = (view: TopViewState['view']): TopViewState => ({
+    ...viewState,
+    view: viewState.view === view ? 'queues' : view,
     cursor: 0,
     vhostFilter: '',
   })
-  const {sort, seconds} = choice
+  const {sort, seconds} = viewState
   switch (key) {
     case '/':
-      return {...choice, view: 'queues', isTyping: true}
+      return {...viewState, view: 'queues', isEditingFilter: true}
     case 's':
-      return {...choice, sort: sorts[(sorts.indexOf(sort) + 1) % sorts.length] as Choice['sort'], isReversed: false}
+      return {
+        ...viewState,
+        sort: sortKeys[(sortKeys.indexOf(sort) + 1) % sortKeys.length] as TopViewState['sort'],
+        isReversed: false,
+      }
     case 'r':
-      return {...choice, isReversed: !choice.isReversed}
+      return {...viewState, isReversed: !viewState.isReversed}
     case 'p':
-      return {...choice, isPaused: !choice.isPaused}
+      return {...viewState, isPaused: !viewState.isPaused}
     case '+':
-      return {...choice, seconds: next(intervals, seconds)}
+      return {...viewState, seconds: stepThrough(intervals, seconds)}
     case '-':
-      return {...choice, seconds: next(intervals, seconds, -1)}
+      return {...viewState, seconds: stepThrough(intervals, seconds, -1)}
     case 'v':
-      return show('vhosts')
+      return toggleView('vhosts')
     case 'n':
-      return show('nodes')
+      return toggleView('nodes')
     case 'c':
-      return show('connections')
+      return toggleView('connections')
     case '?':
-      return show('help')
+      return toggleView('help')
     default:
-      return choice
+      return viewState
   }
 }
 
-function typeFilter({filter}: Choice, key: string): Partial<Choice> {
-  if (key === 'return' || key === 'enter') return {isTyping: false}
-  if (key === 'escape') return {isTyping: false, filter: ''}
-  return {filter: typeKey(filter, key), cursor: 0, chosen: undefined}
+function applyFilterKey({filter}: TopViewState, key: string): Partial<TopViewState> {
+  if (key === 'return' || key === 'enter') return {isEditingFilter: false}
+  if (key === 'escape') return {isEditingFilter: false, filter: ''}
+  return {filter: editText(filter, key), cursor: 0, selectedQueue: undefined}
 }
 
-/** The text after a key was pressed. */
-function typeKey(text: string, key: string): string {
+/** Applies a key press to a text input. */
+function editText(text: string, key: string): string {
   if (key === 'backspace') return [...text].slice(0, -1).join('')
   if (key === 'space') return `${text} `
   return [...key].length === 1 ? text + key : text

@@ -1,44 +1,51 @@
-import {fit, type Line, type Span, type Style} from '../../output/screen/lines.js'
+import {fitToWidth, type ScreenLine, type TextSpan, type TextStyle} from '../../output/screen/lines.js'
 
 /** A column of a table on the screen. */
-export interface Column<T> {
-  head: string
+export interface ScreenColumn<T> {
+  heading: string
   width: number
-  isRight?: boolean
-  /** Whether it gets the space that the others leave. */
-  isWide?: boolean
-  /** The narrowest screen that has room for it. */
-  from?: number
+  isRightAligned?: boolean
+  /** Whether the column takes the remaining width. */
+  expands?: boolean
+  /** The column is hidden on narrower screens. */
+  minScreenWidth?: number
   text(item: T): string
-  style?(item: T): Style | undefined
+  style?(item: T): TextStyle | undefined
 }
 
-interface Layout {
+interface TableLayout {
   columns: number
-  /** The row under the cursor, which has a mark. */
+  /** The index of the highlighted row. */
   cursor?: number
   isAscii: boolean
 }
 
-/** Writes a table as wide as the screen. */
-export function table<T>(all: readonly Column<T>[], items: readonly T[], {columns, cursor, isAscii}: Layout): Line[] {
-  const shown = all.filter(({from = 0}) => columns >= from)
-  const used = shown.reduce((sum, {width}) => sum + width + 1, 1)
-  const widths = shown.map(({width, isWide}) => (isWide ? width + Math.max(0, columns - used) : width))
-  const cell = (column: Column<T>, index: number, text: string) =>
-    `${fit(text, widths[index] as number, column.isRight ? 'right' : 'left', isAscii ? '~' : '…')} `
-  const head: Line = [
-    {text: ` ${shown.map((column, index) => cell(column, index, column.head)).join('')}`, style: 'bold'},
+/** Draws a table that fills the width of the screen. */
+export function drawTable<T>(
+  allColumns: readonly ScreenColumn<T>[],
+  items: readonly T[],
+  {columns, cursor, isAscii}: TableLayout,
+): ScreenLine[] {
+  const visibleColumns = allColumns.filter(({minScreenWidth = 0}) => columns >= minScreenWidth)
+  const usedWidth = visibleColumns.reduce((sum, {width}) => sum + width + 1, 1)
+  const widths = visibleColumns.map(({width, expands}) => (expands ? width + Math.max(0, columns - usedWidth) : width))
+  const formatCell = (column: ScreenColumn<T>, index: number, text: string) =>
+    `${fitToWidth(text, widths[index] as number, column.isRightAligned ? 'right' : 'left', isAscii ? '~' : '…')} `
+  const headerLine: ScreenLine = [
+    {
+      text: ` ${visibleColumns.map((column, index) => formatCell(column, index, column.heading)).join('')}`,
+      style: 'bold',
+    },
   ]
-  const rows = items.map((item, row): Line => {
-    const isChosen = row === cursor
-    const cells = shown.map(
-      (column, index): Span => ({
-        text: cell(column, index, column.text(item)),
-        style: isChosen ? 'inverse' : column.style?.(item),
+  const rows = items.map((item, row): ScreenLine => {
+    const isSelected = row === cursor
+    const cells = visibleColumns.map(
+      (column, index): TextSpan => ({
+        text: formatCell(column, index, column.text(item)),
+        style: isSelected ? 'inverse' : column.style?.(item),
       }),
     )
-    return [isChosen ? '>' : ' ', ...cells]
+    return [isSelected ? '>' : ' ', ...cells]
   })
-  return [head, ...rows]
+  return [headerLine, ...rows]
 }

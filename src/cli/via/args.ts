@@ -5,83 +5,86 @@ import {connection, consent} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
 import {originalOf} from '../parser/tools.js'
 
-/** A command line for one of RabbitMQ's own tools. */
-export interface ToolWords {
+/** A command line for one of RabbitMQ's CLI tools. */
+export interface ToolCommandLine {
   /** The tool and its arguments. */
-  words: string[]
-  /** The same words, with stars in the place of secrets. */
-  shown: string[]
-  /** Text for the tool's stdin, if it does not read ours. */
+  argv: string[]
+  /** The same, with secrets redacted. */
+  redactedArgv: string[]
+  /** Input for the tool's stdin. If it is `undefined`, the tool inherits stdin. */
   stdin?: string
 }
 
-/** Options that are not passed on: our own, and those that the settings may have changed. */
-const dropped = new Set([
+/** Flags that are not forwarded: those that only rmqctl has, and those that the settings may have changed. */
+const omittedFlags = new Set([
   ...Object.keys({...connection, ...consent}),
   ...['script-name', 'aliases-file', 'node', 'vhost', 'timeout'],
 ])
 
-interface Word {
+interface Token {
   text: string
-  /** The text, with stars in the place of secrets. */
-  shown: string
-  /** The option that the text is a value of. */
-  option?: string
+  /** The text with secrets redacted. */
+  redacted: string
+  /** The flag whose value this token is. */
+  flagName?: string
 }
 
 /**
- * Writes the command line for the node's own tool: the same command, arguments and options, but none of the options that
- * only rmqctl has. An argument that is a secret goes to the tool's stdin.
+ * Builds the command line for the node's CLI tool: the same command, arguments and flags, without the flags that only
+ * rmqctl has. A secret argument is passed on the tool's stdin.
  *
- * @param secretAt index of the argument that is a secret, or -1
- * @throws ToolError for another secret, unless the settings allow it on the command line, where every user of the machine sees it
+ * @param secretIndex the index of the secret argument, or -1
+ * @throws ToolError (64) for any other secret, unless the settings allow secrets in argv, where every user of the
+ *   machine can see them
  */
-export function writeWords(
-  {topic, name, args: given, options: typed}: Invocation,
-  secretAt: number,
+export function buildToolCommandLine(
+  {topic, name, args: inputArgs, options: inputFlags}: Invocation,
+  secretIndex: number,
   {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
-): ToolWords {
+): ToolCommandLine {
   const tool = originalOf(topic)
-  const options = [
-    ...Object.entries(forwardedFlags).flatMap(([option, value]) =>
-      value === undefined ? [] : asWords(option, `${value}`),
+  const flagTokens = [
+    ...Object.entries(forwardedFlags).flatMap(([flagName, value]) =>
+      value === undefined ? [] : toValueTokens(flagName, `${value}`),
     ),
-    ...[...typed].flatMap(([option, value]) => (dropped.has(option) ? [] : optionWords(option, value))),
+    ...[...inputFlags].flatMap(([flagName, value]) =>
+      omittedFlags.has(flagName) ? [] : toFlagTokens(flagName, value),
+    ),
   ]
-  const args = given.map(
-    (text, at): Word => ({text, shown: at === secretAt && text !== '' ? '****' : redactSecrets(text)}),
+  const args = inputArgs.map(
+    (text, index): Token => ({text, redacted: index === secretIndex && text !== '' ? '****' : redactSecrets(text)}),
   )
-  const password = args[secretAt]
+  const password = args[secretIndex]
   const stdin = password?.text && !allowsSecretsInArgv ? `${password.text}\n` : undefined
-  if (stdin !== undefined) args.splice(secretAt, 1)
-  const secret = [...options, ...args].find(({text, shown}) => text !== shown)
+  if (stdin !== undefined) args.splice(secretIndex, 1)
+  const secret = [...flagTokens, ...args].find(({text, redacted}) => text !== redacted)
   if (secret && !allowsSecretsInArgv) {
-    const place = secret.option === undefined ? 'an argument' : `--${secret.option}`
+    const location = secret.flagName === undefined ? 'an argument' : `--${secret.flagName}`
     throw new ToolError(
-      `${place} holds a secret, which ${tool} cannot read from its stdin. On its command line, every user of the machine could see it: add --via-secrets-in-argv to allow that.`,
+      `${location} holds a secret, which ${tool} cannot read from its stdin. On its command line, every user of the machine could see it: add --via-secrets-in-argv to allow that.`,
       'usage',
     )
   }
-  const words = [
-    ...[tool, name].map(plain),
-    ...options,
-    ...(args.some(({text}) => isFlag(text)) ? [plain('--')] : []),
+  const tokens = [
+    ...[tool, name].map(toPlainToken),
+    ...flagTokens,
+    ...(args.some(({text}) => isFlag(text)) ? [toPlainToken('--')] : []),
     ...args,
   ]
-  const line = {words: words.map(({text}) => text), shown: words.map(({shown}) => shown)}
-  return stdin === undefined ? line : {...line, stdin}
+  const commandLine = {argv: tokens.map(({text}) => text), redactedArgv: tokens.map(({redacted}) => redacted)}
+  return stdin === undefined ? commandLine : {...commandLine, stdin}
 }
 
-function optionWords(option: string, given: boolean | readonly string[]): Word[] {
-  if (typeof given === 'boolean') return [plain(given ? `--${option}` : `--no-${option}`)]
-  return given.flatMap((value) => asWords(option, value))
+function toFlagTokens(flagName: string, flagValue: boolean | readonly string[]): Token[] {
+  if (typeof flagValue === 'boolean') return [toPlainToken(flagValue ? `--${flagName}` : `--no-${flagName}`)]
+  return flagValue.flatMap((value) => toValueTokens(flagName, value))
 }
 
-const plain = (text: string): Word => ({text, shown: text})
+const toPlainToken = (text: string): Token => ({text, redacted: text})
 
-/** A value that looks like an option must follow an equals sign. */
-function asWords(option: string, value: string): Word[] {
-  const shown = redactSecrets(value, option)
-  if (isFlag(value)) return [{text: `--${option}=${value}`, shown: `--${option}=${shown}`, option}]
-  return [plain(`--${option}`), {text: value, shown, option}]
+/** A value that looks like a flag must be written as `--flag=value`. */
+function toValueTokens(flagName: string, value: string): Token[] {
+  const redacted = redactSecrets(value, flagName)
+  if (isFlag(value)) return [{text: `--${flagName}=${value}`, redacted: `--${flagName}=${redacted}`, flagName}]
+  return [toPlainToken(`--${flagName}`), {text: value, redacted, flagName}]
 }

@@ -6,27 +6,30 @@ import {redactArgv} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Invocation} from '../parser/invocation.js'
 import {originalOf} from '../parser/tools.js'
-import {type ToolWords, writeWords} from './args.js'
+import {buildToolCommandLine, type ToolCommandLine} from './args.js'
 
-/** How to run a command with the node's own tool (--via). */
-export interface NodeCall extends ToolWords {
-  /** The setting that says how to reach the tool, such as `--via`. */
+/** An invocation of the node's CLI tool (`--via`). */
+export interface ViaCall extends ToolCommandLine {
+  /** The setting that specifies how to reach the tool, such as `--via`. */
   source: string
-  /** Why the tool does it, as the end of a sentence. */
-  why: string
+  /** A clause that explains why the tool runs the command. */
+  rationale: string
 }
 
-interface Options {
+interface ViaCallOptions {
   invocation: Invocation
   flags: ConnectionFlags & {formatter?: string | undefined}
-  /** Index of the argument that is a secret, or -1. */
-  secretAt: number
-  /** Why the management API cannot do it, as the end of a sentence; missing if it can. */
+  /** The index of the secret argument, or -1. */
+  secretIndex: number
+  /** A clause that explains why the management API cannot run the command, or `undefined` if it can. */
   reason: string | undefined
 }
 
-/** @throws ToolError if no setting says how to reach the tool, or if it cannot do the command */
-export async function planCall(context: Context, {invocation, flags, secretAt, reason}: Options): Promise<NodeCall> {
+/** @throws ToolError if `--via` is not configured, or if the tool cannot run the command */
+export async function planViaCall(
+  context: Context,
+  {invocation, flags, secretIndex, reason}: ViaCallOptions,
+): Promise<ViaCall> {
   const {topic, name} = invocation
   const tool = originalOf(topic)
   const via = await resolveViaSettings(flags, context)
@@ -40,12 +43,12 @@ export async function planCall(context: Context, {invocation, flags, secretAt, r
   const formatter = flags.formatter?.toLowerCase()
   if (formatter === 'yaml' || formatter === 'markdown')
     throw new ToolError(`${tool} has no formatter '${formatter}'.`, 'usage')
-  const {words, shown, stdin} = writeWords(invocation, secretAt, via)
-  const filled = {
-    words: fillTemplate(via.template, via.placeholders, words),
-    shown: fillTemplate(redactArgv(via.template), via.placeholders, shown),
+  const {argv, redactedArgv, stdin} = buildToolCommandLine(invocation, secretIndex, via)
+  const call = {
+    argv: fillTemplate(via.template, via.placeholders, argv),
+    redactedArgv: fillTemplate(redactArgv(via.template), via.placeholders, redactedArgv),
     source: via.source,
-    why: reason === undefined ? 'as --via-always asks' : `since ${reason}`,
+    rationale: reason === undefined ? 'as --via-always asks' : `since ${reason}`,
   }
-  return stdin === undefined ? filled : {...filled, stdin}
+  return stdin === undefined ? call : {...call, stdin}
 }

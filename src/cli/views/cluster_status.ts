@@ -6,31 +6,35 @@ import {parseAddress} from '../../lib/erlang/address.js'
 import {atom, atoms, type Term, TermMap, Tuple} from '../../lib/erlang/term.js'
 import {fromJson} from '../../output/columns.js'
 import {orNone, type Section, section} from '../../output/sections.js'
-import {alarmLine} from './checks.js'
-import {describePurpose, formatInterface, listenerText, sortListeners} from './listeners.js'
+import {formatAlarm} from './checks.js'
+import {describePurpose, formatInterface, formatListener, sortListeners} from './listeners.js'
 
-/** The output of cluster_status, in its three forms. */
+/** The output of `cluster_status` as text sections, as a JSON object and as an Erlang term. */
 export class ClusterReport {
   readonly #status: ClusterStatus
   readonly #nodes: ClusterNode[]
-  readonly #running: ClusterNode[]
+  readonly #runningNodes: ClusterNode[]
 
   constructor(status: ClusterStatus) {
     this.#status = status
-    this.#nodes = status.nodes.toSorted((one, other) => compareBytes(one.name, other.name))
-    this.#running = this.#nodes.filter(({running}) => running)
+    this.#nodes = status.nodes.toSorted((a, b) => compareBytes(a.name, b.name))
+    this.#runningNodes = this.#nodes.filter(({running}) => running)
   }
 
-  /** What the API does not tell, as clauses. */
+  /** The values that the API does not report, as phrases for a warning. */
   get gaps(): string[] {
-    const names = (nodes: ClusterNode[]) => nodes.map(({name}) => name).join(', ')
+    const joinNames = (nodes: ClusterNode[]) => nodes.map(({name}) => name).join(', ')
     const {feature_flags} = this.#status
-    const silent = this.#running.filter((node) => this.#maintenance(node) === unknown)
-    const others = this.#running.filter((node) => this.#versions(node).erlang_version === '')
+    const unknownMaintenanceNodes = this.#runningNodes.filter(
+      (node) => this.#getMaintenanceStatus(node) === unknownStatus,
+    )
+    const unknownErlangNodes = this.#runningNodes.filter((node) => this.#getVersions(node).erlang_version === '')
     return [
-      ...(others.length > 0 ? [`the Erlang version of ${names(others)}`] : []),
-      ...(silent.length > 0
-        ? [`whether ${names(silent)} ${silent.length === 1 ? 'is' : 'are'} under maintenance`]
+      ...(unknownErlangNodes.length > 0 ? [`the Erlang version of ${joinNames(unknownErlangNodes)}`] : []),
+      ...(unknownMaintenanceNodes.length > 0
+        ? [
+            `whether ${joinNames(unknownMaintenanceNodes)} ${unknownMaintenanceNodes.length === 1 ? 'is' : 'are'} under maintenance`,
+          ]
         : []),
       ...(feature_flags ? [] : ['the feature flags']),
     ]
@@ -38,44 +42,52 @@ export class ClusterReport {
 
   get sections(): Section[] {
     const {cluster_name, cluster_tags, feature_flags = []} = this.#status
-    const ofNodes = (text: (node: ClusterNode) => string) =>
-      this.#running.map((node) => `Node: ${node.name}, ${text(node)}`)
-    const ram = this.#named('ram')
-    const total = this.#running.reduce((sum, {processors = 0}) => sum + processors, 0)
+    const formatPerNode = (describe: (node: ClusterNode) => string) =>
+      this.#runningNodes.map((node) => `Node: ${node.name}, ${describe(node)}`)
+    const ramNodes = this.#listNodeNames('ram')
+    const totalCores = this.#runningNodes.reduce((sum, {processors = 0}) => sum + processors, 0)
     const tags = Object.entries(cluster_tags ?? {}).map(([name, value]) => `${name}: ${value}`)
     return [
       section('Basics', [
         `Cluster name: ${cluster_name}`,
-        ...(this.#countsCores ? [`Total CPU cores available cluster-wide: ${total}`] : []),
+        ...(this.#reportsCpuCores ? [`Total CPU cores available cluster-wide: ${totalCores}`] : []),
       ]),
       ...(cluster_tags ? [section('Cluster Tags', orNone(tags))] : []),
-      section('Disk Nodes', this.#named('disc')),
-      ...(ram.length > 0 ? [section('RAM Nodes', ram)] : []),
+      section('Disk Nodes', this.#listNodeNames('disc')),
+      ...(ramNodes.length > 0 ? [section('RAM Nodes', ramNodes)] : []),
       section('Running Nodes', this.#runningNames),
       section(
         'Versions',
-        this.#running.map((node) => this.#versionText(node)),
+        this.#runningNodes.map((node) => this.#formatVersions(node)),
       ),
-      ...(this.#countsCores
+      ...(this.#reportsCpuCores
         ? [
             section(
               'CPU Cores',
-              ofNodes(({processors}) => `available CPU cores: ${processors ?? ''}`),
+              formatPerNode(({processors}) => `available CPU cores: ${processors ?? ''}`),
             ),
           ]
         : []),
       section(
         'Maintenance status',
-        ofNodes((node) => `status: ${this.#maintenance(node)}`),
+        formatPerNode((node) => `status: ${this.#getMaintenanceStatus(node)}`),
       ),
-      section('Alarms', orNone(this.#alarms.map(alarmLine))),
+      section('Alarms', orNone(this.#alarms.map(formatAlarm))),
       section(
         'Network Partitions',
-        orNone(this.#partitions.map(([node, lost]) => `Node ${node} cannot communicate with ${lost.join(', ')}`)),
+        orNone(
+          this.#partitions.map(
+            ([node, unreachableNodes]) => `Node ${node} cannot communicate with ${unreachableNodes.join(', ')}`,
+          ),
+        ),
       ),
       section(
         'Listeners',
-        orNone(this.#listeners.flatMap(([node, own]) => own.map((each) => `Node: ${node}, ${listenerText(each)}`))),
+        orNone(
+          this.#listeners.flatMap(([node, listeners]) =>
+            listeners.map((listener) => `Node: ${node}, ${formatListener(listener)}`),
+          ),
+        ),
       ),
       section(
         'Feature flags',
@@ -84,51 +96,64 @@ export class ClusterReport {
     ]
   }
 
-  /** For JSON and YAML. The keys depend on the release. */
+  /** For JSON and YAML. The keys depend on the RabbitMQ version. */
   get object(): Term {
     const {cluster_name, cluster_tags, feature_flags = []} = this.#status
-    const byNode = (value: (node: ClusterNode) => Term) =>
-      new TermMap(this.#running.map((node) => [node.name, value(node)]))
-    return sortedMap({
-      alarms: this.#alarms.map((alarm) => sortedMap({...alarm, type: 'resource_limit'})),
+    const mapNodes = (getValue: (node: ClusterNode) => Term) =>
+      new TermMap(this.#runningNodes.map((node) => [node.name, getValue(node)]))
+    return toSortedMap({
+      alarms: this.#alarms.map((alarm) => toSortedMap({...alarm, type: 'resource_limit'})),
       cluster_name,
       ...(cluster_tags && {cluster_tags: Object.entries(cluster_tags).map(([name, value]) => [name, value])}),
-      ...(this.#countsCores && {cpu_cores: byNode(({processors}) => processors ?? null)}),
-      disk_nodes: this.#named('disc'),
-      feature_flags: feature_flags.map(sortedMap),
+      ...(this.#reportsCpuCores && {cpu_cores: mapNodes(({processors}) => processors ?? null)}),
+      disk_nodes: this.#listNodeNames('disc'),
+      feature_flags: feature_flags.map(toSortedMap),
       listeners: new TermMap(
-        this.#listeners.map(([name, own]) => [
+        this.#listeners.map(([name, listeners]) => [
           name,
-          own.map((each) => {
-            const {node, port, protocol} = each
-            return sortedMap({interface: formatInterface(each), node, port, protocol, purpose: describePurpose(each)})
+          listeners.map((listener) => {
+            const {node, port, protocol} = listener
+            return toSortedMap({
+              interface: formatInterface(listener),
+              node,
+              port,
+              protocol,
+              purpose: describePurpose(listener),
+            })
           }),
         ]),
       ),
-      maintenance_status: byNode((node) => this.#maintenance(node)),
+      maintenance_status: mapNodes((node) => this.#getMaintenanceStatus(node)),
       partitions: new TermMap(this.#partitions),
-      ...(isAtLeast(this.#status.rabbitmq_version, '4.3') ? {} : {ram_nodes: this.#named('ram')}),
+      ...(isAtLeast(this.#status.rabbitmq_version, '4.3') ? {} : {ram_nodes: this.#listNodeNames('ram')}),
       running_nodes: this.#runningNames,
-      versions: byNode((node) => sortedMap(this.#versions(node))),
+      versions: mapNodes((node) => toSortedMap(this.#getVersions(node))),
     })
   }
 
-  /** For `erlang`. The host names and the options of the listeners are empty, since the API does not have all of them. */
+  /**
+   * For the `erlang` formatter. The host names and options of listeners are empty, since the API does not report all of
+   * them.
+   */
   get term(): Term {
     const {cluster_name, cluster_tags, feature_flags = []} = this.#status
-    const ram = this.#named('ram')
-    const byNode = (value: (node: ClusterNode) => Term) => this.#running.map((node) => pair(node.name, value(node)))
-    const alarms = (name: string) =>
+    const ramNodes = this.#listNodeNames('ram')
+    const mapNodes = (getValue: (node: ClusterNode) => Term) =>
+      this.#runningNodes.map((node) => pair(node.name, getValue(node)))
+    const toAlarmTerms = (name: string) =>
       this.#alarms
         .filter(({node}) => node === name)
         .map(({resource}) => new Tuple(['resource_limit', resource, name].map(atom)))
     return [
-      pair('nodes', [pair('disc', atoms(this.#named('disc'))), ...(ram.length > 0 ? [pair('ram', atoms(ram))] : [])]),
+      pair('nodes', [
+        pair('disc', atoms(this.#listNodeNames('disc'))),
+        ...(ramNodes.length > 0 ? [pair('ram', atoms(ramNodes))] : []),
+      ]),
       pair('running_nodes', atoms(this.#runningNames)),
       pair('cluster_name', cluster_name),
       pair(
         'partitions',
-        this.#partitions.map(([node, lost]) => pair(node, atoms(lost))),
+        this.#partitions.map(([node, unreachableNodes]) => pair(node, atoms(unreachableNodes))),
       ),
       ...(cluster_tags
         ? [
@@ -140,14 +165,14 @@ export class ClusterReport {
         : []),
       pair(
         'alarms',
-        byNode(({name}) => alarms(name)),
+        mapNodes(({name}) => toAlarmTerms(name)),
       ),
       pair(
         'listeners',
-        this.#listeners.map(([name, own]) =>
+        this.#listeners.map(([name, listeners]) =>
           pair(
             name,
-            own.map(
+            listeners.map(
               ({node, protocol, ip_address, port}) =>
                 new Tuple([atom('listener'), atom(node), atom(protocol), [], parseAddress(ip_address), port, []]),
             ),
@@ -156,46 +181,48 @@ export class ClusterReport {
       ),
       pair(
         'versions',
-        byNode((node) => sortedMap(this.#versions(node))),
+        mapNodes((node) => toSortedMap(this.#getVersions(node))),
       ),
-      ...(this.#countsCores
+      ...(this.#reportsCpuCores
         ? [
             pair(
               'cpu_cores',
-              byNode(({processors}) => processors ?? null),
+              mapNodes(({processors}) => processors ?? null),
             ),
           ]
         : []),
       pair(
         'maintenance_status',
-        byNode((node) => this.#maintenance(node)),
+        mapNodes((node) => this.#getMaintenanceStatus(node)),
       ),
       pair(
         'feature_flags',
-        feature_flags.map((flag) => Object.entries(flag).map(([key, value]) => pair(key, flagTerm(key, value)))),
+        feature_flags.map((flag) =>
+          Object.entries(flag).map(([key, value]) => pair(key, toFeatureFlagTerm(key, value))),
+        ),
       ),
     ]
   }
 
-  #named(type: ClusterNode['type']): string[] {
+  #listNodeNames(type: ClusterNode['type']): string[] {
     return this.#nodes.filter((node) => node.type === type).map(({name}) => name)
   }
 
   get #runningNames(): string[] {
-    return this.#running.map(({name}) => name)
+    return this.#runningNodes.map(({name}) => name)
   }
 
-  get #countsCores(): boolean {
+  get #reportsCpuCores(): boolean {
     return isAtLeast(this.#status.rabbitmq_version, '3.10.18')
   }
 
-  #versionText(node: ClusterNode): string {
-    const {rabbitmq_name, rabbitmq_version, erlang_version} = this.#versions(node)
+  #formatVersions(node: ClusterNode): string {
+    const {rabbitmq_name, rabbitmq_version, erlang_version} = this.#getVersions(node)
     return `${node.name}: ${rabbitmq_name} ${rabbitmq_version} on Erlang ${erlang_version}`
   }
 
-  /** The API has the Erlang version only for the node that answers. */
-  #versions({name, applications = []}: ClusterNode) {
+  /** The API reports the Erlang version only for the serving node. */
+  #getVersions({name, applications = []}: ClusterNode) {
     const {node, erlang_version, product_name, rabbitmq_version} = this.#status
     const version = applications.find((application) => application.name === 'rabbit')?.version ?? ''
     return name === node
@@ -203,18 +230,21 @@ export class ClusterReport {
       : {erlang_version: '', rabbitmq_name: product_name, rabbitmq_version: version}
   }
 
-  /** Up to 3.x the API does not say. The node that answers is not under maintenance, since that would close its API. */
-  #maintenance({name, being_drained}: ClusterNode): string {
-    if (being_drained === undefined && name !== this.#status.node) return unknown
+  /**
+   * Up to 3.x the API does not report this. The serving node is not under maintenance, since that would close its API
+   * listener.
+   */
+  #getMaintenanceStatus({name, being_drained}: ClusterNode): string {
+    if (being_drained === undefined && name !== this.#status.node) return unknownStatus
     return being_drained ? 'marked for maintenance' : 'not under maintenance'
   }
 
   get #alarms() {
-    return this.#running.flatMap(toAlarms)
+    return this.#runningNodes.flatMap(toAlarms)
   }
 
   get #partitions(): [string, string[]][] {
-    return this.#running.flatMap(({name, partitions = []}): [string, string[]][] =>
+    return this.#runningNodes.flatMap(({name, partitions = []}): [string, string[]][] =>
       partitions.length > 0 ? [[name, partitions.toSorted(compareBytes)]] : [],
     )
   }
@@ -226,20 +256,20 @@ export class ClusterReport {
   }
 }
 
-const unknown = 'unknown'
+const unknownStatus = 'unknown'
 
 const pair = (key: string, value: Term) => new Tuple([atom(key), value])
 
-function flagTerm(key: string, value: unknown): Term {
+function toFeatureFlagTerm(key: string, value: unknown): Term {
   if (/^(desc|doc_url)$/.test(key)) return fromJson(value)
   if (typeof value === 'string') return atom(value)
-  return Array.isArray(value) ? value.map((item) => flagTerm(key, item)) : fromJson(value)
+  return Array.isArray(value) ? value.map((item) => toFeatureFlagTerm(key, item)) : fromJson(value)
 }
 
-const sortedMap = (object: Readonly<Record<string, unknown>>) =>
+const toSortedMap = (object: Readonly<Record<string, unknown>>) =>
   new TermMap(
     Object.entries(object)
-      .sort(([one], [other]) => compareBytes(one, other))
+      .sort(([a], [b]) => compareBytes(a, b))
       .map(([key, value]) => [key, isTerm(value) ? value : fromJson(value)]),
   )
 

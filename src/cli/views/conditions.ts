@@ -1,72 +1,73 @@
 import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import {isNumber, type Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
-import {cell} from '../../output/cell.js'
-import {type Columns, chosenColumns} from '../../output/columns.js'
-import {bytesIn} from './units.js'
+import {formatCell} from '../../output/cell.js'
+import {type Columns, parseColumnNames} from '../../output/columns.js'
+import {getUnitBytes} from './units.js'
 
-/** What somebody expects of a column, such as `messages<=1000`. */
+/** A condition on a column, such as `messages<=1000`. */
 export interface Condition {
   column: string
-  /** Whether it compares with a number, which the broker may report late. */
-  isAboutNumber: boolean
-  /** Finds out why a value does not meet it, as the end of a sentence. Returns nothing if it does. */
-  findFault(value: Term): string | undefined
+  /** Whether the operand is a number. The broker may report numbers with a delay. */
+  isNumeric: boolean
+  /** Returns a clause that explains why the value violates the condition, or `undefined` if it satisfies it. */
+  findViolation(value: Term): string | undefined
 }
 
-/** The whole text: a column, an operator and a value, with spaces on both sides of the operator or on none. */
-const form = /^([\w.-]+)(\s*)(!=|<=|>=|=|<|>|~)(\s*)(.*)$/s
+/** Matches a column, an operator and a value, with spaces on both sides of the operator or on neither. */
+const conditionPattern = /^([\w.-]+)(\s*)(!=|<=|>=|=|<|>|~)(\s*)(.*)$/s
 
-/** The pattern that finds empty values. */
-const empty = '^$'
+const emptyValuePattern = '^$'
 
-/** Reads a condition on a table with these columns. @throws UsageError */
-export function readCondition(text: string, columns: Columns<never>): Condition {
-  const [, column = '', before = '', operator = '', after = '', wanted = ''] = form.exec(text) ?? []
+/** Parses a condition on a table with these columns. @throws UsageError */
+export function parseCondition(text: string, columns: Columns<never>): Condition {
+  const [, column = '', spaceBefore = '', operator = '', spaceAfter = '', operand = ''] =
+    conditionPattern.exec(text) ?? []
   if (column === '')
     throw new UsageError(
       `'${text}' is no condition: write it as column=value, such as messages=0, or in quotes such as 'messages<10'`,
     )
-  chosenColumns(columns, [column])
+  parseColumnNames(columns, [column])
   const {nearest} = columns[column] ?? {}
   if (nearest) throw new UsageError(`the management API has no ${column}`)
-  // A variable of a shell may be empty by mistake.
-  if (wanted === '') throw new UsageError(`'${text}' has no value: to find empty ones, write '${column}~${empty}'`)
-  if (operator === '~') return matching(column, before === '' ? after + wanted : wanted)
-  if (wanted.startsWith('=')) throw new UsageError(`'${text}' has an equals sign too many: remove it`)
-  if ((before === '') !== (after === '') || /\s$/.test(wanted))
+  // A shell variable may be empty by mistake.
+  if (operand === '')
+    throw new UsageError(`'${text}' has no value: to find empty ones, write '${column}~${emptyValuePattern}'`)
+  if (operator === '~') return createPatternCondition(column, spaceBefore === '' ? spaceAfter + operand : operand)
+  if (operand.startsWith('=')) throw new UsageError(`'${text}' has an equals sign too many: remove it`)
+  if ((spaceBefore === '') !== (spaceAfter === '') || /\s$/.test(operand))
     throw new UsageError(`'${text}' has a space too many: remove it`)
-  const number = numberIn(wanted)
+  const number = parseQuantity(operand)
   if (/[<>]/.test(operator) && number === undefined)
-    throw new UsageError(`${text}: '${wanted}' is no number, no size and no date`)
-  const findFault = operator === '=' || operator === '!=' ? findDifference : findExcess
+    throw new UsageError(`${text}: '${operand}' is no number, no size and no date`)
+  const findViolation = operator === '=' || operator === '!=' ? findEqualityViolation : findRangeViolation
   return {
     column,
-    isAboutNumber: number !== undefined,
-    findFault(value) {
-      if (value === null) return unknown(column)
-      return findFault({column, operator, wanted, number, value, text: cell(value)})
+    isNumeric: number !== undefined,
+    findViolation(value) {
+      if (value === null) return describeUnknownValue(column)
+      return findViolation({column, operator, operand, number, value, text: formatCell(value)})
     },
   }
 }
 
-/** No condition is met by what the broker does not know, not even `consumers!=0`. */
-const unknown = (column: string) => `${column} is empty, or not known yet`
+/** An unknown value satisfies no condition, not even `consumers!=0`. */
+const describeUnknownValue = (column: string) => `${column} is empty, or not known yet`
 
-function matching(column: string, pattern: string): Condition {
-  const matches = compile(pattern)
+function createPatternCondition(column: string, pattern: string): Condition {
+  const matches = compilePattern(pattern)
   return {
     column,
-    isAboutNumber: false,
-    findFault(value) {
-      if (value === null) return pattern === empty ? undefined : unknown(column)
-      const text = cell(value)
+    isNumeric: false,
+    findViolation(value) {
+      if (value === null) return pattern === emptyValuePattern ? undefined : describeUnknownValue(column)
+      const text = formatCell(value)
       return matches(text) ? undefined : `${column} is ${text}, which does not match ${pattern}`
     },
   }
 }
 
-function compile(pattern: string): (text: string) => boolean {
+function compilePattern(pattern: string): (text: string) => boolean {
   try {
     return compileBytePattern(pattern)
   } catch (error) {
@@ -77,115 +78,116 @@ function compile(pattern: string): (text: string) => boolean {
 interface Comparison {
   column: string
   operator: string
-  wanted: string
-  /** The number that `wanted` stands for, if it does. */
+  operand: string
+  /** The numeric value of `operand`, if it has one. */
   number: number | undefined
   value: Term
   text: string
 }
 
-function findDifference({column, operator, wanted, number, value, text}: Comparison): string | undefined {
-  const isAmong = Array.isArray(value) && value.some((each) => cell(each) === wanted)
-  const isSame = text === wanted || isAmong || (isNumber(value) && Number(text) === number)
-  if (operator === '=') return isSame ? undefined : `${column} is ${text}, not ${wanted}`
-  if (isSame) return `${column} is ${text}`
-  // A misspelt value would make everything match.
-  const isMisspelt = isNumber(value)
+function findEqualityViolation({column, operator, operand, number, value, text}: Comparison): string | undefined {
+  const isElement = Array.isArray(value) && value.some((each) => formatCell(each) === operand)
+  const isEqual = text === operand || isElement || (isNumber(value) && Number(text) === number)
+  if (operator === '=') return isEqual ? undefined : `${column} is ${text}, not ${operand}`
+  if (isEqual) return `${column} is ${text}`
+  // With `!=`, a misspelt value would match everything.
+  const isTypeMismatch = isNumber(value)
     ? number === undefined
-    : typeof value === 'boolean' && !/^(true|false)$/.test(wanted)
-  return isMisspelt ? `${column} is ${text}, which cannot be compared with ${wanted}` : undefined
+    : typeof value === 'boolean' && !/^(true|false)$/.test(operand)
+  return isTypeMismatch ? `${column} is ${text}, which cannot be compared with ${operand}` : undefined
 }
 
-function findExcess({column, operator, wanted, number = 0, value, text}: Comparison): string | undefined {
-  const found = isNumber(value) ? Number(text) : timeIn(text)
-  if (found === undefined) return `${column} is ${text}, which is no number`
-  const isLess = found < number
-  const isMore = found > number
-  const faults: Record<string, string | false> = {
-    '<': !isLess && `not less than ${wanted}`,
-    '<=': isMore && `more than ${wanted}`,
-    '>': !isMore && `not more than ${wanted}`,
-    '>=': isLess && `less than ${wanted}`,
+function findRangeViolation({column, operator, operand, number = 0, value, text}: Comparison): string | undefined {
+  const actual = isNumber(value) ? Number(text) : parseDateMs(text)
+  if (actual === undefined) return `${column} is ${text}, which is no number`
+  const isLess = actual < number
+  const isGreater = actual > number
+  const violations: Record<string, string | false> = {
+    '<': !isLess && `not less than ${operand}`,
+    '<=': isGreater && `more than ${operand}`,
+    '>': !isGreater && `not more than ${operand}`,
+    '>=': isLess && `less than ${operand}`,
   }
-  const fault = faults[operator]
-  return fault ? `${column} is ${text}, ${fault}` : undefined
+  const violation = violations[operator]
+  return violation ? `${column} is ${text}, ${violation}` : undefined
 }
 
-/** Reads `12`, `0.5`, `100MB` or a date. */
-function numberIn(text: string): number | undefined {
+/** Parses `12`, `0.5`, `100MB` or a date. */
+function parseQuantity(text: string): number | undefined {
   const [, number, unit = ''] = /^(-?\d+(?:\.\d+)?) ?([a-z]+)?$/i.exec(text) ?? []
-  if (number === undefined) return timeIn(text)
-  const bytes = unit === '' ? 1 : bytesIn(unit)
-  return bytes === undefined ? undefined : Number(number) * bytes
+  if (number === undefined) return parseDateMs(text)
+  const multiplier = unit === '' ? 1 : getUnitBytes(unit)
+  return multiplier === undefined ? undefined : Number(number) * multiplier
 }
 
-/** Reads a date, with or without a time, where the user is. In milliseconds since 1970. */
-function timeIn(text: string): number | undefined {
+/** Parses a date with an optional time, in the local time zone. Returns milliseconds since the epoch. */
+function parseDateMs(text: string): number | undefined {
   if (!/^\d{4}-\d\d-\d\d/.test(text)) return undefined
   const time = Date.parse(text.length === 10 ? `${text} 00:00` : text)
   return Number.isNaN(time) ? undefined : time
 }
 
-/** Whether a condition is met by 0 and by no other count. */
-export const wantsNone = ({findFault}: Condition): boolean => findFault(0) === undefined && findFault(1) !== undefined
+/** Whether 0 is the only count that satisfies the condition. */
+export const requiresZero = ({findViolation}: Condition): boolean =>
+  findViolation(0) === undefined && findViolation(1) !== undefined
 
-/** What --match and --where select from a table. */
+/** The filter that `--match` and `--where` apply to a table. */
 export class Selection {
-  /** @param columns those of the table */
   constructor(
     readonly conditions: readonly Condition[],
     private readonly columns: Columns<never>,
   ) {}
 
-  /** The members of the API's answer that the conditions read. */
-  get needs(): string[] {
-    return this.conditions.flatMap(({column}) => this.columns[column]?.needs ?? [])
+  /** The response fields that the conditions read. */
+  get requiredFields(): string[] {
+    return this.conditions.flatMap(({column}) => this.columns[column]?.requiredFields ?? [])
   }
 
-  /** Says which conditions an item does not meet, and why. */
-  faultsOf(item: unknown): string[] {
+  /** Returns an explanation for each condition that the item violates. */
+  listViolations(item: unknown): string[] {
     return this.conditions.flatMap(
-      ({column, findFault}) => findFault(this.columns[column]?.read(item as never) ?? null) ?? [],
+      ({column, findViolation}) => findViolation(this.columns[column]?.read(item as never) ?? null) ?? [],
     )
   }
 
   includes(item: unknown): boolean {
-    return this.faultsOf(item).length === 0
+    return this.listViolations(item).length === 0
   }
 }
 
 /**
- * Reads the options --match and --where.
+ * Parses the flags `--match` and `--where`.
  *
- * @param nameColumn the column that --match is about
+ * @param nameColumn the column that `--match` applies to
  * @throws UsageError
  */
-export function readSelection(
+export function parseSelection(
   {match, where = []}: {match?: string | undefined; where?: string[] | undefined},
   columns: Columns<never>,
   nameColumn: string,
 ): Selection {
-  const named = match === undefined ? [] : [readName(match, columns, nameColumn)]
-  return new Selection([...named, ...where.map((text) => readCondition(text, columns))], columns)
+  const nameConditions = match === undefined ? [] : [parseNameCondition(match, columns, nameColumn)]
+  return new Selection([...nameConditions, ...where.map((text) => parseCondition(text, columns))], columns)
 }
 
 /**
- * Reads the value of --match, for every command that has the option. Without it, all names match.
- * @throws UsageError for a broken pattern, and for one that matches every name by mistake
+ * Parses the value of `--match` into a predicate. Without a value, all names match.
+ *
+ * @throws UsageError for an invalid pattern, and for one that matches every name by mistake
  */
-export function readMatch(pattern = '.*'): (name: string) => boolean {
-  const isMatch = compile(pattern)
-  // Such as "^$PREFIX" or "a|$B" in a script where the variable is not set.
+export function parseMatchFlag(pattern = '.*'): (name: string) => boolean {
+  const isMatch = compilePattern(pattern)
+  // Such as "^$PREFIX" or "a|$B" in a script where the variable is unset.
   if (pattern !== '.*' && isMatch(''))
     throw new UsageError(`--match '${pattern}' matches every name: if you mean all, write --match '.*'`)
   return isMatch
 }
 
-function readName(pattern: string, columns: Columns<never>, column: string): Condition {
+function parseNameCondition(pattern: string, columns: Columns<never>, column: string): Condition {
   if (columns[column]) {
-    readMatch(pattern)
-    return matching(column, pattern)
+    parseMatchFlag(pattern)
+    return createPatternCondition(column, pattern)
   }
-  const [first = ''] = Object.keys(columns)
-  throw new UsageError(`--match needs a list with names: use --where, such as --where '${first}~${pattern}'`)
+  const [firstColumn = ''] = Object.keys(columns)
+  throw new UsageError(`--match needs a list with names: use --where, such as --where '${firstColumn}~${pattern}'`)
 }

@@ -5,25 +5,25 @@ import {
   type Column,
   type Columns,
   column,
+  displayAs,
+  extension,
   fields,
   fromAtoms,
-  inPlaceOf,
-  own,
   paths,
-  shownAs,
+  substituteFor,
   unavailable,
 } from '../../output/columns.js'
-import {toWord} from './connection_names.js'
+import {encodeConnectionName} from './connection_names.js'
 
-/** A word that close_connection takes in place of a process id. Empty when several connections share a name. */
-export const pid: Column<Connection> = inPlaceOf(
+/** A token that `close_connection` accepts instead of an Erlang pid. Empty when several connections share a name. */
+export const connectionPidColumn: Column<Connection> = substituteFor(
   'process ids',
-  column(['name', 'node'], ({name, isShared}) => (isShared ? null : toWord(name))),
+  column(['name', 'node'], ({name, isShared}) => (isShared ? null : encodeConnectionName(name))),
 )
 
 /** The columns that all protocols except AMQP 0-9-1 share. */
 export const connectionColumns = {
-  ...shownAs('exact', fields<Connection>()('port', 'peer_port')),
+  ...displayAs('exact', fields<Connection>()('port', 'peer_port')),
   ...fields<Connection>()('user', 'vhost', 'ssl', 'frame_max'),
   ...fields<Connection>(fromAtoms)('node', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
   ...fields<Connection>(toAddressTerm)('host', 'peer_host'),
@@ -32,40 +32,39 @@ export const connectionColumns = {
   client_properties: column<Connection>(['client_properties'], ({client_properties: table}) =>
     table ? amqpTable(table) : null,
   ),
-  pid,
+  pid: connectionPidColumn,
 }
 
 /** The columns that MQTT, STOMP and AMQP 1.0 share. */
 export const protocolColumns = {
   ...connectionColumns,
   ...fields<Connection>()('channel_max', 'protocol', 'recv_cnt', 'send_cnt', 'send_pend'),
-  ...shownAs('size', fields<Connection>()('recv_oct', 'send_oct')),
-  connection: pid,
+  ...displayAs('size', fields<Connection>()('recv_oct', 'send_oct')),
+  connection: connectionPidColumn,
 }
 
-/** Columns for which the API has no similar value either. */
-export const missingColumns = <K extends string>(...names: K[]) =>
+/** Defines unavailable columns for which the API has no similar value either. */
+export const unavailableColumns = <K extends string>(...names: K[]) =>
   unavailable(Object.fromEntries(names.map((name) => [name, 'none'])) as Record<K, string>)
 
 /** Converts `AMQP 0-9-1` to `{0,9,1}`. */
 const fromProtocol = (value: unknown): Term => new Tuple(String(value).match(/\d+/g)?.map(Number) ?? [])
 
-/** The columns of AMQP connections. */
-export const amqpColumns = {
+export const amqpConnectionColumns = {
   ...fields<Connection>()('name', 'user', 'vhost', 'ssl', 'auth_mechanism'),
-  ...shownAs('exact', fields<Connection>()('port', 'peer_port')),
-  ...shownAs('time', fields<Connection>()('connected_at')),
+  ...displayAs('exact', fields<Connection>()('port', 'peer_port')),
+  ...displayAs('time', fields<Connection>()('connected_at')),
   ...fields<Connection>()('channels', 'channel_max', 'frame_max', 'timeout', 'container_id'),
-  ...own(fields<Connection>()('user_provided_name')),
+  ...extension(fields<Connection>()('user_provided_name')),
   ...fields<Connection>()('recv_cnt', 'send_cnt', 'send_pend'),
-  ...shownAs('size', fields<Connection>()('recv_oct', 'send_oct')),
+  ...displayAs('size', fields<Connection>()('recv_oct', 'send_oct')),
   ...fields<Connection>()('peer_cert_subject', 'peer_cert_issuer', 'peer_cert_validity', 'peer_cert_serial_number'),
   ...fields<Connection>(fromAtoms)('state', 'ssl_protocol', 'ssl_key_exchange', 'ssl_cipher', 'ssl_hash'),
-  ...own(fields<Connection>(fromAtoms)('node')),
+  ...extension(fields<Connection>(fromAtoms)('node')),
   ...fields<Connection>(toAddressTerm)('host', 'peer_host'),
   ...fields<Connection>(fromProtocol)('protocol'),
-  ...own(shownAs('size', paths('recv_oct_details.rate', 'send_oct_details.rate'))),
-  pid,
+  ...extension(displayAs('size', paths('recv_oct_details.rate', 'send_oct_details.rate'))),
+  pid: connectionPidColumn,
   client_properties: column<Connection>(['client_properties'], ({client_properties: table}) =>
     table ? amqpTable(table) : null,
   ),

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {atom, type Term} from '../../lib/erlang/term.js'
 
-/** Where RabbitMQ's own tools would find the Erlang cookie on this machine. The cookie itself is not read. */
+/** Where RabbitMQ's CLI tools would find the Erlang cookie on this machine. The cookie itself is not read. */
 export interface CookieSources {
   effective_user: string | undefined
   home_dir: string
@@ -29,8 +29,8 @@ export function findCookieSources(cookie: string | undefined, env: NodeJS.Proces
     home_dir: home,
     cookie_file_path: path,
     cookie_file_exists: file !== undefined,
-    cookie_file_type: file && findFileType(file),
-    cookie_file_access: file && findAccess(path),
+    cookie_file_type: file && getFileType(file),
+    cookie_file_access: file && getAccessMode(path),
     cookie_file_size: file?.size,
     switch_cookie_set: cookie !== undefined,
     switch_cookie_value_length: Array.from(cookie ?? '').length,
@@ -39,8 +39,8 @@ export function findCookieSources(cookie: string | undefined, env: NodeJS.Proces
   }
 }
 
-/** For people, with headings. */
-export const cookieLines = (sources: CookieSources, bold: (heading: string) => string): string[] => [
+/** Formats the sources as human-readable lines, with headings. */
+export const formatCookieSources = (sources: CookieSources, bold: (heading: string) => string): string[] => [
   bold('Cookie File'),
   `Effective user: ${sources.effective_user ?? '(none)'}`,
   `Effective home directory: ${sources.home_dir}`,
@@ -57,17 +57,17 @@ export const cookieLines = (sources: CookieSources, bold: (heading: string) => s
   `RABBITMQ_ERLANG_COOKIE value length: ${sources.os_env_cookie_value_length}`,
 ]
 
-export const cookieTerms = (sources: CookieSources): Record<string, Term> =>
+export const toCookieSourceTerms = (sources: CookieSources): Record<string, Term> =>
   Object.fromEntries(Object.entries(sources).map(([name, value]) => [name, value ?? atom('nil')]))
 
-function findFileType(file: Stats): string {
+function getFileType(file: Stats): string {
   if (file.isFile()) return 'regular'
   if (file.isDirectory()) return 'directory'
   return file.isCharacterDevice() || file.isBlockDevice() ? 'device' : 'other'
 }
 
-function findAccess(path: string): string {
-  const may = (mode: number) => {
+function getAccessMode(path: string): string {
+  const hasAccess = (mode: number) => {
     try {
       accessSync(path, mode)
       return true
@@ -75,6 +75,6 @@ function findAccess(path: string): string {
       return false
     }
   }
-  const [reads, writes] = [may(constants.R_OK), may(constants.W_OK)]
-  return [...(reads ? ['read'] : []), ...(writes ? ['write'] : [])].join('_') || 'none'
+  const [canRead, canWrite] = [hasAccess(constants.R_OK), hasAccess(constants.W_OK)]
+  return [...(canRead ? ['read'] : []), ...(canWrite ? ['write'] : [])].join('_') || 'none'
 }

@@ -8,17 +8,17 @@ const headings: Record<string, string> = {
   stream: 'Number of streams',
 }
 
-/** How many leaders each node has, by type of queue. From 4.0 on, a type that no node has is left out. */
-export function leaderRows(loads: readonly LeaderCounts[]): Row[] {
-  const types = Object.keys(loads[0]?.counts ?? {}).filter(
-    (type) => type !== 'stream' || loads.some(({counts}) => counts[type]),
+/** The number of leaders on each node, by queue type. From 4.0 on, a type that no node has is omitted. */
+export function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
+  const types = Object.keys(leaderCounts[0]?.counts ?? {}).filter(
+    (type) => type !== 'stream' || leaderCounts.some(({counts}) => counts[type]),
   )
-  return loads.map(({node, counts}) => [
+  return leaderCounts.map(({node, counts}) => [
     ['Node name', atom(node)],
     ...types.map((type) => [headings[type] ?? type, counts[type] ?? 0] as const),
   ])
 }
 
-/** The rows for JSON: objects from 4.3 on, lists of pairs before. */
-export const leaderTerms = (rows: readonly Row[], release: string): Term[] =>
-  rows.map((row) => (isAtLeast(release, '4.3') ? new TermMap([...row]) : row.map((pair) => [...pair])))
+/** Converts the rows for JSON: objects from 4.3 on, lists of pairs before. */
+export const toLeaderTerms = (rows: readonly Row[], version: string): Term[] =>
+  rows.map((row) => (isAtLeast(version, '4.3') ? new TermMap([...row]) : row.map((pair) => [...pair])))

@@ -1,8 +1,8 @@
 import type {Limits} from '../../client/api/limits.js'
 import {stringify} from '../../lib/json.js'
 
-/** The limits are printed as a JSON text, also inside a JSON document. */
-export type Printable<T> = Omit<T, 'limits'> & {limits: string}
+/** Limits are printed as a JSON string, even inside a JSON document. */
+export type WithStringifiedLimits<T> = Omit<T, 'limits'> & {limits: string}
 
-export const toPrintable = <T extends {limits: Limits}>(all: T[]): Promise<Printable<T>[]> =>
-  Promise.all(all.map(async (each) => ({...each, limits: await stringify(each.limits)})))
+export const stringifyLimits = <T extends {limits: Limits}>(items: T[]): Promise<WithStringifiedLimits<T>[]> =>
+  Promise.all(items.map(async (item) => ({...item, limits: await stringify(item.limits)})))

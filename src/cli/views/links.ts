@@ -6,27 +6,30 @@ import type {FormatterName} from '../../output/formatters/index.js'
 
 type Shovel = shovels.Shovel
 
-/** A shovel or a federation link. Links may have different members. */
-type Entry = Record<string, Term>
+/** A shovel or a federation link. The set of fields varies between links. */
+type LinkRecord = Record<string, Term>
 
-/** The rows of links, each with the columns of its own. Formats for people need the same columns in all rows. */
-export function linkRows(links: readonly Entry[], format: FormatterName): Row[] {
-  const rows = links.map((link) => MapRow.from(Object.entries(link).sort(([one], [other]) => compareBytes(one, other))))
+/**
+ * Converts links to rows, each with only its own columns. The human-readable formatters need the same columns in all
+ * rows.
+ */
+export function toLinkRows(links: readonly LinkRecord[], format: FormatterName): Row[] {
+  const rows = links.map((link) => MapRow.from(Object.entries(link).sort(([a], [b]) => compareBytes(a, b))))
   if (format !== 'aligned' && format !== 'pretty_table') return rows
   const names = [...new Set(links.flatMap((link) => Object.keys(link)))].sort(compareBytes)
   return links.map((link) => names.map((name) => [name, link[name] ?? null]))
 }
 
-/** For users other than administrators. @param what a noun, such as `shovels` */
-export const permissionNote = (user: string, what: string) =>
-  `Note: the list holds only ${what} of virtual hosts that user '${user}' has permissions on.`
+/** A note for users who are not administrators. @param noun such as `shovels` */
+export const formatPermissionNote = (user: string, noun: string) =>
+  `Note: the list holds only ${noun} of virtual hosts that user '${user}' has permissions on.`
 
-/** A shovel with the names of the original. If it does not run, most values are empty. */
-export function shovelEntry(shovel: Shovel): Entry {
+/** Converts a shovel to the field names of rabbitmqctl. If it is not running, most values are empty. */
+export function toShovelRecord(shovel: Shovel): LinkRecord {
   const {name, vhost, type, state, timestamp, reason = ''} = shovel
   const isRunning = shovel.src_uri !== undefined || shovel.dest_uri !== undefined
-  const entry = {
-    ...messageCounts(shovel),
+  const record = {
+    ...getMessageCounts(shovel),
     name,
     ...(vhost !== undefined && {vhost}),
     type: atom(type),
@@ -36,31 +39,33 @@ export function shovelEntry(shovel: Shovel): Entry {
     source: shovel.src_uri ?? '',
     destination: shovel.dest_uri ?? '',
   }
-  return isRunning ? {...entry, ...endMembers(shovel)} : entry
+  return isRunning ? {...record, ...getEndpointFields(shovel)} : record
 }
 
-/** Message counts. The broker leaves out those that it does not have. */
-const messageCounts = (shovel: Shovel): Record<string, Term> =>
+/** The broker omits the counts that it does not have. */
+const getMessageCounts = (shovel: Shovel): Record<string, Term> =>
   Object.fromEntries(
-    (['remaining', 'remaining_unacked', 'pending', 'forwarded'] as const).flatMap((member) => {
-      const count = shovel[member]
-      return count === undefined ? [] : [[member, typeof count === 'string' ? atom(count) : count]]
+    (['remaining', 'remaining_unacked', 'pending', 'forwarded'] as const).flatMap((field) => {
+      const count = shovel[field]
+      return count === undefined ? [] : [[field, typeof count === 'string' ? atom(count) : count]]
     }),
   )
 
-const end = {src: 'source', dest: 'destination'} as const
+const endpointNames = {src: 'source', dest: 'destination'} as const
 
-/** Protocol, address, queue and exchange at both ends, as far as the broker has them. */
-const endMembers = (shovel: Shovel): Record<string, Term> =>
+/** The protocol, address, queue and exchange of the source and the destination, as far as the broker reports them. */
+const getEndpointFields = (shovel: Shovel): Record<string, Term> =>
   Object.fromEntries(
-    Object.entries(shovel).flatMap(([member, value]) => {
-      const [, side, what] = /^(src|dest)_(protocol|address|queue|exchange|exchange_key)$/.exec(member) ?? []
-      return side && what ? [[`${end[side as keyof typeof end]}_${what}`, value as string]] : []
+    Object.entries(shovel).flatMap(([field, value]) => {
+      const [, side, property] = /^(src|dest)_(protocol|address|queue|exchange|exchange_key)$/.exec(field) ?? []
+      return side && property
+        ? [[`${endpointNames[side as keyof typeof endpointNames]}_${property}`, value as string]]
+        : []
     }),
   )
 
-/** A federation link with the names of the original. */
-export function linkEntry(link: federation.FederationLink): Entry {
+/** Converts a federation link to the field names of rabbitmqctl. */
+export function toFederationLinkRecord(link: federation.FederationLink): LinkRecord {
   const {id, vhost, type, status, timestamp, upstream, uri, consumer_tag: tag, error = ''} = link
   return {
     id,
@@ -75,17 +80,20 @@ export function linkEntry(link: federation.FederationLink): Entry {
     queue: link.queue ?? '',
     upstream_queue: link.upstream_queue ?? '',
     local_connection: link.local_connection ?? '',
-    // The API turns an error into text. Only an atom can be recognised again.
+    // The API converts an error term to a string. Only an atom can be recovered from it.
     error: /^[a-z]\w*$/.test(error) ? atom(error) : error,
     ...(tag !== undefined && {consumer_tag: tag}),
   }
 }
 
-/** The API writes hours before 10 with one digit, the original with two. */
+/** The API writes hours before 10 with one digit, rabbitmqctl with two. */
 const padHour = (timestamp: string) => timestamp.replace(/ (\d):/, ' 0$1:')
 
-/** From 4.0 on, delete_shovel adds that it deletes the parameter of a failing shovel. rmqctl has tried that too. */
-export const shovelNotFound = (node: string, vhost: string, isNewDeletion = false) =>
-  isNewDeletion
+/**
+ * From 4.0 on, `delete_shovel` adds that it deletes the runtime parameter of a failing shovel. rmqctl has attempted
+ * that too.
+ */
+export const formatShovelNotFound = (node: string, vhost: string, mentionsParameterDeletion = false) =>
+  mentionsParameterDeletion
     ? `Shovel with the given name was not found on the target node '${node}' and/or virtual host '${vhost}'. It may be failing to connect and report its state, will delete its runtime parameter...`
     : `Shovel with the given name was not found on the target node '${node}' and / or virtual host '${vhost}'`

@@ -27,25 +27,25 @@ export const describePurpose = ({protocol}: Listener) => purposes[protocol] ?? p
 /** Puts an IPv6 address in brackets. */
 export const formatInterface = ({ip_address: address}: Listener) => (address.includes(':') ? `[${address}]` : address)
 
-export const listenerText = (listener: Listener) =>
+export const formatListener = (listener: Listener) =>
   `interface: ${formatInterface(listener)}, port: ${listener.port}, protocol: ${listener.protocol}, purpose: ${describePurpose(listener)}`
 
-/** Sorts listeners as a node starts them: first those of plugins, then clustering, then AMQP. */
+/** Sorts listeners in the order in which a node starts them: plugins, then clustering, then AMQP. */
 export const sortListeners = (listeners: readonly Listener[]): Listener[] => {
   const rank = ({protocol}: Listener) => (/^amqp/.test(protocol) ? 2 : /^clustering/.test(protocol) ? 1 : 0)
-  return listeners.toSorted((one, other) => rank(one) - rank(other))
+  return listeners.toSorted((a, b) => rank(a) - rank(b))
 }
 
-/** For lists of a single node, which start with a capital letter. */
-export const listenerLine = (listener: Listener) => listenerText(listener).replace(/^i/, 'I')
+/** Like `formatListener`, but capitalized, for the listeners of a single node. */
+export const formatListenerLine = (listener: Listener) => formatListener(listener).replace(/^i/, 'I')
 
 /** For JSON and YAML. */
-export const listenerMap = (listener: Listener): Term => {
+export const toListenerMap = (listener: Listener): Term => {
   const {node, port, protocol} = listener
   return termMap({interface: formatInterface(listener), node, port, protocol, purpose: describePurpose(listener)})
 }
 
-export const listenerRow = (listener: Listener): Row => {
+export const toListenerRow = (listener: Listener): Row => {
   const {node, port, protocol} = listener
   return [
     ['node', atom(node)],
@@ -56,8 +56,8 @@ export const listenerRow = (listener: Listener): Row => {
   ]
 }
 
-export const sortedPorts = (listeners: readonly Listener[]) =>
+export const formatPorts = (listeners: readonly Listener[]) =>
   listeners
     .map(({port}) => port)
-    .sort((one, other) => one - other)
+    .sort((a, b) => a - b)
     .join(', ')

@@ -4,23 +4,23 @@ import {formatNumberTerm} from '../../lib/erlang/print.js'
 import {atom, atomMap, atomPairs, Float, type Row, type Term, TermMap, Tuple, termMap} from '../../lib/erlang/term.js'
 import {convertBytes, formatBytes} from './units.js'
 
-const percent = (part: number, whole: number) => new Float(Number(((part / whole) * 100).toFixed(2)))
+const toPercentage = (part: number, whole: number) => new Float(Number(((part / whole) * 100).toFixed(2)))
 
 const formatSize = (bytes: number, unit: string) => formatNumberTerm(convertBytes(bytes, unit))
 
-/** The output of memory_breakdown. The largest category comes first. Percentages are of the largest total. */
+/** The output of `memory_breakdown`, largest category first. Percentages are relative to the largest total. */
 export class MemoryReport {
-  readonly #parts: {name: string; bytes: number; percentage: Float}[]
+  readonly #categories: {name: string; bytes: number; percentage: Float}[]
 
-  constructor({total, strategy: _, ...categories}: MemoryBreakdown) {
-    const all = Math.max(...Object.values(total))
-    this.#parts = Object.entries(categories as Record<string, number>)
-      .map(([name, bytes]) => ({name, bytes, percentage: percent(bytes, all)}))
-      .sort((one, other) => other.bytes - one.bytes)
+  constructor({total, strategy: _, ...bytesByCategory}: MemoryBreakdown) {
+    const largestTotal = Math.max(...Object.values(total))
+    this.#categories = Object.entries(bytesByCategory as Record<string, number>)
+      .map(([name, bytes]) => ({name, bytes, percentage: toPercentage(bytes, largestTotal)}))
+      .sort((a, b) => b.bytes - a.bytes)
   }
 
-  lines(unit: string): string {
-    return this.#parts
+  formatLines(unit: string): string {
+    return this.#categories
       .map(
         ({name, bytes, percentage}) =>
           `${name}: ${formatSize(bytes, unit)} ${unit.toLowerCase()} (${formatNumberTerm(percentage)}%)\n`,
@@ -29,48 +29,51 @@ export class MemoryReport {
   }
 
   get object(): Term {
-    return new TermMap(this.#parts.map(({name, ...part}) => [name, share(part)]))
+    return new TermMap(this.#categories.map(({name, ...usage}) => [name, toUsageMap(usage)]))
   }
 
   get term(): Term {
-    return this.#parts.map(({name, ...part}) => new Tuple([atom(name), share(part)]))
+    return this.#categories.map(({name, ...usage}) => new Tuple([atom(name), toUsageMap(usage)]))
   }
 
-  /** Sorted by column name, in reverse. */
+  /** Sorted by column name, in descending order. */
   get row(): Row {
-    return this.#parts
+    return this.#categories
       .flatMap(({name, bytes, percentage}): [string, Term][] => [
         [`${name}.bytes`, bytes],
         [`${name}.percentage`, percentage],
       ])
-      .sort(([one], [other]) => compareBytes(other, one))
+      .sort(([a], [b]) => compareBytes(b, a))
   }
 }
 
 /** Sorted by name. */
-const categories = (memory: MemoryBreakdown): [string, number][] =>
+const listCategories = (memory: MemoryBreakdown): [string, number][] =>
   Object.entries(memory)
     .flatMap(([name, value]): [string, number][] => (typeof value === 'number' ? [[name, value]] : []))
-    .sort(([one], [other]) => compareBytes(one, other))
+    .sort(([a], [b]) => compareBytes(a, b))
 
 /** For `status`. The largest category comes first. */
-export function memoryLines(memory: MemoryBreakdown, unit: string): string[] {
-  const all = Math.max(...Object.values(memory.total))
-  return categories(memory)
-    .sort(([, one], [, other]) => other - one)
-    .map(([name, bytes]) => `${name}: ${formatBytes(bytes, unit)} (${formatNumberTerm(percent(bytes, all))} %)`)
+export function formatMemoryLines(memory: MemoryBreakdown, unit: string): string[] {
+  const largestTotal = Math.max(...Object.values(memory.total))
+  return listCategories(memory)
+    .sort(([, a], [, b]) => b - a)
+    .map(
+      ([name, bytes]) =>
+        `${name}: ${formatBytes(bytes, unit)} (${formatNumberTerm(toPercentage(bytes, largestTotal))} %)`,
+    )
 }
 
 /** For JSON and YAML. */
-export const memoryMap = (memory: MemoryBreakdown): Term =>
+export const toMemoryMap = (memory: MemoryBreakdown): Term =>
   termMap({
-    ...Object.fromEntries(categories(memory)),
+    ...Object.fromEntries(listCategories(memory)),
     strategy: memory.strategy,
     total: new TermMap(Object.entries(memory.total)),
   })
 
-/** For `erlang`, in the order of the API. */
-export const memoryList = (memory: MemoryBreakdown): Term =>
+/** For the `erlang` formatter, in the order of the API response. */
+export const toMemoryProplist = (memory: MemoryBreakdown): Term =>
   atomPairs(
     Object.entries(memory).map(([name, value]): [string, Term] => {
       if (typeof value === 'object') return [name, atomPairs(Object.entries(value))]
@@ -78,7 +81,7 @@ export const memoryList = (memory: MemoryBreakdown): Term =>
     }),
   )
 
-const share = ({bytes, percentage}: {bytes: number; percentage: Float}) =>
+const toUsageMap = ({bytes, percentage}: {bytes: number; percentage: Float}) =>
   atomMap([
     ['bytes', bytes],
     ['percentage', percentage],

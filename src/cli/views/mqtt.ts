@@ -1,6 +1,6 @@
 import type {Connection} from '../../client/api/connections.js'
 import {type Columns, column} from '../../output/columns.js'
-import {missingColumns, protocolColumns} from './connections.js'
+import {protocolColumns, unavailableColumns} from './connections.js'
 
 /** The columns of MQTT connections, over TCP and over WebSockets. */
 export const mqttColumns = {
@@ -9,7 +9,7 @@ export const mqttColumns = {
     ['client_properties'],
     ({client_properties: properties}) => (properties?.client_id as string | undefined) ?? null,
   ),
-  ...missingColumns(
+  ...unavailableColumns(
     'channels',
     'consumer_tags',
     'unacked_pubs',
@@ -18,12 +18,12 @@ export const mqttColumns = {
     'message_id',
     'clean_sess',
   ),
-  ...missingColumns('will_msg', 'exchange', 'ssl_login_name', 'retainer_pid', 'user_property', 'prefetch'),
-  ...missingColumns('messages_unconfirmed', 'messages_unacknowledged'),
+  ...unavailableColumns('will_msg', 'exchange', 'ssl_login_name', 'retainer_pid', 'user_property', 'prefetch'),
+  ...unavailableColumns('messages_unconfirmed', 'messages_unacknowledged'),
 } satisfies Columns<Connection>
 
-/** The columns from 3.12 on, when MQTT became native. `all` has the order of -V. */
-export const nativeMqtt = {
+/** The columns from 3.12 on, which introduced native MQTT. `all` is in the order of `-V`. */
+export const nativeMqttColumnSet = {
   all: [
     'pid protocol host port peer_host peer_port ssl ssl_protocol ssl_key_exchange ssl_cipher ssl_hash vhost user client_id',
     'conn_name user_property connection_state ssl_login_name recv_cnt recv_oct send_cnt send_oct send_pend clean_sess',

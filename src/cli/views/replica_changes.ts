@@ -1,10 +1,10 @@
 import type {ReplicaChange} from '../../client/api/replicas.js'
-import {type Columns, fields, shownAs} from '../../output/columns.js'
+import {type Columns, displayAs, fields} from '../../output/columns.js'
 
-export const changeColumns = {
+export const replicaChangeColumns = {
   ...fields<ReplicaChange>()('vhost', 'name', 'size'),
-  ...shownAs('exact', fields<ReplicaChange>()('result')),
+  ...displayAs('exact', fields<ReplicaChange>()('result')),
 } satisfies Columns<ReplicaChange>
 
-export const failedOnly = (changes: readonly ReplicaChange[]): ReplicaChange[] =>
+export const filterFailedChanges = (changes: readonly ReplicaChange[]): ReplicaChange[] =>
   changes.filter(({result}) => result !== 'ok')

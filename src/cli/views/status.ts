@@ -1,35 +1,35 @@
 import type {NodeStatus} from '../../client/api/status.js'
 import type {Term} from '../../lib/erlang/term.js'
 import type {Section} from '../../output/sections.js'
-import {Facts} from './status/facts.js'
-import {statusObject} from './status/object.js'
-import {statusSections} from './status/sections.js'
-import {statusTerm} from './status/term.js'
+import {StatusValues} from './status/facts.js'
+import {toStatusObject} from './status/object.js'
+import {toStatusSections} from './status/sections.js'
+import {toStatusTerm} from './status/term.js'
 
-/** The output of `status`, in its three forms. */
+/** The output of `status` as text sections, as a JSON object and as an Erlang term. */
 export class StatusReport {
-  readonly #facts: Facts
+  readonly #values: StatusValues
 
   constructor(
     status: NodeStatus,
     readonly unit: string,
   ) {
-    this.#facts = new Facts(status)
+    this.#values = new StatusValues(status)
   }
 
   get sections(): Section[] {
-    return statusSections(this.#facts, this.unit)
+    return toStatusSections(this.#values, this.unit)
   }
 
   get object(): Term {
-    return statusObject(this.#facts)
+    return toStatusObject(this.#values)
   }
 
   get term(): Term {
-    return statusTerm(this.#facts)
+    return toStatusTerm(this.#values)
   }
 
   get gaps(): string[] {
-    return this.#facts.gaps
+    return this.#values.gaps
   }
 }

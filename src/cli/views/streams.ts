@@ -12,22 +12,22 @@ export const streamColumns = {
 }
 
 /**
- * The terms that `erlang` and `string` print: the original lists publishers and consumers connection by connection, which
- * only these formatters show. Nothing for the other formatters.
+ * Returns the terms for the `erlang` and `string` formatters, and `undefined` for the others. rabbitmqctl groups
+ * publishers and consumers by connection, which only these two formatters show.
  */
-export function termsByConnection<T extends StreamClient>(
+export function groupTermsByConnection<T extends StreamClient>(
   items: readonly T[],
-  rowOf: (item: T) => Row,
+  toRow: (item: T) => Row,
   format: FormatterName,
 ): Term[] | undefined {
   if (items.length === 0 || (format !== 'erlang' && format !== 'string')) return undefined
-  const lists = new Map<string, Term[]>()
+  const rowsByConnection = new Map<string, Term[]>()
   for (const item of items) {
     const {name} = item.connection_details
-    const rows = lists.get(name) ?? []
-    lists.set(name, rows)
-    rows.push(rowToTerm(rowOf(item)))
+    const rows = rowsByConnection.get(name) ?? []
+    rowsByConnection.set(name, rows)
+    rows.push(rowToTerm(toRow(item)))
   }
-  const terms = [...lists.values()]
+  const terms = [...rowsByConnection.values()]
   return format === 'erlang' ? [terms] : terms
 }

@@ -1,5 +1,11 @@
 import {ConfigCommand} from '../../cli/base/config.js'
-import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
+import {
+  parseSettings,
+  promptAndAddSecret,
+  settingArgs,
+  settingFlags,
+  validateSettings,
+} from '../../cli/flags/profile_settings.js'
 import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {ToolError} from '../../lib/errors.js'
@@ -20,15 +26,15 @@ export default class Add extends ConfigCommand<typeof Add> {
 
   protected override validate() {
     super.validate()
-    this.changes = readSettings(this.args.setting, this.flags)
+    this.changes = parseSettings(this.args.setting, this.flags)
   }
 
   protected override async prepare() {
     const {ask, 'dry-run': isDryRun} = this.flags
     await this.prepareEdit((profiles) => this.assertPossible(profiles))
     if (ask !== undefined && !isDryRun)
-      this.changes = await addSecret(this.context, this.changes, ask, this.args.profile)
-    const warnings = await checkSettings(this.context, this.changes, {}, this.args.profile, this.file)
+      this.changes = await promptAndAddSecret(this.context, this.changes, ask, this.args.profile)
+    const warnings = await validateSettings(this.context, this.changes, {}, this.args.profile, this.file)
     if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 

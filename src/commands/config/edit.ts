@@ -1,6 +1,12 @@
 import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../../cli/base/config.js'
-import {addSecret, checkSettings, readSettings, settingArgs, settingFlags} from '../../cli/flags/profile_settings.js'
+import {
+  parseSettings,
+  promptAndAddSecret,
+  settingArgs,
+  settingFlags,
+  validateSettings,
+} from '../../cli/flags/profile_settings.js'
 import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
@@ -28,16 +34,16 @@ export default class Edit extends ConfigCommand<typeof Edit> {
 
   protected override validate() {
     super.validate()
-    this.changes = readSettings(this.args.setting, this.flags, this.flags.unset)
+    this.changes = parseSettings(this.args.setting, this.flags, this.flags.unset)
   }
 
   protected override async prepare() {
     const {ask, 'dry-run': isDryRun} = this.flags
     await this.prepareEdit((profiles) => this.assertPossible(profiles))
     if (ask !== undefined && !isDryRun)
-      this.changes = await addSecret(this.context, this.changes, ask, this.args.profile)
+      this.changes = await promptAndAddSecret(this.context, this.changes, ask, this.args.profile)
     const table = (await this.profiles()).tables.get(this.args.profile)
-    const warnings = await checkSettings(
+    const warnings = await validateSettings(
       this.context,
       this.changes,
       isTable(table) ? table : {},

@@ -1,7 +1,7 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {alarmLines, alarmsObject} from '../../cli/views/checks.js'
+import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 
 export default class Alarms extends ApiCommand<typeof Alarms> {
@@ -21,7 +21,8 @@ export default class Alarms extends ApiCommand<typeof Alarms> {
   protected override async work() {
     const {node = ''} = this.flags
     const alarms = await health.listAlarms(this.client)
-    if (alarms.length > 0) return printMessage(this, alarmLines(alarms), {result: 'ok', ...alarmsObject(alarms, node)})
+    if (alarms.length > 0)
+      return printMessage(this, formatAlarms(alarms), {result: 'ok', ...toAlarmsObject(alarms, node)})
     const message = `Node ${node} reported no alarms, local or clusterwide`
     return printMessage(this, message, {result: 'ok', node, alarms: []})
   }

@@ -1,6 +1,6 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {alarmLines, alarmsObject} from '../../cli/views/checks.js'
+import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 
 export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
@@ -19,6 +19,6 @@ export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
     const {node} = this.flags
     const alarms = await health.listAlarms(this.client)
     if (alarms.length === 0) return {passed: true, message: `Node ${node} reported no alarms, local or clusterwide`}
-    return {passed: false, message: alarmLines(alarms), object: {result: 'error', ...alarmsObject(alarms, node)}}
+    return {passed: false, message: formatAlarms(alarms), object: {result: 'error', ...toAlarmsObject(alarms, node)}}
   }
 }

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {CheckCommand} from '../../cli/base/check.js'
 import {integer} from '../../cli/parser/flags.js'
-import {certificateLines, certificateMap} from '../../cli/views/certificates.js'
+import {formatCertificates, toCertificateMap} from '../../cli/views/certificates.js'
 import * as health from '../../client/api/health.js'
 import {isBrokerAtLeast} from '../../client/api/versions.js'
 import {UsageError} from '../../lib/errors.js'
@@ -45,8 +45,8 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
     const {unit, within} = this.flags
     const {passed, expired} = await health.checkCertificates(this.client, within, unit)
     const period = within === 1 ? unit.slice(0, -1) : unit
-    const message = passed ? `No certificates are expiring within ${within} ${period}.` : certificateLines(expired)
-    const object = passed ? {result: 'ok'} : {result: 'error', expired: expired.map(certificateMap)}
+    const message = passed ? `No certificates are expiring within ${within} ${period}.` : formatCertificates(expired)
+    const object = passed ? {result: 'ok'} : {result: 'error', expired: expired.map(toCertificateMap)}
     return {passed, message, silent: message, object}
   }
 }

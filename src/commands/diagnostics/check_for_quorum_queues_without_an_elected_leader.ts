@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {CheckCommand} from '../../cli/base/check.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {endangeredQueuesObject} from '../../cli/views/checks.js'
+import {toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 
 export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCommand<
@@ -38,7 +38,7 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
       ? `Node ${node} reported all quorum queue as having responsive leader replicas`
       : `Node ${node} reported quorum queues with a missing (not elected) or unresponsive leader replica`
     const lines = passed ? message : queues.map((queue) => `${queue.readable_name} ${trouble}`).join('\n')
-    const object = passed ? {result: 'ok', message} : endangeredQueuesObject(queues, message)
+    const object = passed ? {result: 'ok', message} : toCriticalQueuesObject(queues, message)
     return {passed, message: this.isQuiet ? '' : lines, object}
   }
 }

@@ -1,5 +1,5 @@
 import {CheckCommand} from '../../cli/base/check.js'
-import {mirrorColumns} from '../../cli/flags/policies.js'
+import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as policies from '../../client/api/policies.js'
 import {termMap} from '../../lib/erlang/term.js'
@@ -41,4 +41,4 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
 }
 
 const term = (policy: policies.NamedPolicy) =>
-  termMap(Object.fromEntries(toRow(mirrorColumns, Object.keys(mirrorColumns), policy)))
+  termMap(Object.fromEntries(toRow(mirroringPolicyColumns, Object.keys(mirroringPolicyColumns), policy)))

@@ -1,6 +1,6 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {metadataStoreVerdict} from '../../cli/views/checks.js'
+import {createMetadataStoreResult} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 
 export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<typeof CheckIfMetadataStoreIsInitialized> {
@@ -18,6 +18,6 @@ export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<type
   protected override async probe() {
     await this.assertServingNode('the state of the metadata store')
     const {passed} = await health.checkMetadataStore(this.client)
-    return metadataStoreVerdict(`${this.flags.node}`, passed)
+    return createMetadataStoreResult(`${this.flags.node}`, passed)
   }
 }

@@ -1,6 +1,6 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {metadataStoreVerdict} from '../../cli/views/checks.js'
+import {createMetadataStoreResult} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 
 export default class CheckIfMetadataStoreIsInitializedWithData extends CheckCommand<
@@ -20,6 +20,6 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends CheckComm
   protected override async probe() {
     await this.assertServingNode('the state of the metadata store')
     const {passed} = await health.checkMetadataStoreWithData(this.client)
-    return metadataStoreVerdict(`${this.flags.node}`, passed)
+    return createMetadataStoreResult(`${this.flags.node}`, passed)
   }
 }

@@ -1,6 +1,6 @@
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extends ViaCommand<
   typeof CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync
@@ -10,6 +10,6 @@ export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extend
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'quorum-queues']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override flags = timeout
 }

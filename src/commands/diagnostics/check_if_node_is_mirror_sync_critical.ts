@@ -1,6 +1,6 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {endangeredQueuesObject, singleNodeVerdict} from '../../cli/views/checks.js'
+import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {isBrokerAtLeast} from '../../client/api/versions.js'
 
@@ -32,10 +32,10 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
     await this.assertServingNode('the synchronised mirrors')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkMirrors(this.client)
-    if (passed && reason) return singleNodeVerdict(node)
+    if (passed && reason) return createSingleNodeResult(node)
     const what = 'classic mirrored queues without online synchronised mirrors'
     if (passed) return {passed, message: `Node ${node} reported no ${what}`}
-    const object = endangeredQueuesObject(queues, `Node ${node} reported local ${what}`)
+    const object = toCriticalQueuesObject(queues, `Node ${node} reported local ${what}`)
     const fate = `would lose its only synchronised replica (master) if node ${node} is stopped`
     return {passed, message: queues.map((queue) => `${queue.readable_name} ${fate}`).join('\n'), object}
   }

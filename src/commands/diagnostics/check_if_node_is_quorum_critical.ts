@@ -1,6 +1,6 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {endangeredQueuesObject, singleNodeVerdict} from '../../cli/views/checks.js'
+import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {isBrokerAtLeast} from '../../client/api/versions.js'
 
@@ -30,13 +30,13 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
     await this.assertServingNode('the queues with a minimum quorum')
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkQuorum(this.client)
-    if (passed && reason) return singleNodeVerdict(node)
+    if (passed && reason) return createSingleNodeResult(node)
     const what = this.hasStreams ? 'queues/streams' : 'quorum queues'
     if (passed) return {passed, message: `Node ${node} reported no ${what} with minimum quorum`}
     const fate = this.hasStreams
       ? `will become unavailable if node ${node} stops`
       : `would lose quorum if node ${node} is stopped`
-    const object = endangeredQueuesObject(queues, `Node ${node} reported local queues with minimum online quorum`)
+    const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues with minimum online quorum`)
     return {passed, message: queues.map((queue) => `${queue.readable_name} ${fate}`).join('\n'), object}
   }
 }

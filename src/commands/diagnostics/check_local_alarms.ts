@@ -1,6 +1,6 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {alarmLines, alarmsObject} from '../../cli/views/checks.js'
+import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
 import {isBrokerAtLeast} from '../../client/api/versions.js'
 
@@ -30,9 +30,9 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
     const {node} = this.flags
     const alarms = this.isNoOp ? [] : await this.alarms()
     if (alarms.length === 0) return {passed: true, message: `Node ${node} reported no local alarms`}
-    const {local = []} = alarmsObject(alarms, node)
+    const {local = []} = toAlarmsObject(alarms, node)
     const message = `Node ${node} reported local alarms`
-    return {passed: false, message: `Error:\n${alarmLines(alarms)}`, object: {result: 'error', local, message}}
+    return {passed: false, message: `Error:\n${formatAlarms(alarms)}`, object: {result: 'error', local, message}}
   }
 
   private async alarms() {

@@ -1,12 +1,12 @@
 import * as Flags from '@oclif/core/flags'
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {reachedVerdict, unreachedVerdict} from '../../cli/views/checks.js'
+import {createReachableResult, createUnreachableResult} from '../../cli/views/checks.js'
 import {sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {isBrokerAtLeast} from '../../client/api/versions.js'
 import {findUnreachableListeners} from '../../operations/diagnostics/connectivity/ports.js'
-import {machineReadable} from '../../output/formatters/index.js'
+import {machineReadableFormatters} from '../../output/formatters/index.js'
 
 export default class CheckPortConnectivity extends CheckCommand<typeof CheckPortConnectivity> {
   static override summary = 'Fail if this machine cannot connect to every port that the node listens on'
@@ -45,15 +45,15 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
     const host = address ?? node.slice(node.indexOf('@') + 1)
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
     const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.tell(line))
-    if (failures.length > 0) return unreachedVerdict(node, failures)
+    if (failures.length > 0) return createUnreachableResult(node, failures)
     const how = address ? `using ${address} for target IP address` : 'using node hostname resolution'
-    return reachedVerdict(node, listeners, this.isTerse ? undefined : how)
+    return createReachableResult(node, listeners, this.isTerse ? undefined : how)
   }
 
   /**
    * The original prints these lines even with -q; we leave them out of machine-readable output, which they would break.
    */
   private tell(line: string): void {
-    if (!this.isTerse && !machineReadable.has(this.formatterName)) this.io.log(line)
+    if (!this.isTerse && !machineReadableFormatters.has(this.formatterName)) this.io.log(line)
   }
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {listenerMap, sortedPorts, sortListeners} from '../../cli/views/listeners.js'
+import {formatPorts, sortListeners, toListenerMap} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {UsageError} from '../../lib/errors.js'
 
@@ -31,9 +31,9 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
       const message = `A listener for port ${port} is running on node ${node}.`
       return {passed: true, message, silent: message, object: {result: 'ok', node, port}}
     }
-    const message = `No listener for port ${port} is active on node ${node}. Found listeners that use the following ports: ${sortedPorts(listeners)}`
+    const message = `No listener for port ${port} is active on node ${node}. Found listeners that use the following ports: ${formatPorts(listeners)}`
     const ports = listeners.map((listener) => listener.port)
-    const object = {result: 'error', missing: port, ports, listeners: listeners.map(listenerMap)}
+    const object = {result: 'error', missing: port, ports, listeners: listeners.map(toListenerMap)}
     return {passed: false, message, silent: message, object}
   }
 }

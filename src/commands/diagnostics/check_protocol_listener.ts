@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import {CheckCommand} from '../../cli/base/check.js'
-import {findProtocol} from '../../cli/flags/protocols.js'
+import {normalizeProtocol} from '../../cli/flags/protocols.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {listenerMap, sortListeners} from '../../cli/views/listeners.js'
+import {sortListeners, toListenerMap} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {compareBytes} from '../../lib/byte_order.js'
 
@@ -23,7 +23,7 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
 
   protected override async probe() {
     const {node = ''} = this.flags
-    const protocol = findProtocol(this.args.protocol)
+    const protocol = normalizeProtocol(this.args.protocol)
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
     const protocols = listeners.map((listener) => listener.protocol)
     if (protocols.includes(protocol)) {
@@ -32,7 +32,7 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
     }
     const found = protocols.toSorted(compareBytes).join(', ')
     const message = `Error:\nNo listener for protocol ${protocol} is active on node ${node}. Found listeners for the following protocols: ${found}`
-    const object = {result: 'error', missing: protocol, protocols, listeners: listeners.map(listenerMap)}
+    const object = {result: 'error', missing: protocol, protocols, listeners: listeners.map(toListenerMap)}
     return {passed: false, message, silent: message, object}
   }
 }

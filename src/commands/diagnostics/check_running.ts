@@ -1,6 +1,6 @@
 import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runningText} from '../../cli/views/checks.js'
+import {formatRunningState} from '../../cli/views/checks.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
 
@@ -24,7 +24,7 @@ export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
   protected override async probe() {
     const {node = ''} = this.flags
     const passed = (await cluster.getBootState(this.client, node)) === 'booted'
-    const message = runningText(node, passed)
+    const message = formatRunningState(node, passed)
     const said = passed ? message : `Error:\n${message}`
     return {passed, message: said, silent: said, object: {message}}
   }

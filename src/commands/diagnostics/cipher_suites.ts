@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class CipherSuites extends ViaCommand<typeof CipherSuites> {
@@ -10,7 +10,7 @@ export default class CipherSuites extends ViaCommand<typeof CipherSuites> {
   static override examples = ['<%= config.bin %> <%= command.id %> --format openssl']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['ssl']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override flags = {
     format: Flags.string({helpValue: '<name>', summary: 'Format of the suites: openssl, erlang or map'}),
     all: Flags.boolean({summary: 'Include suites that are disabled by default'}),

@@ -1,10 +1,10 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class CommandLineArguments extends ViaCommand<typeof CommandLineArguments> {
   static override summary = "Show the command-line arguments of the node's runtime"
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['runtime']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
 }

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../../cli/base/via.js'
-import {duration} from '../../cli/flags/node_options.js'
+import {durationFlag} from '../../cli/flags/node_options.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {follow} from '../../cli/via/reasons.js'
+import {followsNodeReason} from '../../cli/via/reasons.js'
 
 export default class ConsumeEventStream extends ViaCommand<typeof ConsumeEventStream> {
   static override summary = "Follow the node's internal events, one JSON object per line"
@@ -10,10 +10,10 @@ export default class ConsumeEventStream extends ViaCommand<typeof ConsumeEventSt
   static override examples = ["<%= config.bin %> <%= command.id %> --duration 60 --pattern 'queue.*'"]
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['logging']
-  static override viaReason = follow
+  static override viaReason = followsNodeReason
   static override flags = {
     pattern: Flags.string({helpValue: '<pattern>', summary: 'Regular expression for the event types to show'}),
-    ...duration,
+    ...durationFlag,
     ...timeout,
   }
 }

@@ -1,5 +1,5 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class CoordinatorStatus extends ViaCommand<typeof CoordinatorStatus> {
   static override summary = 'Show the Raft state of the stream coordinator'
@@ -7,5 +7,5 @@ export default class CoordinatorStatus extends ViaCommand<typeof CoordinatorStat
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['streams', 'monitoring']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
 }

@@ -1,10 +1,10 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {setting} from '../../cli/via/reasons.js'
+import {nodeSettingReason} from '../../cli/via/reasons.js'
 
 export default class DisableAuthAttemptSourceTracking extends ViaCommand<typeof DisableAuthAttemptSourceTracking> {
   static override summary = 'Stop counting login attempts by client address'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['monitoring']
-  static override viaReason = setting
+  static override viaReason = nodeSettingReason
 }

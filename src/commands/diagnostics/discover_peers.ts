@@ -1,12 +1,12 @@
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {code} from '../../cli/via/reasons.js'
+import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class DiscoverPeers extends ViaCommand<typeof DiscoverPeers> {
   static override summary = 'Run the peer discovery of the node and list the nodes it finds'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['cluster-formation']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override flags = timeout
 }

@@ -1,6 +1,6 @@
 import {BaseCommand} from '../../cli/base/base.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {cookieLines, cookieTerms, findCookieSources} from '../../cli/views/cookie_sources.js'
+import {findCookieSources, formatCookieSources, toCookieSourceTerms} from '../../cli/views/cookie_sources.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {bold} from '../../output/io.js'
 
@@ -21,8 +21,8 @@ export default class ErlangCookieSources extends BaseCommand<typeof ErlangCookie
 
   protected override async work() {
     const sources = findCookieSources(this.flags['erlang-cookie'], this.context.env)
-    if (this.isObjectFormat) return this.printValue(termMap(cookieTerms(sources)))
-    const lines = cookieLines(sources, bold(this.io.stdout))
+    if (this.isObjectFormat) return this.printValue(termMap(toCookieSourceTerms(sources)))
+    const lines = formatCookieSources(sources, bold(this.io.stdout))
     if (this.formatterName === 'string') for (const line of lines) await this.printValue(line)
     else await this.printValue(lines)
   }

@@ -1,7 +1,7 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {printMessage} from '../../cli/base/print.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runningText} from '../../cli/views/checks.js'
+import {formatRunningState} from '../../cli/views/checks.js'
 import * as cluster from '../../client/api/cluster.js'
 import * as nodes from '../../client/api/nodes.js'
 
@@ -27,7 +27,7 @@ export default class IsRunning extends ApiCommand<typeof IsRunning> {
   protected override async work() {
     const {node = ''} = this.flags
     const result = (await cluster.getBootState(this.client, node)) === 'booted'
-    const message = runningText(node, result)
+    const message = formatRunningState(node, result)
     return printMessage(this, message, {result, message})
   }
 }

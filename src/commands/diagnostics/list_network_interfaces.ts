@@ -1,7 +1,7 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {offline} from '../../cli/flags/node_options.js'
+import {offlineFlag} from '../../cli/flags/node_options.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class ListNetworkInterfaces extends ViaCommand<typeof ListNetworkInterfaces> {
   static override summary = "List the network interfaces of the node's machine"
@@ -9,6 +9,6 @@ export default class ListNetworkInterfaces extends ViaCommand<typeof ListNetwork
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['networking']
-  static override viaReason = runtime
-  static override flags = {...offline, ...timeout}
+  static override viaReason = runtimeStateReason
+  static override flags = {...offlineFlag, ...timeout}
 }

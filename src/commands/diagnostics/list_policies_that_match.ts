@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
-import {mirrorColumns} from '../../cli/flags/policies.js'
+import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {objectNotFoundError, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as matching from '../../client/api/matching_policies.js'
@@ -37,7 +37,9 @@ export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPolicie
 
   protected override async work() {
     try {
-      const rows = (await this.policies()).map((policy) => toRow(mirrorColumns, Object.keys(mirrorColumns), policy))
+      const rows = (await this.policies()).map((policy) =>
+        toRow(mirroringPolicyColumns, Object.keys(mirroringPolicyColumns), policy),
+      )
       if (this.isObjectFormat)
         await this.printValue(termMap({policies: rows.map((row) => new TermMap(row)), result: 'ok'}))
       else if (rows.length > 0) await this.printRows(rows)

@@ -1,5 +1,5 @@
 import {ListCommand} from '../../cli/base/list.js'
-import {mirrorColumns} from '../../cli/flags/policies.js'
+import {mirroringPolicyColumns} from '../../cli/flags/policies.js'
 import {timeout} from '../../cli/parser/flags.js'
 import * as policies from '../../client/api/policies.js'
 
@@ -15,8 +15,8 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   static override guides = ['ha']
   static override access = 'the administrator tag'
   static override flags = timeout
-  static override columns = mirrorColumns
-  static override defaultColumns = Object.keys(mirrorColumns)
+  static override columns = mirroringPolicyColumns
+  static override defaultColumns = Object.keys(mirroringPolicyColumns)
   static override key = ['vhost', 'name']
 
   protected override banner() {

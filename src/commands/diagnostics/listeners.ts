@@ -1,6 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {listenerLine, listenerMap, listenerRow, sortListeners} from '../../cli/views/listeners.js'
+import {formatListenerLine, sortListeners, toListenerMap, toListenerRow} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
 import {termMap} from '../../lib/erlang/term.js'
 
@@ -22,11 +22,11 @@ export default class Listeners extends ApiCommand<typeof Listeners> {
     const {node = ''} = this.flags
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
     if (this.isObjectFormat) {
-      await this.printValue(termMap({result: 'ok', node, listeners: listeners.map(listenerMap)}))
+      await this.printValue(termMap({result: 'ok', node, listeners: listeners.map(toListenerMap)}))
     } else if (this.formatterName === 'csv' || this.formatterName === 'erlang') {
-      await this.printRows(listeners.map(listenerRow))
+      await this.printRows(listeners.map(toListenerRow))
     } else {
-      const lines = listeners.map(listenerLine).join('\n')
+      const lines = listeners.map(formatListenerLine).join('\n')
       await this.printValue(lines || `Node ${node} reported no enabled listeners.`)
     }
   }

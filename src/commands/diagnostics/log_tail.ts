@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {disk} from '../../cli/via/reasons.js'
+import {nodeFilesReason} from '../../cli/via/reasons.js'
 
 export default class LogTail extends ViaCommand<typeof LogTail> {
   static override summary = "Print the last lines of the node's log"
@@ -9,7 +9,7 @@ export default class LogTail extends ViaCommand<typeof LogTail> {
   static override examples = ['<%= config.bin %> <%= command.id %> --number 100']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['logging']
-  static override viaReason = disk
+  static override viaReason = nodeFilesReason
   static override flags = {
     number: Flags.integer({char: 'N', helpValue: '<count>', summary: 'Number of lines to print'}),
     ...timeout,

@@ -1,7 +1,7 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {duration} from '../../cli/flags/node_options.js'
+import {durationFlag} from '../../cli/flags/node_options.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {follow} from '../../cli/via/reasons.js'
+import {followsNodeReason} from '../../cli/via/reasons.js'
 
 export default class LogTailStream extends ViaCommand<typeof LogTailStream> {
   static override summary = "Follow the node's log"
@@ -9,6 +9,6 @@ export default class LogTailStream extends ViaCommand<typeof LogTailStream> {
   static override examples = ['<%= config.bin %> <%= command.id %> --duration 60']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['logging']
-  static override viaReason = follow
-  static override flags = {...duration, ...timeout}
+  static override viaReason = followsNodeReason
+  static override flags = {...durationFlag, ...timeout}
 }

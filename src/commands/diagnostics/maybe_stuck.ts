@@ -1,12 +1,12 @@
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {code} from '../../cli/via/reasons.js'
+import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class MaybeStuck extends ViaCommand<typeof MaybeStuck> {
   static override summary = 'Find processes on the node that may be stuck'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['runtime']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override flags = timeout
 }

@@ -38,6 +38,6 @@ export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> 
     if (this.isObjectFormat) await this.printValue(report.object)
     else if (this.formatterName === 'csv') await this.printRows([report.row])
     else if (this.flags.formatter) await this.printValue(report.term)
-    else this.io.print(`${report.lines(this.flags.unit)}\n`)
+    else this.io.print(`${report.formatLines(this.flags.unit)}\n`)
   }
 }

@@ -1,6 +1,6 @@
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class MessageSizeStats extends ViaCommand<typeof MessageSizeStats> {
   static override summary = 'Show how many messages there were of each size'
@@ -8,6 +8,6 @@ export default class MessageSizeStats extends ViaCommand<typeof MessageSizeStats
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override flags = timeout
 }

@@ -1,10 +1,10 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class MetadataStoreStatus extends ViaCommand<typeof MetadataStoreStatus> {
   static override summary = 'Show the Raft state of the metadata store'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['metadata-store']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
 }

@@ -1,13 +1,13 @@
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../../cli/base/via.js'
-import {code} from '../../cli/via/reasons.js'
+import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class Observer extends ViaCommand<typeof Observer> {
   static override summary = 'Monitor the node interactively in the terminal'
   static override examples = ['<%= config.bin %> <%= command.id %> --interval 10']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['runtime']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override flags = {
     interval: Flags.integer({char: 'i', helpValue: '<seconds>', summary: 'Seconds between two updates'}),
   }

@@ -1,12 +1,12 @@
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class OsEnv extends ViaCommand<typeof OsEnv> {
   static override summary = 'Show the RabbitMQ environment variables of the node'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['configure']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override flags = timeout
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {code} from '../../cli/via/reasons.js'
+import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class ReclaimQuorumMemory extends ViaCommand<typeof ReclaimQuorumMemory> {
   static override summary = 'Compact the log of a quorum queue'
@@ -10,7 +10,7 @@ export default class ReclaimQuorumMemory extends ViaCommand<typeof ReclaimQuorum
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders invoices']
   static override section = 'Operations'
   static override guides = ['quorum-queues', 'memory-use']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
   static override args = {queue: Args.string({required: true, description: 'Name of the queue'})}
   static override flags = vhost
 }

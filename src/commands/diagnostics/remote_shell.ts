@@ -1,10 +1,10 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {code} from '../../cli/via/reasons.js'
+import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class RemoteShell extends ViaCommand<typeof RemoteShell> {
   static override summary = 'Open an Erlang shell on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq1']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['cli']
-  static override viaReason = code
+  static override viaReason = runsCodeReason
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../../cli/base/base.js'
-import type {NodeCall} from '../../cli/via/call.js'
+import type {ViaCall} from '../../cli/via/call.js'
 import {qualifyNodeName} from '../../config/node_name.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
@@ -33,7 +33,7 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
       throw UsageError.badArgument(`unsupported IP address family ${family}. Valid values are: ipv4, ipv6`)
   }
 
-  private call: NodeCall | undefined
+  private call: ViaCall | undefined
 
   /** With --via the node resolves the name, otherwise this machine does. */
   protected override async route() {

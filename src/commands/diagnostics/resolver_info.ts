@@ -1,6 +1,6 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {offline} from '../../cli/flags/node_options.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {offlineFlag} from '../../cli/flags/node_options.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class ResolverInfo extends ViaCommand<typeof ResolverInfo> {
   static override summary = "Show how the node's runtime resolves host names"
@@ -8,6 +8,6 @@ export default class ResolverInfo extends ViaCommand<typeof ResolverInfo> {
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['networking']
-  static override viaReason = runtime
-  static override flags = offline
+  static override viaReason = runtimeStateReason
+  static override flags = offlineFlag
 }

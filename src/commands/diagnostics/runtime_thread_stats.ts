@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../../cli/base/via.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class RuntimeThreadStats extends ViaCommand<typeof RuntimeThreadStats> {
   static override summary = "Measure the activity of the node's runtime threads"
@@ -8,7 +8,7 @@ export default class RuntimeThreadStats extends ViaCommand<typeof RuntimeThreadS
   static override examples = ['<%= config.bin %> <%= command.id %> --sample-interval 10']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['runtime']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override flags = {
     'sample-interval': Flags.integer({char: 'i', helpValue: '<seconds>', summary: 'How long to measure'}),
   }

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class StreamStatus extends ViaCommand<typeof StreamStatus> {
   static override summary = 'Show the replicas of a stream'
@@ -11,7 +11,7 @@ export default class StreamStatus extends ViaCommand<typeof StreamStatus> {
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['streams']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
   static override flags = {
     tracking: Flags.boolean({summary: 'Show the consumer offsets and publishing ids that the stream tracks'}),

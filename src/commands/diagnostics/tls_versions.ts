@@ -1,12 +1,12 @@
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtime} from '../../cli/via/reasons.js'
+import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class TlsVersions extends ViaCommand<typeof TlsVersions> {
   static override summary = 'List the TLS versions that the node supports'
   static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['ssl']
-  static override viaReason = runtime
+  static override viaReason = runtimeStateReason
   static override flags = timeout
 }

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {clusters, MigrationCommand} from '../../cli/base/migration.js'
 import {planFlags} from '../../cli/base/plan_runner.js'
-import {readMatch} from '../../cli/views/conditions.js'
+import {parseMatchFlag} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {assertMarkerMatches} from '../../operations/migrate/clusters.js'
@@ -49,7 +49,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     if (Number(this.names.length > 0) + Number(match !== undefined) + Number(all) !== 1)
       throw new UsageError('name queues, or use either --match or --all')
     if (back && gently) throw new UsageError('--back and --gently exclude each other')
-    readMatch(match)
+    parseMatchFlag(match)
   }
 
   protected override banner() {
@@ -100,7 +100,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
 
   /** @throws ToolError (65) for a queue that is not connected, or a virtual host without any */
   private choose(links: readonly MigrationLink[]): MigrationLink[] {
-    const isMatch = readMatch(this.flags.match)
+    const isMatch = parseMatchFlag(this.flags.match)
     const missing = this.names.find((name) => !links.some((link) => link.name === name))
     if (missing !== undefined)
       throw new ToolError(

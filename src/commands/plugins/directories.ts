@@ -1,6 +1,6 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {expectOneMode, pluginModes} from '../../cli/flags/node_options.js'
-import {pluginsFile} from '../../cli/via/reasons.js'
+import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_options.js'
+import {pluginsFileReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class Directories extends ViaCommand<typeof Directories> {
@@ -9,12 +9,12 @@ export default class Directories extends ViaCommand<typeof Directories> {
   static override examples = ['<%= config.bin %> <%= command.id %> --offline']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
-  static override viaReason = pluginsFile
-  static override flags = pluginModes
+  static override viaReason = pluginsFileReason
+  static override flags = pluginModeFlags
 
   protected override validate() {
     super.validate()
-    expectOneMode(this.flags)
+    assertSingleMode(this.flags)
     if (this.flags.online === false && !this.flags.offline)
       throw UsageError.badArgument('Cannot set online and offline to false')
   }

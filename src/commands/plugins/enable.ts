@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../../cli/base/via.js'
-import {expectPlugins, pluginModes} from '../../cli/flags/node_options.js'
-import {pluginsFile} from '../../cli/via/reasons.js'
+import {assertPluginSelection, pluginModeFlags} from '../../cli/flags/node_options.js'
+import {pluginsFileReason} from '../../cli/via/reasons.js'
 
 export default class Enable extends ViaCommand<typeof Enable> {
   static override summary = 'Enable plugins'
@@ -10,12 +10,12 @@ export default class Enable extends ViaCommand<typeof Enable> {
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_shovel rabbitmq_shovel_management']
   static override section = 'Plugin Management'
   static override guides = ['plugins']
-  static override viaReason = pluginsFile
+  static override viaReason = pluginsFileReason
   static override args = {plugin: Args.string({multiple: true, description: 'Plugins to enable'})}
-  static override flags = {all: Flags.boolean({summary: 'Enable all plugins'}), ...pluginModes}
+  static override flags = {all: Flags.boolean({summary: 'Enable all plugins'}), ...pluginModeFlags}
 
   protected override validate() {
     super.validate()
-    expectPlugins(this.args.plugin, this.flags)
+    assertPluginSelection(this.args.plugin, this.flags)
   }
 }

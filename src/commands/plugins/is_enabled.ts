@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
-import {delay} from '../../cli/views/plugins.js'
+import {pluginDelayLimitation} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/plugins.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
@@ -35,7 +35,7 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
   }
 
   protected override async work() {
-    await this.preferVia(delay)
+    await this.preferVia(pluginDelayLimitation)
     const {node} = this.flags
     const active = await plugins.listRunning(this.client, `${node}`)
     const missing = this.args.plugin.filter((name) => !active.includes(name))

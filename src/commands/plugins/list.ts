@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
-import {delay, pluginLines, pluginTerm} from '../../cli/views/plugins.js'
+import {formatPlugins, pluginDelayLimitation, toPluginsTerm} from '../../cli/views/plugins.js'
 import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import * as plugins from '../../client/api/plugins.js'
 import {UsageError} from '../../lib/errors.js'
@@ -43,7 +43,7 @@ export default class List extends ApiCommand<typeof List> {
 
   protected override async work() {
     const {enabled, 'implicitly-enabled': implicitly, formatter, node, verbose, minimal} = this.flags
-    await this.preferVia(delay)
+    await this.preferVia(pluginDelayLimitation)
     const isMatch = compileBytePattern(this.args.pattern)
     if (!enabled && !implicitly)
       await this.warnOfLimitation('does not list disabled plugins', '; only enabled ones are shown')
@@ -53,7 +53,7 @@ export default class List extends ApiCommand<typeof List> {
     const shown = active.filter(
       (plugin) => plugins.isPlugin(plugin) && isMatch(plugin.name) && (plugin.isExplicit || !enabled),
     )
-    if (formatter !== undefined) return this.printValue(pluginTerm(shown, detail))
-    for (const line of pluginLines(shown, detail, `${node}`, this.isQuiet)) this.io.log(line)
+    if (formatter !== undefined) return this.printValue(toPluginsTerm(shown, detail))
+    for (const line of formatPlugins(shown, detail, `${node}`, this.isQuiet)) this.io.log(line)
   }
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
-import {expectOneMode, pluginModes} from '../../cli/flags/node_options.js'
-import {pluginsFile} from '../../cli/via/reasons.js'
+import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_options.js'
+import {pluginsFileReason} from '../../cli/via/reasons.js'
 
 export default class SetPlugins extends ViaCommand<typeof SetPlugins> {
   static override summary = 'Enable the given plugins and disable all others'
@@ -9,12 +9,12 @@ export default class SetPlugins extends ViaCommand<typeof SetPlugins> {
   static override examples = ['<%= config.bin %> <%= command.id %> rabbitmq_management rabbitmq_stream']
   static override section = 'Plugin Management'
   static override guides = ['plugins']
-  static override viaReason = pluginsFile
+  static override viaReason = pluginsFileReason
   static override args = {plugin: Args.string({multiple: true, description: 'Plugins to enable'})}
-  static override flags = pluginModes
+  static override flags = pluginModeFlags
 
   protected override validate() {
     super.validate()
-    expectOneMode(this.flags)
+    assertSingleMode(this.flags)
   }
 }

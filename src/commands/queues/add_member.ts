@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
-import {expectMembership, membership} from '../../cli/flags/replicas.js'
+import {assertMembership, membershipFlag} from '../../cli/flags/replicas.js'
 import {timeout, vhost} from '../../cli/parser/flags.js'
 import * as replicas from '../../client/api/replicas.js'
 
@@ -16,13 +16,13 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
     queue: Args.string({required: true, description: 'Name of the quorum queue'}),
     node: Args.string({required: true, description: 'Node to put the new replica on'}),
   }
-  static override flags = {...vhost, ...membership, ...timeout}
+  static override flags = {...vhost, ...membershipFlag, ...timeout}
 
   /** Up to 4.2 the original speaks of replicas of quorum queues only. */
   private isGeneral = true
 
   protected override validate() {
-    expectMembership(this.flags.membership)
+    assertMembership(this.flags.membership)
   }
 
   protected override async prepare() {

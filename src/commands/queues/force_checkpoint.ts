@@ -1,6 +1,6 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {errorsOnly, patterns} from '../../cli/flags/replicas.js'
-import {code} from '../../cli/via/reasons.js'
+import {errorsOnlyFlag, patternFlags} from '../../cli/flags/replicas.js'
+import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class ForceCheckpoint extends ViaCommand<typeof ForceCheckpoint> {
   static override summary = 'Write a checkpoint for every matching quorum queue'
@@ -8,6 +8,6 @@ export default class ForceCheckpoint extends ViaCommand<typeof ForceCheckpoint> 
   static override examples = ["<%= config.bin %> <%= command.id %> --queue-pattern '^orders'"]
   static override section = 'Replication'
   static override guides = ['quorum-queues']
-  static override viaReason = code
-  static override flags = {...patterns, ...errorsOnly}
+  static override viaReason = runsCodeReason
+  static override flags = {...patternFlags, ...errorsOnlyFlag}
 }

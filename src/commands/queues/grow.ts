@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ListCommand} from '../../cli/base/list.js'
-import {errorsOnly, expectMembership, membership, patterns} from '../../cli/flags/replicas.js'
-import {changeColumns, failedOnly} from '../../cli/views/replica_changes.js'
+import {assertMembership, errorsOnlyFlag, membershipFlag, patternFlags} from '../../cli/flags/replicas.js'
+import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
 import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import * as replicas from '../../client/api/replicas.js'
 import {UsageError} from '../../lib/errors.js'
@@ -24,9 +24,9 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
       description: 'Matching queues to grow: all, or even for those with an even number of replicas',
     }),
   }
-  static override flags = {...patterns, ...membership, ...errorsOnly}
-  static override columns = changeColumns
-  static override defaultColumns = Object.keys(changeColumns)
+  static override flags = {...patternFlags, ...membershipFlag, ...errorsOnlyFlag}
+  static override columns = replicaChangeColumns
+  static override defaultColumns = Object.keys(replicaChangeColumns)
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 
@@ -37,7 +37,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
     super.validate()
     const {strategy} = this.args
     if (strategy !== 'all' && strategy !== 'even') throw new UsageError(`"strategy '${strategy}' is not recognised."`)
-    expectMembership(this.flags.membership)
+    assertMembership(this.flags.membership)
   }
 
   protected override async prepare() {
@@ -58,6 +58,6 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
       compileBytePattern(ofVhost)(vhost) && compileBytePattern(ofQueue)(queue)
     const strategy = this.args.strategy as replicas.GrowOptions['strategy']
     const changes = await replicas.grow(this.client, this.args.node, {strategy, isMatch, membership})
-    return this.flags['errors-only'] ? failedOnly(changes) : changes
+    return this.flags['errors-only'] ? filterFailedChanges(changes) : changes
   }
 }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
-import {errorsOnly, expectMembership, membership, patterns} from '../../cli/flags/replicas.js'
-import {replicas} from '../../cli/via/reasons.js'
+import {assertMembership, errorsOnlyFlag, membershipFlag, patternFlags} from '../../cli/flags/replicas.js'
+import {replicasReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class GrowToCount extends ViaCommand<typeof GrowToCount> {
@@ -11,7 +11,7 @@ export default class GrowToCount extends ViaCommand<typeof GrowToCount> {
   static override examples = ['<%= config.bin %> <%= command.id %> 3 all']
   static override section = 'Cluster'
   static override guides = ['quorum-queues']
-  static override viaReason = replicas
+  static override viaReason = replicasReason
   static override args = {
     node_count: Args.string({required: true, description: 'Number of replicas that each queue should have'}),
     strategy: Args.string({
@@ -19,13 +19,13 @@ export default class GrowToCount extends ViaCommand<typeof GrowToCount> {
       description: 'Matching queues to grow: all, or even for those with an even number of replicas',
     }),
   }
-  static override flags = {...patterns, ...membership, ...errorsOnly}
+  static override flags = {...patternFlags, ...membershipFlag, ...errorsOnlyFlag}
 
   protected override validate() {
     super.validate()
     const {strategy, node_count: count} = this.args
     if (strategy !== 'all' && strategy !== 'even') throw new UsageError(`"strategy '${strategy}' is not recognised."`)
     if (Number(count) <= 0) throw new UsageError(`"node count '${count}' must be greater than 0."`)
-    expectMembership(this.flags.membership)
+    assertMembership(this.flags.membership)
   }
 }

@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../../cli/base/api.js'
 import {printSummary} from '../../cli/base/print.js'
-import {patterns} from '../../cli/flags/replicas.js'
-import {leaderRows, leaderTerms} from '../../cli/views/leaders.js'
+import {patternFlags} from '../../cli/flags/replicas.js'
+import {toLeaderRows, toLeaderTerms} from '../../cli/views/leaders.js'
 import * as leaders from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
 import {MissingFromApi, ToolError} from '../../lib/errors.js'
@@ -26,7 +26,7 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
         'Queue type: all, quorum, stream or, up to 3.13, classic; a single type works only if no other type is replicated',
     }),
   }
-  static override flags = patterns
+  static override flags = patternFlags
   static override effect = 'write' as const
   static override actsOnNode = true
   static override defaultFormatter: FormatterName = 'pretty_table'
@@ -51,12 +51,12 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
   }
 
   private async rebalance() {
-    return leaderRows(await leaders.rebalance(this.client, this.args.type))
+    return toLeaderRows(await leaders.rebalance(this.client, this.args.type))
   }
 
   protected override async work() {
     if (!this.isObjectFormat) return printSummary(this, await this.rebalance())
     const {rabbitmq_version: release} = await overview.get(this.client)
-    await this.printValue(await this.withNode(leaderTerms(await this.rebalance(), release)))
+    await this.printValue(await this.withNode(toLeaderTerms(await this.rebalance(), release)))
   }
 }

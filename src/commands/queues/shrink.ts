@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ListCommand} from '../../cli/base/list.js'
-import {errorsOnly} from '../../cli/flags/replicas.js'
-import {changeColumns, failedOnly} from '../../cli/views/replica_changes.js'
+import {errorsOnlyFlag} from '../../cli/flags/replicas.js'
+import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
 import * as replicas from '../../client/api/replicas.js'
 import {inspect} from '../../lib/erlang/inspect.js'
 import {atom} from '../../lib/erlang/term.js'
@@ -18,9 +18,9 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
   static override isForAllVhosts = true
   static override verifyWith = 'queues quorum_status'
   static override args = {node: Args.string({required: true, description: 'Node to remove replicas from'})}
-  static override flags = errorsOnly
-  static override columns = changeColumns
-  static override defaultColumns = Object.keys(changeColumns)
+  static override flags = errorsOnlyFlag
+  static override columns = replicaChangeColumns
+  static override defaultColumns = Object.keys(replicaChangeColumns)
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 
@@ -41,6 +41,6 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
     if (this.isGeneral && !(await replicas.isRunning(this.client, node)))
       throw new ToolError(`{:node_not_running, ${inspect(atom(node))}}`, 'unavailable', {layout: 'block'})
     const changes = await replicas.shrink(this.client, node)
-    return this.flags['errors-only'] ? failedOnly(changes) : changes
+    return this.flags['errors-only'] ? filterFailedChanges(changes) : changes
   }
 }

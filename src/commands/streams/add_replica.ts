@@ -1,14 +1,14 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
 import {timeout, vhost} from '../../cli/parser/flags.js'
-import {replicas} from '../../cli/via/reasons.js'
+import {replicasReason} from '../../cli/via/reasons.js'
 
 export default class AddReplica extends ViaCommand<typeof AddReplica> {
   static override summary = 'Add a replica of a stream on a node'
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events rabbit@mq3']
   static override section = 'Replication'
   static override guides = ['streams']
-  static override viaReason = replicas
+  static override viaReason = replicasReason
   static override args = {
     stream: Args.string({required: true, description: 'Name of the stream'}),
     node: Args.string({required: true, description: 'Node to put the replica on'}),

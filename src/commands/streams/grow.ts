@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
-import {errorsOnly, patterns} from '../../cli/flags/replicas.js'
-import {replicas} from '../../cli/via/reasons.js'
+import {errorsOnlyFlag, patternFlags} from '../../cli/flags/replicas.js'
+import {replicasReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class Grow extends ViaCommand<typeof Grow> {
@@ -11,7 +11,7 @@ export default class Grow extends ViaCommand<typeof Grow> {
   static override examples = ["<%= config.bin %> <%= command.id %> rabbit@mq3 all --queue-pattern '^events'"]
   static override section = 'Cluster'
   static override guides = ['streams']
-  static override viaReason = replicas
+  static override viaReason = replicasReason
   static override args = {
     node: Args.string({required: true, description: 'Node to put replicas on'}),
     strategy: Args.string({
@@ -19,7 +19,7 @@ export default class Grow extends ViaCommand<typeof Grow> {
       description: 'Matching streams to grow: all, or even for those with an even number of replicas',
     }),
   }
-  static override flags = {...patterns, ...errorsOnly}
+  static override flags = {...patternFlags, ...errorsOnlyFlag}
 
   protected override validate() {
     super.validate()

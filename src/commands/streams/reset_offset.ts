@@ -1,7 +1,7 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {expectReference, streamReference} from '../../cli/flags/node_options.js'
+import {assertStreamReference, streamReferenceFlags} from '../../cli/flags/node_options.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {code} from '../../cli/via/reasons.js'
+import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class ResetOffset extends ViaCommand<typeof ResetOffset> {
   static override summary = 'Reset the stored offset of a stream consumer to zero'
@@ -9,11 +9,11 @@ export default class ResetOffset extends ViaCommand<typeof ResetOffset> {
   static override examples = ['<%= config.bin %> <%= command.id %> --stream orders --reference billing']
   static override section = 'Stream plugin'
   static override guides = ['streams']
-  static override viaReason = code
-  static override flags = {...streamReference, ...vhost}
+  static override viaReason = runsCodeReason
+  static override flags = {...streamReferenceFlags, ...vhost}
 
   protected override validate() {
     super.validate()
-    expectReference(this.flags)
+    assertStreamReference(this.flags)
   }
 }

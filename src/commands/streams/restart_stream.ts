@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {replicas} from '../../cli/via/reasons.js'
+import {replicasReason} from '../../cli/via/reasons.js'
 
 export default class RestartStream extends ViaCommand<typeof RestartStream> {
   static override summary = 'Elect a new leader for a stream'
@@ -10,7 +10,7 @@ export default class RestartStream extends ViaCommand<typeof RestartStream> {
   static override examples = ['<%= config.bin %> <%= command.id %> --vhost orders events']
   static override section = 'Replication'
   static override guides = ['streams']
-  static override viaReason = replicas
+  static override viaReason = replicasReason
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
   static override flags = {
     'preferred-leader-node': Flags.string({helpValue: '<node>', summary: 'Preferred node for the new leader'}),

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {retentionAdvice} from '../../cli/views/retention.js'
+import {formatRetentionAdvice} from '../../cli/views/retention.js'
 import {objectNotFoundError, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as overview from '../../client/api/overview.js'
 import {parseMaxAgeMs} from '../../client/api/stream_arguments.js'
@@ -40,7 +40,7 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     const {ageMs, policy} = await this.retention()
     if (ageMs === wanted) return
     await this.preferVia('can set the retention of a stream only through a policy')
-    throw new ToolError(retentionAdvice({vhost: this.flags.vhost, name, age}, policy), 'unavailable')
+    throw new ToolError(formatRetentionAdvice({vhost: this.flags.vhost, name, age}, policy), 'unavailable')
   }
 
   private async retention() {

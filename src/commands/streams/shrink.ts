@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
-import {errorsOnly} from '../../cli/flags/replicas.js'
-import {replicas} from '../../cli/via/reasons.js'
+import {errorsOnlyFlag} from '../../cli/flags/replicas.js'
+import {replicasReason} from '../../cli/via/reasons.js'
 
 export default class Shrink extends ViaCommand<typeof Shrink> {
   static override summary = 'Remove the replicas of all streams from a node'
@@ -9,7 +9,7 @@ export default class Shrink extends ViaCommand<typeof Shrink> {
   static override examples = ['<%= config.bin %> <%= command.id %> rabbit@mq3']
   static override section = 'Cluster'
   static override guides = ['streams']
-  static override viaReason = replicas
+  static override viaReason = replicasReason
   static override args = {node: Args.string({required: true, description: 'Node to remove replicas from'})}
-  static override flags = errorsOnly
+  static override flags = errorsOnlyFlag
 }

@@ -1,6 +1,6 @@
 import {ApiCommand} from '../../cli/base/api.js'
 import {printSummary} from '../../cli/base/print.js'
-import {leaderRows, leaderTerms} from '../../cli/views/leaders.js'
+import {toLeaderRows, toLeaderTerms} from '../../cli/views/leaders.js'
 import * as leaders from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
 import type {FormatterName} from '../../output/formatters/index.js'
@@ -23,12 +23,12 @@ export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
   }
 
   private async rebalance() {
-    return leaderRows(await leaders.rebalance(this.client, 'all'))
+    return toLeaderRows(await leaders.rebalance(this.client, 'all'))
   }
 
   protected override async work() {
     if (!this.isObjectFormat) return printSummary(this, await this.rebalance())
     const {rabbitmq_version: release} = await overview.get(this.client)
-    await this.printValue(await this.withNode(leaderTerms(await this.rebalance(), release)))
+    await this.printValue(await this.withNode(toLeaderTerms(await this.rebalance(), release)))
   }
 }

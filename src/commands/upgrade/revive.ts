@@ -1,10 +1,10 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {maintenance} from '../../cli/via/reasons.js'
+import {maintenanceReason} from '../../cli/via/reasons.js'
 
 export default class Revive extends ViaCommand<typeof Revive> {
   static override summary = 'Take a node out of maintenance mode'
   static override examples = ['<%= config.bin %> <%= command.id %> --node rabbit@mq2']
   static override section = 'Upgrade'
   static override guides = ['upgrade']
-  static override viaReason = maintenance
+  static override viaReason = maintenanceReason
 }

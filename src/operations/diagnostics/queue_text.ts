@@ -2,7 +2,7 @@ import {countOf} from '../../client/api/queue_counts.js'
 import type {RetentionLimit} from '../../client/api/retention.js'
 import type {JsonObject} from '../../lib/json.js'
 import {formatCount, formatDuration, formatPerSecond, formatQuantity, formatSize} from '../../lib/numbers.js'
-import {type Entry, entries} from '../../output/entries.js'
+import {type DescriptionListItem, formatDescriptionList} from '../../output/entries.js'
 import type {ConsumerDescription, QueueDescription} from './queue.js'
 import {type FindingStyle, findingToJson, formatApplication, formatFindings} from './text.js'
 
@@ -14,15 +14,18 @@ export function formatQueueDescription(
   const {queue, consumers, findings} = description
   const vhostSuffix = queue.vhost === '/' ? '' : ` in vhost ${JSON.stringify(queue.vhost)}`
   const sections: [heading: string, text: string][] = [
-    [`Queue ${JSON.stringify(queue.name)}${vhostSuffix}`, entries(toSummaryEntries(description), style.width)],
+    [
+      `Queue ${JSON.stringify(queue.name)}${vhostSuffix}`,
+      formatDescriptionList(toSummaryEntries(description), style.width),
+    ],
     [
       'Bindings',
-      entries(
+      formatDescriptionList(
         queue.bindings.map(({source, routing_key: key}) => [source, key === '' ? '(no routing key)' : key]),
         style.width,
       ),
     ],
-    ['Consumers', entries(consumers.map(toConsumerEntry), style.width)],
+    ['Consumers', formatDescriptionList(consumers.map(toConsumerEntry), style.width)],
     [
       'Problems',
       formatFindings(findings, {...style, width: style.width - 2})
@@ -41,7 +44,7 @@ function formatMessageCounts(queue: QueueDescription['queue']): string {
     : `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(messages - ready)} held by consumers`
 }
 
-function toSummaryEntries(description: QueueDescription): Entry[] {
+function toSummaryEntries(description: QueueDescription): DescriptionListItem[] {
   const {queue, policy, operatorPolicy, ineffectivePolicies, deadLetters, growth} = description
   const features = [
     queue.durable ? 'durable' : 'transient',
@@ -50,7 +53,7 @@ function toSummaryEntries(description: QueueDescription): Entry[] {
   ]
   const {message_stats: stats} = queue
   const formatRate = (details: {rate?: number} | undefined) => formatPerSecond(details?.rate ?? 0)
-  const summary: (Entry | undefined)[] = [
+  const summary: (DescriptionListItem | undefined)[] = [
     ['type', [queue.type, ...features].join(', ')],
     ['state', formatState(description)],
     ['messages', formatMessageCounts(queue)],
@@ -61,7 +64,7 @@ function toSummaryEntries(description: QueueDescription): Entry[] {
     ],
     ['keeps', formatRetention(description)],
     ['policy', [policy, operatorPolicy && `operator policy ${operatorPolicy}`].filter(Boolean).join(', ') || 'none'],
-    ...ineffectivePolicies.map(({name, reason}): Entry => ['not in effect', `${name}: ${reason}`]),
+    ...ineffectivePolicies.map(({name, reason}): DescriptionListItem => ['not in effect', `${name}: ${reason}`]),
     ['arguments', formatArguments(queue.arguments) || 'none'],
     deadLetters && ['dead letters', formatDeadLettering(deadLetters)],
   ]
@@ -125,7 +128,7 @@ function formatDeadLettering({
   return `to ${queues.length > 0 ? queues.join(', ') : 'no queue'} by ${routeParts.join(' ')}`
 }
 
-function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescription): Entry {
+function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescription): DescriptionListItem {
   const {consumer_tag: tag, ack_required: isAckRequired, prefetch_count: prefetchCount, active} = consumer
   const unackedText = unackedCount === undefined ? '' : formatUnacked(unackedCount, prefetchCount)
   const customTag = tag.startsWith('amq.ctag-') ? '' : `tag ${tag}`

@@ -2,9 +2,9 @@ import type {ClientApplication} from '../../client/api/clients.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {red, yellow} from '../../output/colors.js'
-import {widthOf} from '../../output/entries.js'
+import {getWrapWidth} from '../../output/entries.js'
 import type {Output} from '../../output/io.js'
-import {wrap} from '../../output/width.js'
+import {wrapText} from '../../output/width.js'
 import type {Finding, FindingSubject} from './finding.js'
 
 /** The number of similar items shown without `--verbose`. */
@@ -21,7 +21,7 @@ const warningLevels = new Set(['grows', 'many', 'idle', 'unused', 'changes', 'un
 
 /** Returns the style for an output stream, based on its width and color support. */
 export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingStyle => ({
-  width: widthOf(stream),
+  width: getWrapWidth(stream),
   colorize: (level) => (stream.hasColor ? (warningLevels.has(level) ? yellow(level) : red(level)) : level),
   isVerbose,
 })
@@ -40,13 +40,16 @@ export function formatFindings(findings: readonly Finding[], {width, colorize, i
       const omittedCount = ruleFindings.length - visibleFindings.length
       return [
         ...visibleFindings.flatMap((finding) => {
-          const [firstLine = '', ...otherLines] = wrap(formatFindingSentence(finding), Math.max(20, width - levelWidth))
+          const [firstLine = '', ...otherLines] = wrapText(
+            formatFindingSentence(finding),
+            Math.max(20, width - levelWidth),
+          )
           const {level, clients, command} = finding
           return [
             colorize(level) + ' '.repeat(levelWidth - level.length) + firstLine,
             ...otherLines.map((line) => indent + line),
             ...truncateClientList(clients.map(formatApplication), isVerbose)
-              .flatMap((client) => wrap(client, Math.max(20, width - levelWidth - 2)))
+              .flatMap((client) => wrapText(client, Math.max(20, width - levelWidth - 2)))
               .map((line) => `${indent}  ${line}`),
             ...(command ? [`${indent}  ${formatCommand(command)}`] : []),
           ]

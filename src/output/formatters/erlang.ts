@@ -1,11 +1,12 @@
 import {prettyPrint} from '../../lib/erlang/print.js'
 import {type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
-import {forTerminal} from '../terminal.js'
+import {escapeForTerminal} from '../terminal.js'
 import type {FormatOptions} from './formatter.js'
 
-export function value(term: Term, {terminal}: FormatOptions): string {
+export function formatValue(term: Term, {terminal}: FormatOptions): string {
   const text = `${prettyPrint(term)}\n`
-  return terminal ? forTerminal(text) : text
+  return terminal ? escapeForTerminal(text) : text
 }
 
-export const rows = (rows: Iterable<Row>, options: FormatOptions) => value(Array.from(rows, rowToTerm), options)
+export const formatRows = (tableRows: Iterable<Row>, options: FormatOptions) =>
+  formatValue(Array.from(tableRows, rowToTerm), options)

@@ -1,6 +1,6 @@
 import type {Formatter} from './formatter.js'
 
-const load = {
+const loaders = {
   table: () => import('./table.js'),
   aligned: () => import('../aligned.js'),
   pretty_table: () => import('./pretty_table.js'),
@@ -13,12 +13,18 @@ const load = {
   markdown: () => import('./markdown.js'),
 } satisfies Record<string, () => Promise<Formatter>>
 
-export type FormatterName = keyof typeof load
+export type FormatterName = keyof typeof loaders
 
-/** The names that `--formatter` accepts. On a terminal, `aligned` replaces the default of a table. */
-export const formatterNames = Object.keys(load).filter((name) => name !== 'aligned') as FormatterName[]
+/** The names that `--formatter` accepts. `aligned` is internal: it replaces the default table on a terminal. */
+export const formatterNames = Object.keys(loaders).filter((name) => name !== 'aligned') as FormatterName[]
 
-/** With these formatters no banner is printed. */
-export const machineReadable: ReadonlySet<string> = new Set(['json', 'json_stream', 'csv', 'yaml', 'markdown'])
+/** No banner is printed with these formatters. */
+export const machineReadableFormatters: ReadonlySet<string> = new Set([
+  'json',
+  'json_stream',
+  'csv',
+  'yaml',
+  'markdown',
+])
 
-export const formatter = (name: FormatterName): Promise<Formatter> => load[name]()
+export const loadFormatter = (name: FormatterName): Promise<Formatter> => loaders[name]()

@@ -1,11 +1,11 @@
 import type {Row, Term} from '../../lib/erlang/term.js'
-import {jsonRow} from '../json_text.js'
+import {formatJsonRow} from '../json_text.js'
 import type {FormatOptions} from './formatter.js'
-import {value as jsonValue} from './json.js'
+import {formatValue as formatJsonValue} from './json.js'
 
-/** An empty text marks the end of a stream. The original fails for any other text; we print it. */
-export const value = (term: Term, options: FormatOptions) => (term === '' ? '\n' : jsonValue(term, options))
+/** An empty string marks the end of a stream. rabbitmqctl fails for any other string; rmqctl prints it. */
+export const formatValue = (term: Term, options: FormatOptions) => (term === '' ? '\n' : formatJsonValue(term, options))
 
-/** Like the original, prints an empty line after each object. */
-export const rows = (rows: Iterable<Row>, options: FormatOptions) =>
-  Array.from(rows, (row) => `${jsonRow(row, options)}\n\n`).join('')
+/** Like rabbitmqctl, adds an empty line after each object. */
+export const formatRows = (tableRows: Iterable<Row>, options: FormatOptions) =>
+  Array.from(tableRows, (row) => `${formatJsonRow(row, options)}\n\n`).join('')

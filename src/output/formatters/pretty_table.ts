@@ -1,29 +1,29 @@
 import {prettyPrint} from '../../lib/erlang/print.js'
 import {atomName, Float, isFloat, isList, type Row, type Term} from '../../lib/erlang/term.js'
-import {boxed} from '../box.js'
+import {drawBoxTable} from '../box.js'
 import {bold} from '../colors.js'
-import {cellForTerminal, forTerminal} from '../terminal.js'
+import {escapeForTerminal, escapeLineForTerminal} from '../terminal.js'
 import type {FormatOptions} from './formatter.js'
 
-/** Draws a box with the title `Output` around a text, or around a term as Erlang prints it. */
-export function value(term: Term, options: FormatOptions): string {
+/** Draws a box titled `Output` around a string, or around a term in Erlang syntax. */
+export function formatValue(term: Term, options: FormatOptions): string {
   const text = typeof term === 'string' ? term : prettyPrint(term)
-  const content = options.terminal ? forTerminal(text) : text
-  return boxed([[head('Output', options)], [expandTabs(content)]])
+  const content = options.terminal ? escapeForTerminal(text) : text
+  return drawBoxTable([[formatHeading('Output', options)], [expandTabs(content)]])
 }
 
-export function rows(some: Iterable<Row>, options: FormatOptions): string {
-  const rows = [...some]
-  const [first] = rows
-  if (!first) return ''
-  const safe = (text: string) => (options.terminal ? cellForTerminal(text) : expandTabs(text))
-  const heads = first.map(([column]) => head(safe(column), options))
-  return boxed([heads, ...rows.map((row) => row.map(([, term]) => safe(formatCell(term))))])
+export function formatRows(source: Iterable<Row>, options: FormatOptions): string {
+  const tableRows = [...source]
+  const [firstRow] = tableRows
+  if (!firstRow) return ''
+  const escapeCell = (text: string) => (options.terminal ? escapeLineForTerminal(text) : expandTabs(text))
+  const headings = firstRow.map(([column]) => formatHeading(escapeCell(column), options))
+  return drawBoxTable([headings, ...tableRows.map((row) => row.map(([, term]) => escapeCell(formatCell(term))))])
 }
 
-const head = (text: string, {color}: FormatOptions) => (color ? bold(text) : text)
+const formatHeading = (text: string, {color}: FormatOptions) => (color ? bold(text) : text)
 
-/** The original prints the elements of a list without separators; we add commas. */
+/** rabbitmqctl prints the elements of a list without separators; rmqctl adds commas. */
 function formatCell(term: Term): string {
   if (typeof term === 'string') return term
   if (isFloat(term)) return (term instanceof Float ? term.value : term).toFixed(6)

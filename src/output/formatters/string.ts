@@ -1,28 +1,28 @@
 import {inspect} from '../../lib/erlang/inspect.js'
 import {formatNumberTerm} from '../../lib/erlang/print.js'
 import {atomName, isInteger, isList, isNumber, type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
-import {cellForTerminal, forTerminal} from '../terminal.js'
+import {escapeForTerminal, escapeLineForTerminal} from '../terminal.js'
 import type {FormatOptions} from './formatter.js'
 
-export function value(term: Term, {terminal}: FormatOptions): string {
+export function formatValue(term: Term, {terminal}: FormatOptions): string {
   const text = toText(term)
-  if (text === undefined) return line(inspect(term), terminal)
-  return `${terminal ? forTerminal(text) : text}\n`
+  if (text === undefined) return formatLine(inspect(term), terminal)
+  return `${terminal ? escapeForTerminal(text) : text}\n`
 }
 
-export const rows = (rows: Iterable<Row>, {terminal}: FormatOptions) =>
-  Array.from(rows, (row) => line(row.length === 0 ? '' : inspect(rowToTerm(row)), terminal)).join('')
+export const formatRows = (tableRows: Iterable<Row>, {terminal}: FormatOptions) =>
+  Array.from(tableRows, (row) => formatLine(row.length === 0 ? '' : inspect(rowToTerm(row)), terminal)).join('')
 
-const line = (text: string, terminal: boolean) => `${terminal ? cellForTerminal(text) : text}\n`
+const formatLine = (text: string, terminal: boolean) => `${terminal ? escapeLineForTerminal(text) : text}\n`
 
-/** Converts a term like Elixir's `to_string`, which accepts only lists of text and characters. */
+/** Converts a term like Elixir's `to_string`, which accepts a list only if it consists of strings and code points. */
 function toText(term: Term): string | undefined {
   if (typeof term === 'string') return term
   if (isNumber(term)) return formatNumberTerm(term)
-  return isList(term) ? joinCharacters(term) : atomName(term)?.replace(/^nil$/, '')
+  return isList(term) ? joinChardata(term) : atomName(term)?.replace(/^nil$/, '')
 }
 
-function joinCharacters(terms: readonly Term[]): string | undefined {
+function joinChardata(terms: readonly Term[]): string | undefined {
   const parts = terms.map((item) => {
     if (isInteger(item)) return toCharacter(Number(item))
     return typeof item === 'string' || isList(item) ? toText(item) : undefined

@@ -1,55 +1,58 @@
 import {Document, type Node, Pair, Scalar, YAMLMap, YAMLSeq} from 'yaml'
 import {atomName, Bytes, Float, isList, isNumber, type Row, type Term, Tuple} from '../../lib/erlang/term.js'
-import {properties} from '../json_text.js'
+import {toObjectEntries} from '../json_text.js'
 import {escapeInQuotes} from '../terminal.js'
 
-/** Prints the same values as the JSON formatter. */
-export const value = (term: Term) => print(typeof term === 'string' ? map([['message', term]]) : node(term))
+/** Produces the same values as the JSON formatter. */
+export const formatValue = (term: Term) =>
+  serialize(typeof term === 'string' ? toMapNode([['message', term]]) : toNode(term))
 
-export const rows = (rows: Iterable<Row>) => print(sequence(Array.from(rows, map)))
+export const formatRows = (tableRows: Iterable<Row>) => serialize(toSequenceNode(Array.from(tableRows, toMapNode)))
 
-function node(term: Term): Node {
-  const object = properties(term)
-  if (object) return map(object)
-  if (term instanceof Tuple) return tuple(term.elements)
-  if (isList(term)) return sequence(term.map(node))
-  if (term instanceof Bytes) return sequence([...term.bytes].map(node))
+function toNode(term: Term): Node {
+  const entries = toObjectEntries(term)
+  if (entries) return toMapNode(entries)
+  if (term instanceof Tuple) return toTupleNode(term.elements)
+  if (isList(term)) return toSequenceNode(term.map(toNode))
+  if (term instanceof Bytes) return toSequenceNode([...term.bytes].map(toNode))
   if (term instanceof Float) return Object.assign(new Scalar(term.value), {minFractionDigits: 1})
   if (isNumber(term)) return new Scalar(term)
   const name = atomName(term)
   if (name === 'true' || name === 'false') return new Scalar(name === 'true')
-  return name === 'nil' ? new Scalar(null) : text(name ?? String(term))
+  return name === 'nil' ? new Scalar(null) : toStringNode(name ?? String(term))
 }
 
-/** An AMQP array is a list of pairs of type and value. As a map, like in JSON, it would contain duplicate keys. */
-function tuple(elements: readonly Term[]): Node {
+/**
+ * An AMQP array is a list of type and value pairs. As a map, which is how JSON has it, it would contain duplicate keys.
+ */
+function toTupleNode(elements: readonly Term[]): Node {
   const last = elements.at(-1)
   const isAmqpArray = elements.length > 1 && atomName(elements.at(-2) as Term) === 'array'
-  if (!isAmqpArray || last === undefined || !isList(last)) return sequence(elements.map(node))
-  const items = last.map((item) => (item instanceof Tuple ? tuple(item.elements) : node(item)))
-  return sequence([...elements.slice(0, -1).map(node), sequence(items)])
+  if (!isAmqpArray || last === undefined || !isList(last)) return toSequenceNode(elements.map(toNode))
+  const items = last.map((item) => (item instanceof Tuple ? toTupleNode(item.elements) : toNode(item)))
+  return toSequenceNode([...elements.slice(0, -1).map(toNode), toSequenceNode(items)])
 }
 
-function map(entries: ReadonlyArray<readonly [string, Term]>): Node {
+function toMapNode(entries: ReadonlyArray<readonly [string, Term]>): Node {
   const result = new YAMLMap()
-  result.items = entries.map(([key, item]) => new Pair(text(key), node(item)))
+  result.items = entries.map(([key, item]) => new Pair(toStringNode(key), toNode(item)))
   return result
 }
 
-function sequence(nodes: Node[]): Node {
+function toSequenceNode(nodes: Node[]): Node {
   const result = new YAMLSeq()
   result.items = nodes
   return result
 }
 
-/** YAML allows control characters only in double quotes and escaped. */
-function text(content: string): Node {
+/** YAML allows control characters only as escapes in double-quoted strings. */
+function toStringNode(content: string): Node {
   const isUnsafe = escapeInQuotes(content) !== content
   return Object.assign(new Scalar(content), isUnsafe ? {type: Scalar.QUOTE_DOUBLE} : {})
 }
 
-/** Quotes words that older parsers read as booleans, and does not fold long lines. */
-function print(contents: Node): string {
+/** Quotes strings that YAML 1.1 parsers read as booleans, and does not fold long lines. */
+function serialize(contents: Node): string {
   const document = new Document(null, {compat: 'yaml-1.1'})
   document.contents = contents
   return escapeInQuotes(document.toString({lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY}))

@@ -1,30 +1,36 @@
-import {type Line, lineText} from './lines.js'
+import {renderLine, type ScreenLine} from './lines.js'
 
-export interface Size {
+export interface ScreenSize {
   columns: number
   rows: number
 }
 
-/** Some terminals do not know their size. */
-export const sizeOf = ({columns, rows}: Partial<Size>): Size => ({columns: columns || 80, rows: rows || 24})
+/** Defaults to 80×24, since some terminals do not report their size. */
+export const getScreenSize = ({columns, rows}: Partial<ScreenSize>): ScreenSize => ({
+  columns: columns || 80,
+  rows: rows || 24,
+})
 
-/** What a terminal shows, so that only the rows that differ are written again. */
+/** Tracks the contents of the screen, so that only changed rows are redrawn. */
 export class Frame {
   #rows: string[] = []
 
   constructor(private readonly hasColor: boolean) {}
 
-  /** Returns the text that makes the terminal show these lines; lines below its last row are left out. */
-  draw(lines: readonly Line[], {columns, rows}: Size): string {
-    const next = Array.from({length: rows}, (_, row) => lineText(lines[row] ?? [], columns, this.hasColor))
-    const changed = next.flatMap((text, row) =>
+  /** Returns the output that updates the screen to these lines. Lines below the last row are omitted. */
+  draw(lines: readonly ScreenLine[], {columns, rows}: ScreenSize): string {
+    const nextRows = Array.from({length: rows}, (_, row) => renderLine(lines[row] ?? [], columns, this.hasColor))
+    const updates = nextRows.flatMap((text, row) =>
       text === this.#rows[row] ? [] : [`\u001b[${row + 1};1H${text}\u001b[K`],
     )
-    this.#rows = next
-    return changed.join('')
+    this.#rows = nextRows
+    return updates.join('')
   }
 
-  /** Forgets what the terminal shows, because its size has changed or another program has written to it. */
+  /**
+   * Returns the output that clears the screen. Needed after a resize, or after another program has written to the
+   * terminal.
+   */
   clear(): string {
     this.#rows = []
     return '\u001b[2J'

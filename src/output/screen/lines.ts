@@ -1,32 +1,32 @@
-import {cellForTerminal} from '../terminal.js'
-import {cut, measureWidth} from '../width.js'
+import {escapeLineForTerminal} from '../terminal.js'
+import {measureWidth, truncateEnd} from '../width.js'
 
-export type Style = 'bold' | 'dim' | 'red' | 'yellow' | 'cyan' | 'inverse'
+export type TextStyle = 'bold' | 'dim' | 'red' | 'yellow' | 'cyan' | 'inverse'
 
-/** A piece of a line. Its text may come from the broker. */
-export type Span = string | {text: string; style?: Style | undefined}
+/** A part of a line. Its text may come from the broker, and is escaped when rendered. */
+export type TextSpan = string | {text: string; style?: TextStyle | undefined}
 
-/** One line of a screen, which is cut where the screen ends. */
-export type Line = readonly Span[]
+/** One line of a screen, which is truncated at the right edge. */
+export type ScreenLine = readonly TextSpan[]
 
-const codes: Record<Style, string> = {bold: '1', dim: '2', red: '31', yellow: '33', cyan: '36', inverse: '7'}
+const sgrCodes: Record<TextStyle, string> = {bold: '1', dim: '2', red: '31', yellow: '33', cyan: '36', inverse: '7'}
 
-/** Writes a line for a terminal, or without colours as plain text. */
-export function lineText(line: Line, columns: number, hasColor: boolean): string {
-  let left = columns
+/** Renders a line with escape sequences, or as plain text without colour. */
+export function renderLine(line: ScreenLine, columns: number, hasColor: boolean): string {
+  let remainingWidth = columns
   let text = ''
   for (const span of line) {
-    const {text: whole, style} = typeof span === 'string' ? {text: span, style: undefined} : span
-    const part = cut(cellForTerminal(whole), left)
-    left -= measureWidth(part)
-    text += style && hasColor && part !== '' ? `\u001b[${codes[style]}m${part}\u001b[0m` : part
+    const {text: spanText, style} = typeof span === 'string' ? {text: span, style: undefined} : span
+    const visibleText = truncateEnd(escapeLineForTerminal(spanText), remainingWidth)
+    remainingWidth -= measureWidth(visibleText)
+    text += style && hasColor && visibleText !== '' ? `\u001b[${sgrCodes[style]}m${visibleText}\u001b[0m` : visibleText
   }
   return text
 }
 
-/** Shortens or fills text to exactly a width. */
-export function fit(text: string, width: number, alignment: 'left' | 'right' = 'left', mark = '~'): string {
-  const short = cut(cellForTerminal(text), width, mark)
-  const space = ' '.repeat(Math.max(0, width - measureWidth(short)))
-  return alignment === 'left' ? short + space : space + short
+/** Truncates or pads text to exactly the given width. */
+export function fitToWidth(text: string, width: number, alignment: 'left' | 'right' = 'left', ellipsis = '~'): string {
+  const truncated = truncateEnd(escapeLineForTerminal(text), width, ellipsis)
+  const padding = ' '.repeat(Math.max(0, width - measureWidth(truncated)))
+  return alignment === 'left' ? truncated + padding : padding + truncated
 }

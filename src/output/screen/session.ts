@@ -1,11 +1,11 @@
 import {emitKeypressEvents} from 'node:readline'
 import type {ReadStream, WriteStream} from 'node:tty'
 import type {Context} from '../context.js'
-import {Frame, type Size, sizeOf} from './frame.js'
-import type {Line} from './lines.js'
+import {Frame, getScreenSize, type ScreenSize} from './frame.js'
+import type {ScreenLine} from './lines.js'
 
-const enter = '\u001b[?1049h\u001b[?25l'
-const leave = '\u001b[?25h\u001b[?1049l'
+const enterAlternateScreen = '\u001b[?1049h\u001b[?25l'
+const leaveAlternateScreen = '\u001b[?25h\u001b[?1049l'
 
 interface Key {
   name?: string
@@ -13,94 +13,94 @@ interface Key {
   sequence?: string
 }
 
-/** What somebody does at the terminal. */
-export interface Listener {
+/** Receives the events of a terminal. */
+export interface ScreenListener {
   /** @param key a character, or a name such as `up`, `return` and `escape` */
-  press(key: string): void
-  /** The size has changed, or the program goes on after Ctrl-Z. */
+  onKey(key: string): void
+  /** Called after a resize, and when the process resumes after Ctrl-Z. */
   redraw(): void
-  /** Nobody can press a key any more. */
-  hangUp(): void
+  /** Called when the input ends or fails. */
+  onHangUp(): void
 }
 
-/** The whole screen of a terminal. After `close`, and after any other end, the terminal is as it was before. */
-export class Session {
+/** A full-screen terminal session. The terminal is restored on `close`, and on any other exit. */
+export class ScreenSession {
   readonly #frame: Frame
   #isOpen = false
-  #forget = () => {}
+  #removeHook = () => {}
 
   constructor(
     private readonly context: Context,
     private readonly input: ReadStream,
     private readonly output: WriteStream,
-    private readonly listener: Listener,
+    private readonly listener: ScreenListener,
   ) {
     this.#frame = new Frame(context.io.stdout.hasColor)
   }
 
   open(): void {
     this.context.io.options.showsProgress = false
-    this.#show()
-    this.#forget = this.context.shutdown.addHook(this.#restore)
-    // A crash ends here too.
-    process.on('exit', this.#restore).on('SIGCONT', this.#resume)
-    this.output.on('resize', this.#redraw)
+    this.#enterScreen()
+    this.#removeHook = this.context.shutdown.addHook(this.#restore)
+    // A crash also emits `exit`.
+    process.on('exit', this.#restore).on('SIGCONT', this.#onContinue)
+    this.output.on('resize', this.#onResize)
     emitKeypressEvents(this.input, {escapeCodeTimeout: 50} as never)
-    this.input.on('keypress', this.#press).on('end', this.#hangUp).on('error', this.#hangUp).resume()
+    this.input.on('keypress', this.#onKeypress).on('end', this.#onHangUp).on('error', this.#onHangUp).resume()
   }
 
   close(): void {
     this.#restore()
-    this.#forget()
-    process.off('exit', this.#restore).off('SIGCONT', this.#resume)
-    this.output.off('resize', this.#redraw)
-    this.input.off('keypress', this.#press).off('end', this.#hangUp).off('error', this.#hangUp).pause()
+    this.#removeHook()
+    process.off('exit', this.#restore).off('SIGCONT', this.#onContinue)
+    this.output.off('resize', this.#onResize)
+    this.input.off('keypress', this.#onKeypress).off('end', this.#onHangUp).off('error', this.#onHangUp).pause()
   }
 
-  get size(): Size {
-    return sizeOf(this.output)
+  get size(): ScreenSize {
+    return getScreenSize(this.output)
   }
 
-  draw(lines: readonly Line[]): void {
+  draw(lines: readonly ScreenLine[]): void {
     if (this.#isOpen) this.output.write(this.#frame.draw(lines, this.size))
   }
 
-  #show(): void {
+  #enterScreen(): void {
     this.#isOpen = true
     if (this.input.isTTY) this.input.setRawMode(true)
-    this.output.write(enter + this.#frame.clear())
+    this.output.write(enterAlternateScreen + this.#frame.clear())
   }
 
   readonly #restore = (): void => {
     if (!this.#isOpen) return
     this.#isOpen = false
     if (this.input.isTTY) this.input.setRawMode(false)
-    this.output.write(leave)
+    this.output.write(leaveAlternateScreen)
   }
 
-  readonly #resume = (): void => {
-    if (!this.#isOpen) this.#show()
+  readonly #onContinue = (): void => {
+    if (!this.#isOpen) this.#enterScreen()
     this.listener.redraw()
   }
 
-  readonly #redraw = (): void => {
+  readonly #onResize = (): void => {
     if (this.#isOpen) this.output.write(this.#frame.clear())
     this.listener.redraw()
   }
 
-  readonly #hangUp = (): void => this.listener.hangUp()
+  readonly #onHangUp = (): void => this.listener.onHangUp()
 
-  readonly #press = (text: string | undefined, {name = '', ctrl, sequence}: Key): void => {
+  readonly #onKeypress = (text: string | undefined, {name = '', ctrl, sequence}: Key): void => {
     if (ctrl && name === 'c') {
       this.close()
       process.kill(process.pid, 'SIGINT')
     } else if (ctrl && name === 'z') {
       this.#restore()
-      // Programs that wait for this one, such as a script, stop with it.
+      // Signals the whole process group, so that a calling script is suspended too.
       process.kill(0, 'SIGTSTP')
     } else if (!ctrl) {
       const isCharacter = text !== undefined && text === sequence && /^[^\p{Cc}]$/u.test(text)
-      this.listener.press(isCharacter ? text : name)
+      this.listener.onKey(isCharacter ? text : name)
     }
   }
 }

@@ -1,24 +1,26 @@
-const marks = {utf8: '▁▂▃▄▅▆▇█', ascii: '_.-=+*#@'}
+const barCharacters = {utf8: '▁▂▃▄▅▆▇█', ascii: '_.-=+*#@'}
 
-/** Draws numbers as a row of bars, the oldest first. Missing ones are blank. */
-export function sparkline(values: readonly number[], width: number, isAscii: boolean): string {
-  const all = isAscii ? marks.ascii : marks.utf8
-  const shown = values.slice(-width)
-  const most = Math.max(...shown, 1)
-  const bars = shown.map((value) => all[Math.min(all.length - 1, Math.floor((value / most) * all.length))])
+/** Draws values as a row of bars, oldest first, padded on the left to the width. */
+export function drawSparkline(values: readonly number[], width: number, isAscii: boolean): string {
+  const characters = isAscii ? barCharacters.ascii : barCharacters.utf8
+  const visibleValues = values.slice(-width)
+  const max = Math.max(...visibleValues, 1)
+  const bars = visibleValues.map(
+    (value) => characters[Math.min(characters.length - 1, Math.floor((value / max) * characters.length))],
+  )
   return bars.join('').padStart(width)
 }
 
-/** Draws numbers as a chart of several rows, with the greatest number on the left of the first one. */
-export function chart(values: readonly number[], width: number, height: number, isAscii: boolean): string[] {
-  const all = isAscii ? marks.ascii : marks.utf8
-  const shown = values.slice(-width)
-  const most = Math.max(...shown, 1)
+/** Draws values as a bar chart of several rows, scaled to the largest value. */
+export function drawChart(values: readonly number[], width: number, height: number, isAscii: boolean): string[] {
+  const characters = isAscii ? barCharacters.ascii : barCharacters.utf8
+  const visibleValues = values.slice(-width)
+  const max = Math.max(...visibleValues, 1)
   return Array.from({length: height}, (_, row) => {
     const floor = height - row - 1
-    const bars = shown.map((value) => {
-      const level = (value / most) * height - floor
-      return level <= 0 ? ' ' : all[Math.min(all.length - 1, Math.floor(level * all.length))]
+    const bars = visibleValues.map((value) => {
+      const level = (value / max) * height - floor
+      return level <= 0 ? ' ' : characters[Math.min(characters.length - 1, Math.floor(level * characters.length))]
     })
     return bars.join('')
   })

@@ -3,79 +3,89 @@ import {ToolError} from '../../lib/errors.js'
 import {Capture} from '../capture.js'
 import type {Context} from '../context.js'
 import type {Io} from '../io.js'
-import {sizeOf} from './frame.js'
-import {type Line, lineText, type Span} from './lines.js'
+import {getScreenSize} from './frame.js'
+import {renderLine, type ScreenLine, type TextSpan} from './lines.js'
 
 /**
- * Does some work again and again, and prints what it prints: on a terminal always in the same place, else one after the
- * other. If the broker does not answer later, it goes on.
+ * Runs a task repeatedly and prints its output: in place on a terminal, otherwise sequentially. After the first run it
+ * continues even if the broker does not respond.
  *
+ * @param interval the pause between runs, in seconds
  * @param isJson whether to print each result on one line
- * @throws what the work throws the first time
+ * @throws any error of the first run
  */
 export async function watch(
   context: Context,
-  seconds: number,
+  interval: number,
   isJson: boolean,
-  work: (child: Context) => Promise<void>,
+  task: (child: Context) => Promise<void>,
 ): Promise<never> {
   const {io} = context
   const isTerminal = io.stdout.canRedraw
-  const shown = new Shown(io)
+  const region = new LiveRegion(io)
   for (let isFirst = true; ; isFirst = false) {
     const capture = new Capture(context, {target: io.stdout})
-    let trouble = ''
+    let errorMessage = ''
     try {
-      await work(capture.context)
+      await task(capture.context)
     } catch (error) {
       if (isFirst || !(error instanceof ToolError)) throw error
-      trouble = error.message
+      errorMessage = error.message
     }
-    if (isTerminal) shown.update(trouble === '' ? capture.stdout : undefined, trouble)
-    else if (trouble !== '') io.error(`Error: ${trouble}`)
-    // In JSON, a line feed is never within a text.
+    if (isTerminal) region.update(errorMessage === '' ? capture.stdout : undefined, errorMessage)
+    else if (errorMessage !== '') io.error(`Error: ${errorMessage}`)
+    // A JSON string never contains a literal newline.
     else io.print(isJson ? `${capture.stdout.replaceAll('\n', '')}\n` : capture.stdout)
     if (isFirst && capture.stderr !== '') io.stderr.write(capture.stderr)
-    await clock.sleep(seconds * 1000)
+    await clock.sleep(interval * 1000)
   }
 }
 
-/** The last lines of a terminal, which are written again in place. */
-class Shown {
-  #texts: string[] = []
+/** The last lines of a terminal, which are redrawn in place. */
+class LiveRegion {
+  #previousLines: string[] = []
   #height = 0
-  #since: Date | undefined
+  #failingSince: Date | undefined
 
   constructor(private readonly io: Io) {}
 
-  /** @param text nothing if the old one stays, because of some trouble */
-  update(text: string | undefined, trouble: string): void {
-    const {columns, rows} = sizeOf(process.stdout)
-    const texts = text === undefined ? this.#texts : text.trimEnd().split('\n')
-    this.#since = trouble === '' ? undefined : (this.#since ?? new Date())
-    const room = rows - 2
-    const lines: Line[] = texts.slice(0, room).map((line, row) => highlight(line, this.#texts[row]))
-    if (texts.length > room) lines.push([{text: `${texts.length - room} more lines do not fit`, style: 'dim'}])
-    if (this.#since)
-      lines.push([{text: `no answer since ${this.#since.toTimeString().slice(0, 8)}: ${trouble}`, style: 'red'}])
+  /** @param text `undefined` keeps the previous output, after an error */
+  update(text: string | undefined, errorMessage: string): void {
+    const {columns, rows} = getScreenSize(process.stdout)
+    const outputLines = text === undefined ? this.#previousLines : text.trimEnd().split('\n')
+    this.#failingSince = errorMessage === '' ? undefined : (this.#failingSince ?? new Date())
+    const maxLines = rows - 2
+    const lines: ScreenLine[] = outputLines
+      .slice(0, maxLines)
+      .map((line, row) => highlightChanges(line, this.#previousLines[row]))
+    if (outputLines.length > maxLines)
+      lines.push([{text: `${outputLines.length - maxLines} more lines do not fit`, style: 'dim'}])
+    if (this.#failingSince)
+      lines.push([
+        {text: `no answer since ${this.#failingSince.toTimeString().slice(0, 8)}: ${errorMessage}`, style: 'red'},
+      ])
     this.io.flushDeferredLine()
-    // Line by line, since tmux keeps a screen that is cleared as a whole in its history.
-    const rest = Math.max(0, this.#height - lines.length)
-    const next = [...lines.map((line) => lineText(line, columns, true)), ...Array<string>(rest).fill('')]
-    this.io.stdout.write(up(this.#height) + next.map((text) => `${text}\u001b[K\n`).join('') + up(rest))
+    // Erases line by line, because tmux saves a fully cleared screen to its history.
+    const staleLineCount = Math.max(0, this.#height - lines.length)
+    const renderedLines = [
+      ...lines.map((line) => renderLine(line, columns, true)),
+      ...Array<string>(staleLineCount).fill(''),
+    ]
+    this.io.stdout.write(
+      cursorUp(this.#height) + renderedLines.map((text) => `${text}\u001b[K\n`).join('') + cursorUp(staleLineCount),
+    )
     this.#height = lines.length
-    this.#texts = texts
+    this.#previousLines = outputLines
   }
 }
 
-const up = (lines: number) => (lines > 0 ? `\u001b[${lines}A\r` : '')
+const cursorUp = (count: number) => (count > 0 ? `\u001b[${count}A\r` : '')
 
-/** Marks the words of a line that have changed. */
-function highlight(line: string, before: string | undefined): Line {
-  if (before === undefined || before === line) return [line]
-  const old = before.split(/( +)/)
-  return line.split(/( +)/).map((word, index): Span => {
-    const isNew = word !== old[index] && word.trim() !== ''
-    return isNew ? {text: word, style: 'inverse'} : word
+function highlightChanges(line: string, previousLine: string | undefined): ScreenLine {
+  if (previousLine === undefined || previousLine === line) return [line]
+  const previousWords = previousLine.split(/( +)/)
+  return line.split(/( +)/).map((word, index): TextSpan => {
+    const hasChanged = word !== previousWords[index] && word.trim() !== ''
+    return hasChanged ? {text: word, style: 'inverse'} : word
   })
 }

@@ -3,7 +3,7 @@ import {describe, expect, it} from 'vitest'
 import type {ReceivedMessage} from '../../../src/client/api/messages.js'
 import {termToString} from '../../../src/lib/erlang/parse.js'
 import {RecoveryBuffer} from '../../../src/operations/messages/backup/recovery_buffer.js'
-import {block} from '../../../src/output/formatters/markdown.js'
+import {formatCodeBlock} from '../../../src/output/formatters/markdown.js'
 import {measureColumns} from '../../../src/output/width.js'
 
 const many = <T>(item: T) => Array<T>(1_000_000).fill(item)
@@ -18,7 +18,7 @@ describe('more items than a function can take as arguments', () => {
   })
 
   it('are fenced as a block of Markdown', () => {
-    expect(block('text', many('```')).slice(0, 8)).toBe('````text')
+    expect(formatCodeBlock('text', many('```')).slice(0, 8)).toBe('````text')
   })
 
   it('are read as a list of characters', () => {

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
-import {rows, value} from '../../../src/output/aligned.js'
-import {type Columns, fields, shownAs} from '../../../src/output/columns.js'
+import {formatRows, formatValue} from '../../../src/output/aligned.js'
+import {type Columns, displayAs, fields} from '../../../src/output/columns.js'
 import type {FormatOptions} from '../../../src/output/formatters/formatter.js'
 import {atom, float, map, row, terminalOptions, unsafeText} from './terms.js'
 
@@ -12,20 +12,20 @@ const list = [
 
 const columns = {
   ...fields<Record<string, unknown>>()('name', 'messages', 'state', 'arguments', 'policy'),
-  ...shownAs('size', fields<Record<string, unknown>>()('memory')),
-  ...shownAs('rate', fields<Record<string, unknown>>()('in')),
-  ...shownAs('time', fields<Record<string, unknown>>()('since')),
-  ...shownAs('exact', fields<Record<string, unknown>>()('port', 'error')),
+  ...displayAs('size', fields<Record<string, unknown>>()('memory')),
+  ...displayAs('rate', fields<Record<string, unknown>>()('in')),
+  ...displayAs('time', fields<Record<string, unknown>>()('since')),
+  ...displayAs('exact', fields<Record<string, unknown>>()('port', 'error')),
 } satisfies Columns<Record<string, unknown>>
 
 const wide = (width: number, banner?: string): FormatOptions => ({
   ...terminalOptions,
-  list: {width, isAscii: false, columns, isChosen: false, key: ['name'], banner},
+  list: {width, isAscii: false, columns, hasExplicitColumns: false, keyFields: ['name'], banner},
 })
 
 describe('aligned', () => {
   it('aligns columns, numbers to the right, and counts wide characters as two', () => {
-    expect(rows(list, wide(80))).toBe(
+    expect(formatRows(list, wide(80))).toBe(
       [
         'name           messages  state',
         '日本 queue           12  running',
@@ -38,16 +38,16 @@ describe('aligned', () => {
 
   it('prints sizes with units, rates with one decimal, and ports without separators', () => {
     const all = [row({memory: 62_400_000, in: float(12.44), port: 15672}), row({memory: 0, in: 1204, port: null})]
-    expect(rows(all, wide(80))).toBe('memory     in   port\n 62 MB   12.4  15672\n   0 B  1,204      -\n')
+    expect(formatRows(all, wide(80))).toBe('memory     in   port\n 62 MB   12.4  15672\n   0 B  1,204      -\n')
   })
 
   it('prints a time as a date, where the user is', () => {
     const since = new Date(2026, 11, 24, 18, 4, 5).getTime()
-    expect(rows([row({since})], wide(80))).toBe(`${'since'.padStart(19)}\n2026-12-24 18:04:05\n`)
+    expect(formatRows([row({since})], wide(80))).toBe(`${'since'.padStart(19)}\n2026-12-24 18:04:05\n`)
   })
 
   it('leaves out the column names if asked', () => {
-    expect(rows([row({name: 'q', messages: 1})], {...terminalOptions, headers: false})).toBe('q  1\n')
+    expect(formatRows([row({name: 'q', messages: 1})], {...terminalOptions, headers: false})).toBe('q  1\n')
   })
 
   it('colours states and alarms, dims empty cells, and prints column names in bold', () => {
@@ -55,7 +55,7 @@ describe('aligned', () => {
       row({state: atom('running'), mem_alarm: true, name: 'running'}),
       row({state: atom('crashed'), mem_alarm: false, name: ''}),
     ]
-    expect(rows(states, {...terminalOptions, color: true})).toBe(
+    expect(formatRows(states, {...terminalOptions, color: true})).toBe(
       '\u001b[1mstate\u001b[22m    \u001b[1mmem_alarm\u001b[22m  \u001b[1mname\u001b[22m\n' +
         '\u001b[32mrunning\u001b[39m  \u001b[31mtrue\u001b[39m       running\n' +
         '\u001b[31mcrashed\u001b[39m  false      \u001b[2m-\u001b[22m\n',
@@ -63,14 +63,14 @@ describe('aligned', () => {
   })
 
   it('escapes control characters on a terminal', () => {
-    expect(rows([row({name: unsafeText})], terminalOptions)).toBe(
+    expect(formatRows([row({name: unsafeText})], terminalOptions)).toBe(
       'name\na\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\\u{9}e\\u{a}f\n',
     )
   })
 
   it('prints text as the table does, and a map as a row', () => {
-    expect(value('two\nlines', terminalOptions)).toBe('two\nlines\n')
-    expect(value(map({name: 'q', messages: 1}), terminalOptions)).toBe('name  messages\nq            1\n')
+    expect(formatValue('two\nlines', terminalOptions)).toBe('two\nlines\n')
+    expect(formatValue(map({name: 'q', messages: 1}), terminalOptions)).toBe('name  messages\nq            1\n')
   })
 })
 
@@ -81,7 +81,7 @@ describe('a terminal that is too narrow', () => {
   ]
 
   it('shortens the widest column first, and names last and in the middle', () => {
-    expect(rows(queues, wide(60))).toBe(
+    expect(formatRows(queues, wide(60))).toBe(
       [
         'name                       messages  arguments',
         `billing.invoices.europe.1     1,000  ${'x'.repeat(22)}…`,
@@ -89,7 +89,7 @@ describe('a terminal that is too narrow', () => {
         '',
       ].join('\n'),
     )
-    expect(rows(queues, wide(42))).toBe(
+    expect(formatRows(queues, wide(42))).toBe(
       [
         'name                messages  arguments',
         `billing.i…europe.1     1,000  ${'x'.repeat(11)}…`,
@@ -101,11 +101,11 @@ describe('a terminal that is too narrow', () => {
 
   it('keeps names distinct, or prints blocks', () => {
     const regions = ['eu', 'us'].map((region) => row({name: `billing.invoices.${region}.retries.v1`, messages: 0}))
-    expect(rows(regions, wide(34))).toContain('name:     billing.invoices.eu')
+    expect(formatRows(regions, wide(34))).toContain('name:     billing.invoices.eu')
   })
 
   it('leaves out empty columns before it prints blocks', () => {
-    expect(rows([row({name: 'q', policy: null, messages: 1})], wide(14))).toBe('name  messages\nq            1\n')
+    expect(formatRows([row({name: 'q', policy: null, messages: 1})], wide(14))).toBe('name  messages\nq            1\n')
   })
 
   it('gets a block for each row if too much would be lost, without empty cells', () => {
@@ -113,7 +113,7 @@ describe('a terminal that is too narrow', () => {
       row({name: '-', policy: null, arguments: `${'a'.repeat(30)} ${'漢'.repeat(30)}`}),
       row({name: '', policy: '', arguments: ''}),
     ]
-    expect(rows(connections, wide(41))).toBe(
+    expect(formatRows(connections, wide(41))).toBe(
       [
         'name:      -',
         `arguments: ${'a'.repeat(30)}`,
@@ -129,8 +129,10 @@ describe('a terminal that is too narrow', () => {
   })
 
   it('never shortens errors and columns of its own, such as the advice of doctor', () => {
-    expect(rows([row({error: 'e'.repeat(45)})], wide(40))).toBe(`error: ${'e'.repeat(33)}\n       ${'e'.repeat(12)}\n`)
-    expect(rows([row({next: 'Ask the administrator for a password, then try again'})], wide(40))).toBe(
+    expect(formatRows([row({error: 'e'.repeat(45)})], wide(40))).toBe(
+      `error: ${'e'.repeat(33)}\n       ${'e'.repeat(12)}\n`,
+    )
+    expect(formatRows([row({next: 'Ask the administrator for a password, then try again'})], wide(40))).toBe(
       'next: Ask the administrator for a\n      password, then try again\n',
     )
   })
@@ -146,12 +148,12 @@ describe('an empty list', () => {
   }
   for (const [banner, sentence] of Object.entries(cases)) {
     it(`says: ${sentence}`, () => {
-      expect(rows([], wide(80, banner))).toBe(`${sentence}\n`)
-      expect(value([], wide(80, banner))).toBe(`${sentence}\n`)
+      expect(formatRows([], wide(80, banner))).toBe(`${sentence}\n`)
+      expect(formatValue([], wide(80, banner))).toBe(`${sentence}\n`)
     })
   }
 
   it('is silent if the user wants only rows', () => {
-    expect(value([], wide(80))).toBe('')
+    expect(formatValue([], wide(80))).toBe('')
   })
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {Capture} from '../../../src/output/capture.js'
-import {widthOf} from '../../../src/output/entries.js'
+import {getWrapWidth} from '../../../src/output/entries.js'
 import {createTestContext} from '../../helpers/context.js'
 
 describe('collected output', () => {
@@ -11,6 +11,6 @@ describe('collected output', () => {
   ])('is as wide as the stream that it is for: %j', async (stream, width) => {
     const parent = createTestContext()
     const {context} = new Capture(parent, {target: {...parent.io.stdout, ...stream}})
-    expect(widthOf(context.io.stdout)).toBe(width)
+    expect(getWrapWidth(context.io.stdout)).toBe(width)
   })
 })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import type {Term} from '../../../src/lib/erlang/term.js'
-import {cell} from '../../../src/output/cell.js'
+import {formatCell} from '../../../src/output/cell.js'
 import {atom, float, longstr, map, pair, tuple} from './terms.js'
 
 const cases: [Term, string][] = [
@@ -97,7 +97,7 @@ const cases: [Term, string][] = [
 describe('a cell of a table', () => {
   for (const [term, text] of cases) {
     it(`prints ${JSON.stringify(text)}`, () => {
-      expect(cell(term)).toBe(text)
+      expect(formatCell(term)).toBe(text)
     })
   }
 })

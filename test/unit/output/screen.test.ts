@@ -1,30 +1,36 @@
 import {describe, expect, it} from 'vitest'
-import {secondsBetween} from '../../../src/cli/top/monitor.js'
-import {type Choice, firstChoice, isDescending, press, type Snapshot} from '../../../src/cli/top/state.js'
-import {draw} from '../../../src/cli/top/view.js'
+import {getRefreshInterval} from '../../../src/cli/top/monitor.js'
+import {
+  applyKey,
+  createViewState,
+  isDescending,
+  type TopSnapshot,
+  type TopViewState,
+} from '../../../src/cli/top/state.js'
+import {drawScreen} from '../../../src/cli/top/view.js'
 import {formatCount, formatPerSecond, formatSize} from '../../../src/lib/numbers.js'
 import {Frame} from '../../../src/output/screen/frame.js'
-import {fit, lineText} from '../../../src/output/screen/lines.js'
-import {chart, sparkline} from '../../../src/output/screen/sparkline.js'
-import {cut} from '../../../src/output/width.js'
+import {fitToWidth, renderLine} from '../../../src/output/screen/lines.js'
+import {drawChart, drawSparkline} from '../../../src/output/screen/sparkline.js'
+import {truncateEnd} from '../../../src/output/width.js'
 
 const esc = '\u001b'
 
 describe('a line', () => {
   it('is cut at the edge of the screen, where wide characters count twice', () => {
-    expect(lineText(['ab', {text: 'cd', style: 'red'}], 3, false)).toBe('abc')
-    expect(lineText(['漢字'], 3, false)).toBe('漢')
-    expect(cut('orders', 4, '~')).toBe('ord~')
-    expect(fit('7', 3, 'right')).toBe('  7')
+    expect(renderLine(['ab', {text: 'cd', style: 'red'}], 3, false)).toBe('abc')
+    expect(renderLine(['漢字'], 3, false)).toBe('漢')
+    expect(truncateEnd('orders', 4, '~')).toBe('ord~')
+    expect(fitToWidth('7', 3, 'right')).toBe('  7')
   })
 
   it('shows control characters of the broker as text', () => {
-    expect(lineText([`a${esc}[2Jb`], 80, true)).toBe('a\\u{1b}[2Jb')
+    expect(renderLine([`a${esc}[2Jb`], 80, true)).toBe('a\\u{1b}[2Jb')
   })
 
   it('has colours only if it may', () => {
-    expect(lineText([{text: 'x', style: 'red'}], 80, true)).toBe(`${esc}[31mx${esc}[0m`)
-    expect(lineText([{text: 'x', style: 'red'}], 80, false)).toBe('x')
+    expect(renderLine([{text: 'x', style: 'red'}], 80, true)).toBe(`${esc}[31mx${esc}[0m`)
+    expect(renderLine([{text: 'x', style: 'red'}], 80, false)).toBe('x')
   })
 })
 
@@ -42,13 +48,13 @@ describe('a frame', () => {
 
 describe('bars', () => {
   it('show numbers by their greatest, on the right', () => {
-    expect(sparkline([0, 4, 8], 5, false)).toBe('  ▁▅█')
-    expect(sparkline([0, 4, 8], 2, true)).toBe('+@')
-    expect(sparkline([0, 0], 2, false)).toBe('▁▁')
+    expect(drawSparkline([0, 4, 8], 5, false)).toBe('  ▁▅█')
+    expect(drawSparkline([0, 4, 8], 2, true)).toBe('+@')
+    expect(drawSparkline([0, 0], 2, false)).toBe('▁▁')
   })
 
   it('fill a chart from below', () => {
-    expect(chart([0, 1, 2], 3, 2, true)).toEqual(['  @', ' @@'])
+    expect(drawChart([0, 1, 2], 3, 2, true)).toEqual(['  @', ' @@'])
   })
 })
 
@@ -64,30 +70,30 @@ it('numbers are short', () => {
 })
 
 const queue = (name: string, messages_ready: number) => ({vhost: '/', name, type: 'classic', messages_ready})
-const snapshot: Snapshot = {
+const snapshot: TopSnapshot = {
   totals: {cluster_name: 'prod', rabbitmq_version: '4.3.6'},
   nodes: [{name: 'rabbit@mq1', running: true, mem_alarm: true, mem_used: 91, mem_limit: 100, disk_free: 12e9}],
   queues: [queue('long', 12), queue('short', 3)],
-  count: 2,
+  queueCount: 2,
   connections: [],
   vhosts: ['/', 'orders'],
   tookMs: 120,
-  at: new Date(0),
+  fetchedAt: new Date(0),
 }
 
 const pressAll = (...keys: string[]) =>
-  keys.reduce<Choice>((choice, key) => press(choice, key, snapshot) as Choice, firstChoice())
+  keys.reduce<TopViewState>((choice, key) => applyKey(choice, key, snapshot) as TopViewState, createViewState())
 
 describe('the keys of top', () => {
   it('choose a queue and show its details; Escape goes back, then clears the filter', () => {
-    expect(pressAll('down', 'down', 'return')).toMatchObject({view: 'details', chosen: {name: 'short'}})
+    expect(pressAll('down', 'down', 'return')).toMatchObject({view: 'details', selectedQueue: {name: 'short'}})
     expect(pressAll('/', 'a', 'q', 'return', 'return', 'escape')).toMatchObject({view: 'queues', filter: 'aq'})
     expect(pressAll('/', 'a', 'q', 'return', 'escape')).toMatchObject({filter: ''})
   })
 
   it('end the program from everywhere', () => {
     for (const keys of [[], ['return'], ['n'], ['c'], ['?']])
-      expect(press(pressAll(...keys), 'q', snapshot)).toBe(undefined)
+      expect(applyKey(pressAll(...keys), 'q', snapshot)).toBe(undefined)
   })
 
   it('choose a virtual host', () => {
@@ -107,17 +113,17 @@ describe('the keys of top', () => {
   })
 
   it('change the interval, which is never shorter than the broker can bear', () => {
-    expect(secondsBetween({tookMs: 100}, pressAll())).toBe(5)
-    expect(secondsBetween({tookMs: 100}, pressAll('+'))).toBe(10)
-    expect(secondsBetween({tookMs: 1200}, pressAll('-'))).toBe(12)
-    expect(secondsBetween({tookMs: 9000}, pressAll())).toBe(30)
+    expect(getRefreshInterval({tookMs: 100}, pressAll())).toBe(5)
+    expect(getRefreshInterval({tookMs: 100}, pressAll('+'))).toBe(10)
+    expect(getRefreshInterval({tookMs: 1200}, pressAll('-'))).toBe(12)
+    expect(getRefreshInterval({tookMs: 9000}, pressAll())).toBe(30)
   })
 })
 
 describe('the screen of top', () => {
-  const text = (choice: Choice, columns = 120, isAscii = false, pace = {}) =>
-    draw(snapshot, choice, {seconds: 5, ...pace}, {columns, rows: 20, isAscii}).map((line) =>
-      lineText(line, columns, false),
+  const text = (choice: TopViewState, columns = 120, isAscii = false, pace = {}) =>
+    drawScreen(snapshot, choice, {seconds: 5, ...pace}, {columns, rows: 20, isAscii}).map((line) =>
+      renderLine(line, columns, false),
     )
 
   it('shows alarms, and marks the column that the queues are sorted by', () => {
@@ -134,13 +140,13 @@ describe('the screen of top', () => {
       {...queue('forgotten', 7), consumers: 0},
       {...queue('empty', 0), consumers: 0},
     ]
-    const lines = draw(
+    const lines = drawScreen(
       {...snapshot, nodes, queues},
-      firstChoice(),
+      createViewState(),
       {seconds: 5},
       {columns: 120, rows: 20, isAscii: true},
     )
-    const text = lines.map((line) => lineText(line, 120, false)).join('\n')
+    const text = lines.map((line) => renderLine(line, 120, false)).join('\n')
     expect(text).toContain('mq1 DISK ALARM BELOW 50 GB ')
     expect(text).toMatch(/forgotten .* none /)
     expect(text).toMatch(/empty .* 0 /)
@@ -152,28 +158,33 @@ describe('the screen of top', () => {
       {name: '10.0.0.6:50124 -> 10.0.0.1:5672', user: 'bill', state: 'running'},
     ]
     const look = {columns: 120, rows: 20, isAscii: true}
-    const lines = draw({...snapshot, connections}, pressAll('c'), {seconds: 5}, look)
-    const text = lines.map((line) => lineText(line, 120, false)).join('\n')
+    const lines = drawScreen({...snapshot, connections}, pressAll('c'), {seconds: 5}, look)
+    const text = lines.map((line) => renderLine(line, 120, false)).join('\n')
     expect(text).toMatch(/^ billing +10\.0\.0\.5:50123 +bill .* blocked /m)
     expect(text).toMatch(/^ 10\.0\.0\.6:50124 +10\.0\.0\.6:50124 +bill .* running /m)
   })
 
   it('says why there are no queues', () => {
     const hint = "User 'watcher' has no permissions in any virtual host."
-    const lines = draw(
+    const lines = drawScreen(
       {...snapshot, queues: [], hint},
-      firstChoice(),
+      createViewState(),
       {seconds: 5},
       {columns: 120, rows: 20, isAscii: true},
     )
-    expect(lines.map((line) => lineText(line, 120, false))).toContain(` No queues. ${hint}`)
+    expect(lines.map((line) => renderLine(line, 120, false))).toContain(` No queues. ${hint}`)
   })
 
   it('shows rates, and what was published in the last minute', () => {
     const samples = [70, 50, 30, 20, 0].map((sample, i) => ({sample, timestamp: -5000 * i}))
     const totals = {...snapshot.totals, message_stats: {publish_details: {rate: 4, samples}}}
-    const lines = draw({...snapshot, totals}, firstChoice(), {seconds: 5}, {columns: 120, rows: 20, isAscii: false})
-    expect(lineText(lines[2] ?? [], 120, false)).toMatch(/^ a second +4\.0 in +0 out .* ▁▅██ {2}1 min $/)
+    const lines = drawScreen(
+      {...snapshot, totals},
+      createViewState(),
+      {seconds: 5},
+      {columns: 120, rows: 20, isAscii: false},
+    )
+    expect(renderLine(lines[2] ?? [], 120, false)).toMatch(/^ a second +4\.0 in +0 out .* ▁▅██ {2}1 min $/)
   })
 
   it('has only ASCII if the terminal shows nothing else, in every view', () => {

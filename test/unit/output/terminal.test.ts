@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {cellForTerminal, escapeInQuotes, fold, forTerminal} from '../../../src/output/terminal.js'
+import {escapeForTerminal, escapeInQuotes, escapeLineForTerminal, foldText} from '../../../src/output/terminal.js'
 import {unsafeText} from './terms.js'
 
 const unsafe = [
@@ -10,30 +10,30 @@ const unsafe = [
 describe('text for a terminal', () => {
   it.each(unsafe)('escapes U+%s', (code) => {
     const character = String.fromCodePoint(code)
-    expect(forTerminal(`a${character}b`)).toBe(`a\\u{${code.toString(16)}}b`)
-    expect(cellForTerminal(character)).toBe(`\\u{${code.toString(16)}}`)
+    expect(escapeForTerminal(`a${character}b`)).toBe(`a\\u{${code.toString(16)}}b`)
+    expect(escapeLineForTerminal(character)).toBe(`\\u{${code.toString(16)}}`)
     expect(JSON.parse(`"${escapeInQuotes(character)}"`)).toBe(character)
   })
 
   it('keeps letters of every script', () => {
     const text = 'é ü ß 日本 العربية עברית 😀 \u00a0 ~ \\ "'
-    expect(forTerminal(text)).toBe(text)
-    expect(cellForTerminal(text)).toBe(text)
+    expect(escapeForTerminal(text)).toBe(text)
+    expect(escapeLineForTerminal(text)).toBe(text)
   })
 
   it('keeps line feeds and tabs in a text, but not in a cell', () => {
-    expect(forTerminal('a\n\tb')).toBe('a\n\tb')
-    expect(cellForTerminal('a\n\tb')).toBe('a\\u{a}\\u{9}b')
-    expect(forTerminal(unsafeText)).not.toContain('\u001b')
+    expect(escapeForTerminal('a\n\tb')).toBe('a\n\tb')
+    expect(escapeLineForTerminal('a\n\tb')).toBe('a\\u{a}\\u{9}b')
+    expect(escapeForTerminal(unsafeText)).not.toContain('\u001b')
   })
 })
 
 it('breaks long lines between words, but no command that people may copy', () => {
-  expect(fold('the broker is away, so nothing was done', 20)).toBe('the broker is away,\nso nothing was done')
-  expect(fold('http://a.very.long.host:15672 is away', 20)).toBe('http://a.very.long.host:15672\nis away')
-  expect(fold('+ queue  a  classic, durable', 20, 12)).toBe('+ queue  a  classic,\n          durable')
-  expect(fold('+ queue  a  classic, durable', 21, 9)).toBe('+ queue  a  classic,\n         durable')
+  expect(foldText('the broker is away, so nothing was done', 20)).toBe('the broker is away,\nso nothing was done')
+  expect(foldText('http://a.very.long.host:15672 is away', 20)).toBe('http://a.very.long.host:15672\nis away')
+  expect(foldText('+ queue  a  classic, durable', 20, 12)).toBe('+ queue  a  classic,\n          durable')
+  expect(foldText('+ queue  a  classic, durable', 21, 9)).toBe('+ queue  a  classic,\n         durable')
   const advice = 'there is no shovel plugin: run rabbitmq-plugins enable rabbitmq_shovel'
-  expect(fold(advice, 20)).toBe(advice)
-  expect(fold(advice)).toBe(advice)
+  expect(foldText(advice, 20)).toBe(advice)
+  expect(foldText(advice)).toBe(advice)
 })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import {expect, it} from 'vitest'
 
-import {cut, cutMiddle, measureWidth, wrap} from '../../../src/output/width.js'
+import {measureWidth, truncateEnd, truncateMiddle, wrapText} from '../../../src/output/width.js'
 
 /** Parts of emojis, accents, Hangul and flags, which join to characters of any width. */
 const parts = fc.constantFrom(...'👩\u200d👧🇩🇪é\u0301ᄀ각1\ufe0f\u20e3a漢🏽 ,'.split(/(?:)/u))
@@ -13,8 +13,8 @@ const texts = fc.oneof(
 it('shortened text is never wider than its column', () => {
   fc.assert(
     fc.property(texts, fc.integer({min: 1, max: 20}), (text, width) => {
-      expect(measureWidth(cut(text, width, '…'))).toBeLessThanOrEqual(width)
-      expect(measureWidth(cutMiddle(text, width, '…'))).toBeLessThanOrEqual(width)
+      expect(measureWidth(truncateEnd(text, width, '…'))).toBeLessThanOrEqual(width)
+      expect(measureWidth(truncateMiddle(text, width, '…'))).toBeLessThanOrEqual(width)
     }),
   )
 })
@@ -23,8 +23,8 @@ it('wrapped text loses nothing but blanks', () => {
   const visible = (text: string) => text.replace(/\s/g, '')
   fc.assert(
     fc.property(texts, (text) => {
-      expect(visible(wrap(text, 5).join(''))).toBe(visible(text))
+      expect(visible(wrapText(text, 5).join(''))).toBe(visible(text))
     }),
   )
-  expect(wrap('one two,three four', 9)).toEqual(['one two,', 'three', 'four'])
+  expect(wrapText('one two,three four', 9)).toEqual(['one two,', 'three', 'four'])
 })

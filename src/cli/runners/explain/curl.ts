@@ -5,7 +5,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import {shellJoin, shellQuote} from '../../../lib/shell_quote.js'
 import type {Redactor} from '../../../output/redactor.js'
-import {cellForTerminal, escapeInQuotes} from '../../../output/terminal.js'
+import {escapeInQuotes, escapeLineForTerminal} from '../../../output/terminal.js'
 import type {CommandClass, CommandConfig} from '../../parser/load.js'
 import {recordCommand} from './record.js'
 
@@ -113,7 +113,8 @@ class Secrets {
 }
 
 /** Quotes a word, and escapes control characters. */
-const quoted = (word: string) => (cellForTerminal(word) === word ? shellQuote(word) : quotedBytes(Buffer.from(word)))
+const quoted = (word: string) =>
+  escapeLineForTerminal(word) === word ? shellQuote(word) : quotedBytes(Buffer.from(word))
 
 /** Quotes a header, whose characters up to U+00FF are its bytes. */
 const quotedHeader = (header: string) =>

@@ -14,8 +14,8 @@ export function explanation(name: string, {limitation}: Entry, {route, call, rec
     return [`${name} is served by the management API.`, ...requestsOf(recorder), ...describeGap(limitation)].join('\n')
   const stdin = call.stdin === undefined ? [] : ['The password goes to its standard input.']
   return [
-    `${name} is served by the node's own tool, reached by ${call.source}, ${call.why}:`,
-    shellJoin(call.shown),
+    `${name} is served by the node's own tool, reached by ${call.source}, ${call.rationale}:`,
+    shellJoin(call.redactedArgv),
     ...stdin,
   ].join('\n')
 }

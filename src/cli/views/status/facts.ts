@@ -7,89 +7,89 @@ import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/par
 import {sortListeners} from '../listeners.js'
 
 /** RabbitMQ uses fewer file descriptors than the system allows: 19903 of 20000. */
-const reservedFiles = 97
+const reservedFileDescriptors = 97
 
-/** The values that all forms of the output show. */
-export class Facts {
+/** The values that all output formats of `status` share. */
+export class StatusValues {
   readonly node: NodeDetails
   readonly overview: StatusOverview
-  /** Paths from the environment of the node. */
-  readonly files: {plugins: string | undefined; raft: string | undefined}
+  /** Paths from the application environment of the node. */
+  readonly paths: {plugins: string | undefined; raft: string | undefined}
 
   constructor(readonly status: NodeStatus) {
     this.node = status.node
     this.overview = status.overview
     const environment = status.environment === undefined ? [] : parseTerm(status.environment)
-    const raft = termToString(getProplistValue(environment, 'ra', 'data_dir'))
-    this.files = {
+    const raftDirectory = termToString(getProplistValue(environment, 'ra', 'data_dir'))
+    this.paths = {
       plugins: termToString(getProplistValue(environment, 'rabbit', 'enabled_plugins_file')),
-      raft: raft && `${raft}/${status.node.name}`,
+      raft: raftDirectory && `${raftDirectory}/${status.node.name}`,
     }
   }
 
-  /** What the API does not tell, as clauses. */
+  /** The values that the API does not report, as phrases for a warning. */
   get gaps(): string[] {
     const {fd_used, fd_total, uptime} = this.node
-    const missing = Object.entries({
+    const valuesByDescription = Object.entries({
       'its statistics, which a node that has just started does not have yet': uptime,
       'the operating system': undefined,
-      'its Erlang configuration': this.erlang,
+      'its Erlang configuration': this.erlangVersion,
       'its crypto library': this.cryptoLibrary,
-      'whether it is under maintenance': this.maintenance,
+      'whether it is under maintenance': this.isUnderMaintenance,
       'its tags': this.hasTags ? this.tags : [],
-      'the file of its enabled plugins': this.files.plugins,
-      'its Raft data directory': this.files.raft,
+      'the file of its enabled plugins': this.paths.plugins,
+      'its Raft data directory': this.paths.raft,
       'the memory high watermark as it was set': undefined,
       [`how many files RabbitMQ itself counts as open (the system: ${fd_used ?? ''} of ${fd_total ?? ''})`]: this
-        .countsFiles
+        .showsFileDescriptors
         ? undefined
         : 0,
     })
-    return missing.flatMap(([what, value]) => (value === undefined ? [what] : []))
+    return valuesByDescription.flatMap(([description, value]) => (value === undefined ? [description] : []))
   }
 
-  private get isAnswering(): boolean {
+  private get isServingNode(): boolean {
     return this.overview.node === this.node.name
   }
 
-  /** The overview has these values only for the node that answers. */
-  private onlyIfAnswering<K extends 'erlang_full_version' | 'crypto_lib_version' | 'node_tags'>(member: K) {
-    return this.isAnswering ? this.overview[member] : undefined
+  /** The overview has these fields only for the serving node. */
+  private getServingNodeField<K extends 'erlang_full_version' | 'crypto_lib_version' | 'node_tags'>(field: K) {
+    return this.isServingNode ? this.overview[field] : undefined
   }
 
-  get erlang() {
-    return this.onlyIfAnswering('erlang_full_version')
+  get erlangVersion() {
+    return this.getServingNodeField('erlang_full_version')
   }
 
   get cryptoLibrary() {
-    return this.onlyIfAnswering('crypto_lib_version')
+    return this.getServingNodeField('crypto_lib_version')
   }
 
   get tags() {
-    return this.onlyIfAnswering('node_tags')
+    return this.getServingNodeField('node_tags')
   }
 
   get version(): string {
-    if (this.isAnswering) return this.overview.rabbitmq_version
+    if (this.isServingNode) return this.overview.rabbitmq_version
     return this.node.applications?.find(({name}) => name === 'rabbit')?.version ?? ''
   }
 
-  /** For distributions with a name of their own. */
+  /** Defined only for distributions with a different product name or version. */
   get product(): {name: string; version: string} | undefined {
     const {product_name: name, product_version: version, rabbitmq_version} = this.overview
     return name === 'RabbitMQ' && version === rabbitmq_version ? undefined : {name, version}
   }
 
-  get is4(): boolean {
+  get isAtLeast4(): boolean {
     return isAtLeast(this.overview.rabbitmq_version, '4')
   }
 
   get hasTags(): boolean {
-    return this.is4
+    return this.isAtLeast4
   }
 
   /** `status` shows file descriptors up to 4.2. */
-  get countsFiles(): boolean {
+  get showsFileDescriptors(): boolean {
     return !isAtLeast(this.overview.rabbitmq_version, '4.3')
   }
 
@@ -98,9 +98,12 @@ export class Facts {
     return uptime === undefined ? undefined : Math.trunc(uptime / 1000)
   }
 
-  /** Up to 3.x the API does not say. The node that answers is not under maintenance, since that would close its API. */
-  get maintenance(): boolean | undefined {
-    return this.node.being_drained ?? (this.isAnswering ? false : undefined)
+  /**
+   * Up to 3.x the API does not report this. The serving node is not under maintenance, since that would close its API
+   * listener.
+   */
+  get isUnderMaintenance(): boolean | undefined {
+    return this.node.being_drained ?? (this.isServingNode ? false : undefined)
   }
 
   get plugins(): string[] {
@@ -125,15 +128,15 @@ export class Facts {
     ]
   }
 
-  /** The API does not count the open files as RabbitMQ does, only as the system does. */
-  get descriptors() {
+  /** The API reports the operating system's count of open files, not RabbitMQ's. */
+  get fileDescriptors() {
     const {fd_total, sockets_total, sockets_used} = this.node
-    const limit = fd_total === undefined ? undefined : fd_total - reservedFiles
-    const isUsual = limit !== undefined && Math.trunc(limit * 0.9) - 2 === sockets_total
+    const limit = fd_total === undefined ? undefined : fd_total - reservedFileDescriptors
+    const matchesSocketLimit = limit !== undefined && Math.trunc(limit * 0.9) - 2 === sockets_total
     return {
       sockets_limit: sockets_total,
       sockets_used,
-      total_limit: isUsual || this.is4 ? limit : undefined,
+      total_limit: matchesSocketLimit || this.isAtLeast4 ? limit : undefined,
       total_used: undefined,
     }
   }

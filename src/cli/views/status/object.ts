@@ -1,29 +1,38 @@
 import {type Term, TermMap, Tuple, termMap} from '../../../lib/erlang/term.js'
 import {fromJson} from '../../../output/columns.js'
-import {listenerMap} from '../listeners.js'
-import {memoryMap} from '../memory.js'
-import type {Facts} from './facts.js'
+import {toListenerMap} from '../listeners.js'
+import {toMemoryMap} from '../memory.js'
+import type {StatusValues} from './facts.js'
 
-/** For JSON and YAML, with the keys of 3.10.8 and of later releases. */
-export function statusObject(facts: Facts): Term {
-  const {os_pid, config_files = [], log_files = [], db_dir, run_queue, net_ticktime, proc_total, proc_used} = facts.node
-  const {mem_limit, mem_calculation_strategy, disk_free, disk_free_limit, memory} = facts.node
-  const {name = '', version = ''} = facts.product ?? {}
+/** For JSON and YAML, with the keys of 3.10.8 and of later versions. */
+export function toStatusObject(values: StatusValues): Term {
+  const {
+    os_pid,
+    config_files = [],
+    log_files = [],
+    db_dir,
+    run_queue,
+    net_ticktime,
+    proc_total,
+    proc_used,
+  } = values.node
+  const {mem_limit, mem_calculation_strategy, disk_free, disk_free_limit, memory} = values.node
+  const {name = '', version = ''} = values.product ?? {}
   return termMap({
-    active_plugins: facts.plugins,
-    alarms: facts.alarms.map((alarm) => termMap({...alarm, type: 'resource_limit'})),
+    active_plugins: values.plugins,
+    alarms: values.alarms.map((alarm) => termMap({...alarm, type: 'resource_limit'})),
     config_files,
-    crypto_lib_version: fromJson(facts.cryptoLibrary),
+    crypto_lib_version: fromJson(values.cryptoLibrary),
     data_directory: fromJson(db_dir),
     disk_free: fromJson(disk_free),
     disk_free_limit: fromJson(disk_free_limit),
-    enabled_plugin_file: fromJson(facts.files.plugins),
-    erlang_version: fromJson(facts.erlang),
-    file_descriptors: toMap(Object.entries(facts.descriptors)),
-    is_under_maintenance: fromJson(facts.maintenance),
-    listeners: facts.listeners.map(listenerMap),
+    enabled_plugin_file: fromJson(values.paths.plugins),
+    erlang_version: fromJson(values.erlangVersion),
+    file_descriptors: toMap(Object.entries(values.fileDescriptors)),
+    is_under_maintenance: fromJson(values.isUnderMaintenance),
+    listeners: values.listeners.map(toListenerMap),
     log_files,
-    memory: memory ? memoryMap(memory) : null,
+    memory: memory ? toMemoryMap(memory) : null,
     net_ticktime: fromJson(net_ticktime),
     os: null,
     pid: os_pid === undefined ? null : Number(os_pid),
@@ -33,13 +42,13 @@ export function statusObject(facts: Facts): Term {
     ]),
     product_name: name,
     product_version: version,
-    rabbitmq_version: facts.version,
-    raft_data_directory: fromJson(facts.files.raft),
-    release_series_support_status: fromJson(facts.overview.release_series_support_status),
+    rabbitmq_version: values.version,
+    raft_data_directory: fromJson(values.paths.raft),
+    release_series_support_status: fromJson(values.overview.release_series_support_status),
     run_queue: fromJson(run_queue),
-    ...(facts.hasTags && {tags: Object.entries(facts.tags ?? {}).map((tag) => new Tuple(tag))}),
-    totals: toMap(facts.totals),
-    uptime: fromJson(facts.uptime),
+    ...(values.hasTags && {tags: Object.entries(values.tags ?? {}).map((tag) => new Tuple(tag))}),
+    totals: toMap(values.totals),
+    uptime: fromJson(values.uptime),
     vm_memory_calculation_strategy: fromJson(mem_calculation_strategy),
     vm_memory_high_watermark_limit: fromJson(mem_limit),
     vm_memory_high_watermark_setting: null,

@@ -1,87 +1,90 @@
 import {orNone, type Section, section} from '../../../output/sections.js'
-import {alarmLine} from '../checks.js'
-import {listenerText} from '../listeners.js'
-import {memoryLines} from '../memory.js'
+import {formatAlarm} from '../checks.js'
+import {formatListener} from '../listeners.js'
+import {formatMemoryLines} from '../memory.js'
 import {formatBytes} from '../units.js'
-import type {Facts} from './facts.js'
+import type {StatusValues} from './facts.js'
 
-/** For people. */
-export function statusSections(facts: Facts, unit: string): Section[] {
-  const {config_files = [], log_files = [], db_dir, disk_free, disk_free_limit} = facts.node
+/** The human-readable output of `status`. */
+export function toStatusSections(values: StatusValues, unit: string): Section[] {
+  const {config_files = [], log_files = [], db_dir, disk_free, disk_free_limit} = values.node
   return [
-    section('Runtime', runtimeLines(facts)),
+    section('Runtime', formatRuntime(values)),
     section('Plugins', [
-      `Enabled plugin file: ${shown(facts.files.plugins)}`,
+      `Enabled plugin file: ${orEmpty(values.paths.plugins)}`,
       'Enabled plugins:',
       '',
-      ...facts.plugins.map(item),
+      ...values.plugins.map(formatListItem),
     ]),
     section('Data directory', [
-      `Node data directory: ${shown(db_dir)}`,
-      `Raft data directory: ${shown(facts.files.raft)}`,
+      `Node data directory: ${orEmpty(db_dir)}`,
+      `Raft data directory: ${orEmpty(values.paths.raft)}`,
     ]),
-    section('Config files', config_files.map(item)),
-    section('Log file(s)', log_files.map(item)),
-    section('Alarms', orNone(facts.alarms.map(alarmLine))),
-    ...(facts.hasTags ? [section('Tags', orNone(tagLines(facts)))] : []),
-    section('Memory', memorySection(facts, unit)),
-    ...(facts.countsFiles ? [section('File Descriptors', descriptorLines(facts))] : []),
+    section('Config files', config_files.map(formatListItem)),
+    section('Log file(s)', log_files.map(formatListItem)),
+    section('Alarms', orNone(values.alarms.map(formatAlarm))),
+    ...(values.hasTags ? [section('Tags', orNone(formatTags(values)))] : []),
+    section('Memory', formatMemory(values, unit)),
+    ...(values.showsFileDescriptors ? [section('File Descriptors', formatFileDescriptors(values))] : []),
     section('Free Disk Space', [
       `Low free disk space watermark: ${formatBytes(disk_free_limit, unit)}`,
       `Free disk space: ${formatBytes(disk_free, unit)}`,
     ]),
-    section('Totals', totalLines(facts)),
-    section('Listeners', orNone(facts.listeners.map(listenerText).map((text) => text.replace(/^i/, 'I')))),
+    section('Totals', formatTotals(values)),
+    section('Listeners', orNone(values.listeners.map(formatListener).map((text) => text.replace(/^i/, 'I')))),
   ]
 }
 
-const shown = (value: string | number | undefined) => `${value ?? ''}`
-const item = (text: string) => ` * ${text}`
+const orEmpty = (value: string | number | undefined) => `${value ?? ''}`
+const formatListItem = (text: string) => ` * ${text}`
 
-function runtimeLines(facts: Facts): string[] {
-  const {os_pid, run_queue, net_ticktime, proc_used, proc_total} = facts.node
-  const support = facts.is4
+function formatRuntime(values: StatusValues): string[] {
+  const {os_pid, run_queue, net_ticktime, proc_used, proc_total} = values.node
+  const supportStatus = values.isAtLeast4
     ? 'see https://www.rabbitmq.com/release-information'
-    : shown(facts.overview.release_series_support_status)
+    : orEmpty(values.overview.release_series_support_status)
   return [
-    `OS PID: ${shown(os_pid)}`,
+    `OS PID: ${orEmpty(os_pid)}`,
     'OS: ',
-    `Uptime (seconds): ${shown(facts.uptime)}`,
-    `Is under maintenance?: ${facts.maintenance ?? 'unknown'}`,
-    ...Object.entries(facts.product ?? {}).map(([what, value]) => `Product ${what}: ${value}`),
-    `RabbitMQ version: ${facts.version}`,
-    `RabbitMQ release series support status: ${support}`,
-    `Node name: ${facts.node.name}`,
-    `Erlang configuration: ${shown(facts.erlang)}`,
-    `Crypto library: ${shown(facts.cryptoLibrary)}`,
-    `Erlang processes: ${shown(proc_used)} used, ${shown(proc_total)} limit`,
-    `Scheduler run queue: ${shown(run_queue)}`,
-    `Cluster heartbeat timeout (net_ticktime): ${shown(net_ticktime)}`,
+    `Uptime (seconds): ${orEmpty(values.uptime)}`,
+    `Is under maintenance?: ${values.isUnderMaintenance ?? 'unknown'}`,
+    ...Object.entries(values.product ?? {}).map(([field, value]) => `Product ${field}: ${value}`),
+    `RabbitMQ version: ${values.version}`,
+    `RabbitMQ release series support status: ${supportStatus}`,
+    `Node name: ${values.node.name}`,
+    `Erlang configuration: ${orEmpty(values.erlangVersion)}`,
+    `Crypto library: ${orEmpty(values.cryptoLibrary)}`,
+    `Erlang processes: ${orEmpty(proc_used)} used, ${orEmpty(proc_total)} limit`,
+    `Scheduler run queue: ${orEmpty(run_queue)}`,
+    `Cluster heartbeat timeout (net_ticktime): ${orEmpty(net_ticktime)}`,
   ]
 }
 
-const tagLines = ({tags = {}}: Facts) => Object.entries(tags).map(([name, value]) => `${name}: ${value}`)
+const formatTags = ({tags = {}}: StatusValues) => Object.entries(tags).map(([name, value]) => `${name}: ${value}`)
 
-function memorySection({node: {memory, mem_calculation_strategy: strategy, mem_limit}}: Facts, unit: string): string[] {
+function formatMemory(
+  {node: {memory, mem_calculation_strategy: strategy, mem_limit}}: StatusValues,
+  unit: string,
+): string[] {
   return [
     `Total memory used: ${formatBytes(memory?.total[strategy ?? memory.strategy], unit)}`,
-    `Calculation strategy: ${shown(strategy ?? memory?.strategy)}`,
+    `Calculation strategy: ${orEmpty(strategy ?? memory?.strategy)}`,
     `Memory high watermark setting: , computed to: ${formatBytes(mem_limit, unit)}`,
     '',
-    ...(memory ? memoryLines(memory, unit) : []),
+    ...(memory ? formatMemoryLines(memory, unit) : []),
   ]
 }
 
-function descriptorLines({is4, descriptors}: Facts): string[] {
-  const {total_used, total_limit, sockets_used, sockets_limit} = descriptors
+function formatFileDescriptors({isAtLeast4, fileDescriptors}: StatusValues): string[] {
+  const {total_used, total_limit, sockets_used, sockets_limit} = fileDescriptors
   return [
-    `Total: ${shown(total_used)}, limit: ${shown(total_limit)}`,
-    ...(is4 ? [] : [`Sockets: ${shown(sockets_used)}, limit: ${shown(sockets_limit)}`]),
+    `Total: ${orEmpty(total_used)}, limit: ${orEmpty(total_limit)}`,
+    ...(isAtLeast4 ? [] : [`Sockets: ${orEmpty(sockets_used)}, limit: ${orEmpty(sockets_limit)}`]),
   ]
 }
 
-const totalLines = ({status: {connections, vhosts, overview}}: Facts) => [
+const formatTotals = ({status: {connections, vhosts, overview}}: StatusValues) => [
   `Connection count: ${connections}`,
-  `Queue count: ${shown(overview.object_totals?.queues)}`,
+  `Queue count: ${orEmpty(overview.object_totals?.queues)}`,
   `Virtual host count: ${vhosts}`,
 ]

@@ -2,7 +2,7 @@ import {describeMessages} from '../../../client/api/queue_counts.js'
 import {isObject, type Json, toCanonicalJson} from '../../../lib/json.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import {pluralize} from '../../../lib/text.js'
-import {cellForTerminal} from '../../../output/terminal.js'
+import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {type Difference, formatValue} from '../kinds/values.js'
 import {type Change, keepsMessages} from '../plan/plan.js'
 import type {QueueLoss} from '../plan/queue_losses.js'
@@ -30,7 +30,7 @@ export function describeChange(change: Change): string[] {
   const relevantDifferences = differences.filter(({path}) => action !== 'create' || path !== 'type')
   const fields = relevantDifferences.map((difference) => formatField(change, difference))
   const detail = action === 'create' || (action === 'delete' && effects === '') ? kind.detail?.(item) : undefined
-  const firstLine = [...(detail ? [cellForTerminal(detail)] : []), ...fields].join('; ')
+  const firstLine = [...(detail ? [escapeLineForTerminal(detail)] : []), ...fields].join('; ')
   if (action === 'replace') return [`${firstLine} (cannot change in place)`, effects].filter(Boolean)
   return [[firstLine, effects].filter(Boolean).join('; ')]
 }
@@ -39,14 +39,14 @@ function formatField(change: Change, difference: Difference): string {
   const redactedDifference = redactDifference(change, difference)
   const {path, to} = redactedDifference
   return change.action === 'create' && to !== undefined
-    ? cellForTerminal(`${path}: ${formatOptionalValue(to)}`)
+    ? escapeLineForTerminal(`${path}: ${formatOptionalValue(to)}`)
     : formatDifference(redactedDifference)
 }
 
 const formatDifference = ({path, from, to}: Difference) =>
   from === undefined && to === undefined
     ? path
-    : cellForTerminal(`${path}: ${formatOptionalValue(from)} → ${formatOptionalValue(to)}`)
+    : escapeLineForTerminal(`${path}: ${formatOptionalValue(from)} → ${formatOptionalValue(to)}`)
 
 const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 'none' : formatValue(value))
 
@@ -60,7 +60,7 @@ export function describeQueueLoss({messages, fields, outage}: QueueLoss): string
   return [losses.join(', ') || 'may lose messages', ...fields.map(formatDifference), ...formatOutage(outage)].join('; ')
 }
 
-const formatOutage = (outage: string | undefined): string[] => (outage ? [cellForTerminal(outage)] : [])
+const formatOutage = (outage: string | undefined): string[] => (outage ? [escapeLineForTerminal(outage)] : [])
 
 /** Describes the side effects of a change. */
 function describeEffects(change: Change): string[] {

@@ -1,4 +1,4 @@
-import {asText, block} from '../../../output/formatters/markdown.js'
+import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {RequiredFlag} from '../plan/plan.js'
 import {createEntryFormatter, formatSummary, groupPlanEntries, type PlanEntry} from './report.js'
@@ -26,13 +26,13 @@ export function formatPlanMarkdown(
       })
       return groupLines.length > 0 ? [`@@ ${heading} @@`, ...groupLines] : []
     })
-    return lines.length > 0 ? [`**${title}**\n\n${block('diff', lines)}`] : []
+    return lines.length > 0 ? [`**${title}**\n\n${formatCodeBlock('diff', lines)}`] : []
   }
   const sections = [
     ...formatSection('Deletes or may lose something', ({isDestructive}) => isDestructive),
     ...formatSection('Creates or changes', ({isDestructive}) => !isDestructive),
   ]
-  const summary = isQuiet ? [] : [`### Plan for ${asText(cluster)}\n\n${summaryLine}\n`]
-  const notes = isQuiet || noteLines.length === 0 ? [] : [block('text', noteLines)]
+  const summary = isQuiet ? [] : [`### Plan for ${escapeMarkdown(cluster)}\n\n${summaryLine}\n`]
+  const notes = isQuiet || noteLines.length === 0 ? [] : [formatCodeBlock('text', noteLines)]
   return [...summary, ...sections, ...notes].join('\n')
 }

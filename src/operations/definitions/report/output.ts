@@ -3,7 +3,7 @@ import type {JsonObject} from '../../../lib/json.js'
 import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Output} from '../../../output/io.js'
-import {fold} from '../../../output/terminal.js'
+import {foldText} from '../../../output/terminal.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change, Plan, RequiredFlag} from '../plan/plan.js'
 import {formatPlanMarkdown} from './markdown.js'
@@ -33,7 +33,7 @@ export function renderPlan(
   const {cluster, plan} = comparison
   const lines = [
     ...formatPlanLines(stdout, plan),
-    ...(isQuiet ? [] : formatSummary(plan, missingFlags).map((line) => fold(line, wrapWidth(stdout)))),
+    ...(isQuiet ? [] : formatSummary(plan, missingFlags).map((line) => foldText(line, wrapWidth(stdout)))),
   ]
   return {
     text: lines.map((line) => `${line}\n`).join(''),
@@ -51,7 +51,7 @@ function formatPlanLines(stdout: Output, plan: Plan): string[] {
   const groups = groupPlanEntries(plan)
   const formatEntry = createEntryFormatter([...groups.values()].flat())
   const wrapAndColor = ({tone, indent, text}: PlanLine) =>
-    fold(`  ${text}`, wrapWidth(stdout), indent + 2)
+    foldText(`  ${text}`, wrapWidth(stdout), indent + 2)
       .split('\n')
       .map((line) => (stdout.hasColor ? colors[tone](line) : line))
   return [...groups].flatMap(([heading, entries]) => [heading, ...entries.flatMap(formatEntry).flatMap(wrapAndColor)])

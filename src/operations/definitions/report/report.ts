@@ -1,7 +1,7 @@
 import {compareBytes} from '../../../lib/byte_order.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {groupBy, pluralize} from '../../../lib/text.js'
-import {cellForTerminal} from '../../../output/terminal.js'
+import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {isInVhost, type Kind} from '../kinds/kind.js'
 import {omitUndefined} from '../kinds/values.js'
 import {describeItem} from '../load/naming.js'
@@ -43,7 +43,7 @@ export function groupPlanEntries({changes, losses}: Plan): Map<string, PlanEntry
   )
   return new Map(
     names.map((name) => [
-      cellForTerminal(name.replace(/^vhost /, '')),
+      escapeLineForTerminal(name.replace(/^vhost /, '')),
       [
         ...(groups.get(name) as Change[]).map(toChangeEntry),
         ...losses.filter(({vhost}) => name === `vhost ${vhost}`).map(toLossEntry),
@@ -59,7 +59,7 @@ const toChangeEntry = (change: Change): PlanEntry => ({
   kind: change.kind.name,
   title: formatTitle(change),
   details: describeChange(change),
-  outcome: describeOutcome(change).map(cellForTerminal),
+  outcome: describeOutcome(change).map(escapeLineForTerminal),
 })
 
 const toLossEntry = (loss: QueueLoss): PlanEntry => ({
@@ -67,7 +67,7 @@ const toLossEntry = (loss: QueueLoss): PlanEntry => ({
   mark: '!',
   isDestructive: true,
   kind: 'queue',
-  title: cellForTerminal(loss.name),
+  title: escapeLineForTerminal(loss.name),
   details: [describeQueueLoss(loss)],
   outcome: [],
 })
@@ -109,7 +109,7 @@ function describeOutcome({result, error, objection}: Change): string[] {
 }
 
 /** Returns the display name of a change's object, safe for a terminal. */
-export const formatTitle = ({kind, item}: Change) => cellForTerminal(kind.title?.(item) ?? String(item.name))
+export const formatTitle = ({kind, item}: Change) => escapeLineForTerminal(kind.title?.(item) ?? String(item.name))
 
 const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
   create: ['to create', 'created'],

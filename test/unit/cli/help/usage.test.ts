@@ -1,6 +1,6 @@
 import {afterEach, describe, expect, it, vi} from 'vitest'
 
-import {sectionOrder} from '../../../../src/cli/help/original.js'
+import {compareSections} from '../../../../src/cli/help/original.js'
 import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
@@ -482,7 +482,7 @@ describe('the sections of the usage', () => {
       'Stream plugin',
       'Other',
     ]
-    expect([...order].reverse().sort(sectionOrder)).toEqual(order)
-    expect(['Deprecated', 'Other'].sort(sectionOrder)).toEqual(['Other', 'Deprecated'])
+    expect([...order].reverse().sort(compareSections)).toEqual(order)
+    expect(['Deprecated', 'Other'].sort(compareSections)).toEqual(['Other', 'Deprecated'])
   })
 })

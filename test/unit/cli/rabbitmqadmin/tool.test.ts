@@ -7,7 +7,7 @@ import {join} from 'node:path'
 import {text} from 'node:stream/consumers'
 
 import {afterAll, afterEach, describe, expect, it} from 'vitest'
-import {dumps, str} from '../../../../src/cli/rabbitmqadmin/python.js'
+import {dumps, pythonStr} from '../../../../src/cli/rabbitmqadmin/python.js'
 import {Float} from '../../../../src/lib/float.js'
 import type {Json} from '../../../../src/lib/json.js'
 import {CertificateAuthority, readPair} from '../../../helpers/certificates.js'
@@ -213,7 +213,7 @@ describe('values of Python', () => {
     [0.000015, '1.5e-05'],
     [1234.5, '1234.5'],
   ]
-  it.each(cases)('%s', (value, printed) => expect(str(value)).toBe(printed))
+  it.each(cases)('%s', (value, printed) => expect(pythonStr(value)).toBe(printed))
 
   it('within JSON', () => {
     const value = {a: [1, new Float(2), true, null, 'ä"\n🐰'], b: {}, c: []}

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {fromWord, toWord} from '../../../../src/cli/views/connection_names.js'
+import {decodeConnectionName, encodeConnectionName} from '../../../../src/cli/views/connection_names.js'
 
 describe('the name of a connection as one word', () => {
   for (const [name, word] of [
@@ -11,9 +11,9 @@ describe('the name of a connection as one word', () => {
     ['a->b -> c', 'a-%3Eb->c'],
   ] as const) {
     it(`is ${word} for ${name}, and can be turned back`, () => {
-      expect(toWord(name)).toBe(word)
-      expect(fromWord(word)).toBe(name)
-      expect(fromWord(name)).toBe(name)
+      expect(encodeConnectionName(name)).toBe(word)
+      expect(decodeConnectionName(word)).toBe(name)
+      expect(decodeConnectionName(name)).toBe(name)
     })
   }
 
@@ -39,6 +39,10 @@ describe('the name of a connection as one word', () => {
     ]
     const names = pieces.flatMap((a) => pieces.flatMap((b) => pieces.flatMap((c) => [a + b + c, `x${a}${b}y${c}`])))
     const isOneWord = (text: string) => !/[\s'"\\]/.test(text)
-    expect(names.filter((name) => !isOneWord(toWord(name)) || fromWord(toWord(name)) !== name)).toEqual([])
+    expect(
+      names.filter(
+        (name) => !isOneWord(encodeConnectionName(name)) || decodeConnectionName(encodeConnectionName(name)) !== name,
+      ),
+    ).toEqual([])
   })
 })

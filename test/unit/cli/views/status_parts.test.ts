@@ -4,7 +4,7 @@ import {convertBytes, isUnit} from '../../../../src/cli/views/units.js'
 import {isCoreApplication} from '../../../../src/client/api/erlang_applications.js'
 import {isAtLeast} from '../../../../src/client/api/versions.js'
 import {Float} from '../../../../src/lib/float.js'
-import {boxed} from '../../../../src/output/box.js'
+import {drawBoxTable} from '../../../../src/output/box.js'
 
 describe('a release', () => {
   for (const [release, wanted, since] of [
@@ -59,7 +59,7 @@ describe('a box around a tall text', () => {
   it('has a line for each line of text, and gives cli-table3 no tall cell, for which it would need long', () => {
     const lines = Array.from({length: 400}, (_, index) => `line ${index} ${'x'.repeat(80)}`)
     const draw = vi.spyOn(Table.prototype, 'toString')
-    const drawn = boxed([['Output'], [lines.join('\n')], ['end']]).split('\n')
+    const drawn = drawBoxTable([['Output'], [lines.join('\n')], ['end']]).split('\n')
     const cells = (draw.mock.contexts as string[][][]).flatMap((table) => [...table].flat())
     draw.mockRestore()
     expect(cells).toEqual(['Output', ...lines, 'end'])

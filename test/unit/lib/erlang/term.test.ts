@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import {amqpTable, atoms, Float, propertyList, toAtomTuples} from '../../../../src/lib/erlang/term.js'
 import type {JsonObject} from '../../../../src/lib/json.js'
-import {cell} from '../../../../src/output/cell.js'
+import {formatCell} from '../../../../src/output/cell.js'
 import {atom, map, tuple} from '../../output/terms.js'
 
 describe('amqpTable', () => {
@@ -32,7 +32,7 @@ describe('amqpTable', () => {
 
   it('sorts the names by their bytes', () => {
     const table = {'~': 0, é: 1, aé: 1, az: 2, B: 1, '10': 1, '9': 1, '\u{1f600}': 1, '\uffff': 1, t: {z: 1, a: 2}}
-    expect(cell(amqpTable(table))).toBe(
+    expect(formatCell(amqpTable(table))).toBe(
       '[{"10",1},{"9",1},{"B",1},{"az",2},{"aé",1},{"t",[{"a",2},{"z",1}]},{"~",0},{"é",1},{[65535],1},{[128512],1}]',
     )
   })
@@ -45,18 +45,18 @@ describe('amqpTable', () => {
 describe('propertyList', () => {
   it('uses binaries as keys', () => {
     const list = propertyList({overflow: 'reject-publish', 'max-length': 5, nodes: ['a', 'b']})
-    expect(cell(list)).toBe('[{<<"max-length">>, 5}, {<<"nodes">>, [a, b]}, {<<"overflow">>, reject-publish}]')
+    expect(formatCell(list)).toBe('[{<<"max-length">>, 5}, {<<"nodes">>, [a, b]}, {<<"overflow">>, reject-publish}]')
   })
 
   it('is an empty map if there are no properties', () => {
     expect(propertyList({})).toEqual(map({}))
-    expect(cell(propertyList({}))).toBe('#{}')
+    expect(formatCell(propertyList({}))).toBe('#{}')
   })
 })
 
 describe('atoms and pairs', () => {
   it('are printed without quotes', () => {
-    expect(cell(atoms(['monitoring', 'administrator']))).toBe('[monitoring, administrator]')
-    expect(cell(toAtomTuples({'rabbit@host1': 'running'}))).toBe('[{rabbit@host1, running}]')
+    expect(formatCell(atoms(['monitoring', 'administrator']))).toBe('[monitoring, administrator]')
+    expect(formatCell(toAtomTuples({'rabbit@host1': 'running'}))).toBe('[{rabbit@host1, running}]')
   })
 })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import type {Row, Term} from '../../../../src/lib/erlang/term.js'
-import {rows, value} from '../../../../src/output/formatters/csv.js'
+import {formatRows, formatValue} from '../../../../src/output/formatters/csv.js'
 import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple} from '../terms.js'
 
 const values: [Term, string][] = [
@@ -35,21 +35,21 @@ const lists: [Row[], string][] = [
 describe('csv', () => {
   for (const [list, text] of lists) {
     it(`prints the rows ${JSON.stringify(text)}`, () => {
-      expect(rows(list, pipeOptions)).toBe(text)
+      expect(formatRows(list, pipeOptions)).toBe(text)
     })
   }
 
   for (const [term, text] of values) {
     it(`prints the value ${JSON.stringify(text)}`, () => {
-      expect(value(term, pipeOptions)).toBe(text)
+      expect(formatValue(term, pipeOptions)).toBe(text)
     })
   }
 
   it('prints a sentence, where the original fails', () => {
-    expect(value('Ping succeeded', pipeOptions)).toBe('Ping succeeded\n')
+    expect(formatValue('Ping succeeded', pipeOptions)).toBe('Ping succeeded\n')
   })
 
   it('escapes control characters on a terminal', () => {
-    expect(rows([row({name: 'a\u001bb\n'})], terminalOptions)).toBe('"name"\n"a\\u{1b}b\\u{a}"\n')
+    expect(formatRows([row({name: 'a\u001bb\n'})], terminalOptions)).toBe('"name"\n"a\\u{1b}b\\u{a}"\n')
   })
 })

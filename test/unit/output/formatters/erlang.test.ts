@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {atomMap, type Term} from '../../../../src/lib/erlang/term.js'
-import {rows, value} from '../../../../src/output/formatters/erlang.js'
+import {formatRows, formatValue} from '../../../../src/output/formatters/erlang.js'
 import {atom, longstr, map, pair, pipeOptions, range, row, tuple} from '../terms.js'
 
 const cases: [Term, string][] = [
@@ -111,7 +111,7 @@ const cases: [Term, string][] = [
 describe('erlang', () => {
   it('prints a map whose keys are atoms', () => {
     expect(
-      value(
+      formatValue(
         atomMap([
           ['bytes', 1],
           ['of it', 'x'],
@@ -123,14 +123,14 @@ describe('erlang', () => {
 
   for (const [term, text] of cases) {
     it(`prints ${JSON.stringify(text)}`, () => {
-      expect(value(term, pipeOptions)).toBe(text)
+      expect(formatValue(term, pipeOptions)).toBe(text)
     })
   }
 
   it('prints rows as one list of property lists', () => {
-    expect(rows([row({user: 'a', tags: []}), row({user: 'b', tags: null})], pipeOptions)).toBe(
+    expect(formatRows([row({user: 'a', tags: []}), row({user: 'b', tags: null})], pipeOptions)).toBe(
       '[[{user,<<"a">>},{tags,[]}],[{user,<<"b">>},{tags,\'\'}]]\n',
     )
-    expect(rows([], pipeOptions)).toBe('[]\n')
+    expect(formatRows([], pipeOptions)).toBe('[]\n')
   })
 })

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 import type {Row, Term} from '../../../../src/lib/erlang/term.js'
-import {rows, value} from '../../../../src/output/formatters/json.js'
-import {rows as streamRows, value as streamValue} from '../../../../src/output/formatters/json_stream.js'
+import {formatRows, formatValue} from '../../../../src/output/formatters/json.js'
+import {formatRows as streamRows, formatValue as streamValue} from '../../../../src/output/formatters/json_stream.js'
 import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
 
 const lists: [Row[], string][] = [
@@ -70,33 +70,33 @@ const values: [Term, string][] = [
 describe('json', () => {
   for (const [list, text] of lists) {
     it(`prints the rows ${JSON.stringify(text)}`, () => {
-      expect(rows(list, pipeOptions)).toBe(text)
+      expect(formatRows(list, pipeOptions)).toBe(text)
     })
   }
 
   for (const [term, text] of values) {
     it(`prints the value ${JSON.stringify(text)}`, () => {
-      expect(value(term, pipeOptions)).toBe(text)
+      expect(formatValue(term, pipeOptions)).toBe(text)
     })
   }
 
   it('prints a value, where the original fails', () => {
-    expect(value(5, pipeOptions)).toBe('5\n')
-    expect(value(atom('ok'), pipeOptions)).toBe('"ok"\n')
-    expect(value(tuple(atom('x'), 1), pipeOptions)).toBe('["x",1]\n')
+    expect(formatValue(5, pipeOptions)).toBe('5\n')
+    expect(formatValue(atom('ok'), pipeOptions)).toBe('"ok"\n')
+    expect(formatValue(tuple(atom('x'), 1), pipeOptions)).toBe('["x",1]\n')
   })
 
   it('prints pairs with binary keys as an object, too, and quotes a boolean key', () => {
-    expect(rows([row({p: [tuple('max-length', 5)]})], pipeOptions)).toBe('[\n{"p":{"max-length":5}}\n]\n')
-    expect(value([tuple(true, 1)], pipeOptions)).toBe('{"true":1}\n')
+    expect(formatRows([row({p: [tuple('max-length', 5)]})], pipeOptions)).toBe('[\n{"p":{"max-length":5}}\n]\n')
+    expect(formatValue([tuple(true, 1)], pipeOptions)).toBe('{"true":1}\n')
   })
 
   it('escapes control characters as JSON does, where 3.10.8 reverses the digits', () => {
-    expect(value('\u0001\u001b', pipeOptions)).toBe('{"message":"\\u0001\\u001b"}\n')
+    expect(formatValue('\u0001\u001b', pipeOptions)).toBe('{"message":"\\u0001\\u001b"}\n')
   })
 
   it('escapes control characters on a terminal so that they parse to the same', () => {
-    const text = value(unsafeText, terminalOptions)
+    const text = formatValue(unsafeText, terminalOptions)
     expect(text).toBe('{"message":"a\\u001b[2Jb\\u0007\\u009bc\\u007f\\u202ed\\u061c\\te\\nf"}\n')
     expect(JSON.parse(text)).toEqual({message: unsafeText})
   })

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest'
-import {rows, value} from '../../../../src/output/formatters/pretty_table.js'
+import {formatRows, formatValue} from '../../../../src/output/formatters/pretty_table.js'
 import {atom, float, map, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
 
 const text = (...lines: string[]) => `${lines.join('\n')}\n`
@@ -10,7 +10,7 @@ describe('pretty_table', () => {
       row({user: '日本', tags: [atom('monitoring'), atom('administrator')]}),
       row({user: 'guest', tags: []}),
     ]
-    expect(rows(list, pipeOptions)).toBe(
+    expect(formatRows(list, pipeOptions)).toBe(
       text(
         '┌───────┬───────────────────────────┐',
         '│ user  │ tags                      │',
@@ -34,31 +34,33 @@ describe('pretty_table', () => {
     [tuple(atom('x'), 1), '{x,1}'],
     [map({a: 'b'}), '#{<<"a">> => <<"b">>}'],
   ])('prints %j in a cell', (term, cell) => {
-    expect(rows([row({c: term})], pipeOptions)).toContain(`│ ${cell.padEnd(1)} │`)
+    expect(formatRows([row({c: term})], pipeOptions)).toContain(`│ ${cell.padEnd(1)} │`)
   })
 
   it('prints a long table as one table', () => {
     const list = Array.from({length: 450}, (_, index) => row({n: index, é: 'x'}))
-    const lines = rows(list, pipeOptions).split('\n')
+    const lines = formatRows(list, pipeOptions).split('\n')
     expect(lines).toHaveLength(2 * 450 + 4)
     expect(lines.filter((line) => line === '├─────┼───┤')).toHaveLength(450)
     expect(lines.slice(-4)).toEqual(['├─────┼───┤', '│ 449 │ x │', '└─────┴───┘', ''])
   })
 
   it('prints column names in bold if colours are allowed', () => {
-    expect(rows([row({name: 'q'})], {...pipeOptions, color: true})).toContain('│ \u001b[1mname\u001b[22m │')
+    expect(formatRows([row({name: 'q'})], {...pipeOptions, color: true})).toContain('│ \u001b[1mname\u001b[22m │')
   })
 
   it('prints a value in a box', () => {
-    expect(value('hello\nworld', pipeOptions)).toBe(
+    expect(formatValue('hello\nworld', pipeOptions)).toBe(
       text('┌────────┐', '│ Output │', '├────────┤', '│ hello  │', '│ world  │', '└────────┘'),
     )
-    expect(value([], pipeOptions)).toBe(text('┌────────┐', '│ Output │', '├────────┤', '│ []     │', '└────────┘'))
-    expect(rows([], pipeOptions)).toBe('')
+    expect(formatValue([], pipeOptions)).toBe(
+      text('┌────────┐', '│ Output │', '├────────┤', '│ []     │', '└────────┘'),
+    )
+    expect(formatRows([], pipeOptions)).toBe('')
   })
 
   it('escapes control characters on a terminal', () => {
-    expect(rows([row({name: unsafeText})], terminalOptions)).toContain(
+    expect(formatRows([row({name: unsafeText})], terminalOptions)).toContain(
       '│ a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\\u{9}e\\u{a}f │',
     )
   })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {formatter, formatterNames} from '../../../../src/output/formatters/index.js'
+import {formatterNames, loadFormatter} from '../../../../src/output/formatters/index.js'
 import {pipeOptions, row} from '../terms.js'
 
 const list = ['first', 'second', 'third'].map((name, messages) => row({name, messages}))
@@ -8,10 +8,10 @@ const list = ['first', 'second', 'third'].map((name, messages) => row({name, mes
 describe('rows that are made one by one', () => {
   for (const name of [...formatterNames, 'aligned'] as const) {
     it(`are printed like the rows of a list, by ${name}`, async () => {
-      const {rows} = await formatter(name)
-      expect(rows(list.values(), pipeOptions)).toBe(rows(list, pipeOptions))
-      expect(rows(list, pipeOptions)).toMatch(/first.*second.*third/s)
-      expect(rows([].values(), pipeOptions)).toBe(rows([], pipeOptions))
+      const {formatRows} = await loadFormatter(name)
+      expect(formatRows(list.values(), pipeOptions)).toBe(formatRows(list, pipeOptions))
+      expect(formatRows(list, pipeOptions)).toMatch(/first.*second.*third/s)
+      expect(formatRows([].values(), pipeOptions)).toBe(formatRows([], pipeOptions))
     })
   }
 })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import type {Term} from '../../../../src/lib/erlang/term.js'
-import {rows, value} from '../../../../src/output/formatters/string.js'
+import {formatRows, formatValue} from '../../../../src/output/formatters/string.js'
 import {atom, float, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
 
 const values: [Term, string][] = [
@@ -32,19 +32,19 @@ const values: [Term, string][] = [
 describe('string', () => {
   for (const [term, text] of values) {
     it(`prints the value ${JSON.stringify(text)}`, () => {
-      expect(value(term, pipeOptions)).toBe(text)
+      expect(formatValue(term, pipeOptions)).toBe(text)
     })
   }
 
   it('prints one row per line, as Elixir writes it', () => {
     const list = [row({name: 'q', 'c d': null}), row({name: 'é', 'c d': 1})]
-    expect(rows(list, pipeOptions)).toBe('[name: "q", "c d": :""]\n[name: "é", "c d": 1]\n')
-    expect(rows([], pipeOptions)).toBe('')
+    expect(formatRows(list, pipeOptions)).toBe('[name: "q", "c d": :""]\n[name: "é", "c d": 1]\n')
+    expect(formatRows([], pipeOptions)).toBe('')
   })
 
   it('escapes control characters on a terminal', () => {
-    expect(value(unsafeText, pipeOptions)).toBe(`${unsafeText}\n`)
-    expect(value(unsafeText, terminalOptions)).toBe('a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\te\nf\n')
-    expect(rows([row({name: 'a\u202eb\n'})], terminalOptions)).toBe('[name: "a\\u{202e}b\\n"]\n')
+    expect(formatValue(unsafeText, pipeOptions)).toBe(`${unsafeText}\n`)
+    expect(formatValue(unsafeText, terminalOptions)).toBe('a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\te\nf\n')
+    expect(formatRows([row({name: 'a\u202eb\n'})], terminalOptions)).toBe('[name: "a\\u{202e}b\\n"]\n')
   })
 })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import type {Term} from '../../../../src/lib/erlang/term.js'
-import {rows, value} from '../../../../src/output/formatters/table.js'
+import {formatRows, formatValue} from '../../../../src/output/formatters/table.js'
 import {atom, float, longstr, map, pair, pipeOptions, row, terminalOptions, tuple, unsafeText} from '../terms.js'
 
 const values: [Term, string][] = [
@@ -32,36 +32,36 @@ describe('table', () => {
   ]
 
   it('separates names and cells by tabs', () => {
-    expect(rows(list, pipeOptions)).toBe('name\targuments\tpolicy\nq 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
+    expect(formatRows(list, pipeOptions)).toBe('name\targuments\tpolicy\nq 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
   })
 
   it('leaves out the column names if asked', () => {
-    expect(rows(list, {...pipeOptions, headers: false})).toBe('q 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
-    expect(value(map({a: 1}), {...pipeOptions, headers: false})).toBe('1\n')
+    expect(formatRows(list, {...pipeOptions, headers: false})).toBe('q 1\t[{"k","é"}]\t\ntab\there\t[]\tp\n')
+    expect(formatValue(map({a: 1}), {...pipeOptions, headers: false})).toBe('1\n')
   })
 
   it('pads cells to the length of the column name, in characters', () => {
     const padded = row({name: 'é', durable: 'e\u0301😀', pid: 'longer'})
-    expect(rows([padded], {...pipeOptions, padToHeader: true})).toBe(
+    expect(formatRows([padded], {...pipeOptions, padToHeader: true})).toBe(
       'name\tdurable\tpid\né   \te\u0301😀     \tlonger\n',
     )
   })
 
   it('prints nothing for no rows', () => {
-    expect(rows([], pipeOptions)).toBe('')
+    expect(formatRows([], pipeOptions)).toBe('')
   })
 
   it('escapes control characters on a terminal', () => {
-    expect(rows([row({name: unsafeText})], terminalOptions)).toBe(
+    expect(formatRows([row({name: unsafeText})], terminalOptions)).toBe(
       'name\na\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\\u{9}e\\u{a}f\n',
     )
-    expect(rows([row({name: unsafeText})], pipeOptions)).toBe(`name\n${unsafeText}\n`)
-    expect(value(unsafeText, terminalOptions)).toBe('a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\te\nf\n')
+    expect(formatRows([row({name: unsafeText})], pipeOptions)).toBe(`name\n${unsafeText}\n`)
+    expect(formatValue(unsafeText, terminalOptions)).toBe('a\\u{1b}[2Jb\\u{7}\\u{9b}c\\u{7f}\\u{202e}d\\u{61c}\te\nf\n')
   })
 
   for (const [term, text] of values) {
     it(`prints the value ${JSON.stringify(text)}`, () => {
-      expect(value(term, pipeOptions)).toBe(text)
+      expect(formatValue(term, pipeOptions)).toBe(text)
     })
   }
 })

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {parse} from 'yaml'
-import {rows, value} from '../../../../src/output/formatters/yaml.js'
+import {formatRows, formatValue} from '../../../../src/output/formatters/yaml.js'
 import {atom, float, longstr, map, pair, row, tuple, unsafeText} from '../terms.js'
 
 describe('yaml', () => {
@@ -17,7 +17,7 @@ describe('yaml', () => {
       cluster_state: [pair('rabbit@host', atom('up'))],
       definition: map({}),
     })
-    expect(rows([queue])).toBe(
+    expect(formatRows([queue])).toBe(
       [
         '- name: é日',
         '  policy: ""',
@@ -39,7 +39,7 @@ describe('yaml', () => {
 
   it('keeps every item of an AMQP array', () => {
     const array = tuple('a', atom('array'), [tuple(atom('long'), 1), tuple(atom('long'), 2)])
-    const parsed = parse(rows([row({arguments: [array, longstr('b', 'x')]})]))
+    const parsed = parse(formatRows([row({arguments: [array, longstr('b', 'x')]})]))
     expect(parsed[0].arguments).toEqual([
       ['a', 'array', Array.of(['long', 1], ['long', 2])],
       ['b', 'longstr', 'x'],
@@ -47,22 +47,22 @@ describe('yaml', () => {
   })
 
   it('wraps a sentence', () => {
-    expect(value('Ping succeeded')).toBe('message: Ping succeeded\n')
-    expect(value('')).toBe('message: ""\n')
-    expect(value([])).toBe('[]\n')
-    expect(rows([])).toBe('[]\n')
+    expect(formatValue('Ping succeeded')).toBe('message: Ping succeeded\n')
+    expect(formatValue('')).toBe('message: ""\n')
+    expect(formatValue([])).toBe('[]\n')
+    expect(formatRows([])).toBe('[]\n')
   })
 
   it.each(['yes', 'off', '12', '0x1f', 'null', '~', '# x', 'a: b', ' x', '1:30', 'x'.repeat(200), 'two\nlines'])(
     'prints %j as text',
     (content) => {
-      expect(parse(value(content), {version: '1.1'})).toEqual({message: content})
-      expect(parse(value(content))).toEqual({message: content})
+      expect(parse(formatValue(content), {version: '1.1'})).toEqual({message: content})
+      expect(parse(formatValue(content))).toEqual({message: content})
     },
   )
 
   it('escapes control characters', () => {
-    const printed = value(unsafeText)
+    const printed = formatValue(unsafeText)
     expect(printed).toBe('message: "a\\e[2Jb\\a\\u009bc\\u007f\\u202ed\\u061c\\te\\nf"\n')
     expect(parse(printed)).toEqual({message: unsafeText})
   })
