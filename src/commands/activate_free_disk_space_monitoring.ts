@@ -1,5 +1,5 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {unitFlag} from '../cli/flags/node_options.js'
+import {unitFlag} from '../cli/flags/node_flags.js'
 import {timeout} from '../cli/parser/flags.js'
 import {nodeSettingReason} from '../cli/via/reasons.js'
 

@@ -1,5 +1,5 @@
 import {ViaCommand} from '../cli/base/via.js'
-import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_options.js'
+import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_flags.js'
 import {vhost} from '../cli/parser/flags.js'
 import {runsCodeReason} from '../cli/via/reasons.js'
 

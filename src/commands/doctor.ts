@@ -22,7 +22,7 @@ import {mayBeInUse} from '../operations/messages/move/temporary.js'
 import {findInterrupted} from '../operations/recreate/interrupted.js'
 import {colorizeCell} from '../output/colors.js'
 import {fromJson} from '../output/columns.js'
-import {formatDescriptionList, getWrapWidth} from '../output/entries.js'
+import {formatDescriptionList, getWrapWidth} from '../output/description_list.js'
 import type {Output} from '../output/io.js'
 import {escapeLineForTerminal} from '../output/terminal.js'
 

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../cli/base/via.js'
-import {offlineFlag} from '../cli/flags/node_options.js'
+import {offlineFlag} from '../cli/flags/node_flags.js'
 
 export default class Exec extends ViaCommand<typeof Exec> {
   static override summary = "Evaluate an Elixir expression in the node's own tool"

@@ -37,7 +37,7 @@ export default class Help extends BaseCommand<typeof Help> {
     const {manifest, tool} = this.invocation
     const {topic, name, command} = this.wanted
     if (this.isAboutOptions)
-      return this.io.print(`${(await import('../cli/help/own.js')).formatGlobalFlagsPage(this.io.stdout)}\n`)
+      return this.io.print(`${(await import('../cli/help/rmqctl_pages.js')).formatGlobalFlagsPage(this.io.stdout)}\n`)
     if (command) return printHelp(this.io, {tool, command})
     const pages = await loadHelpPages(tool)
     if (name === '' && this.args.command?.[0] !== '') {

@@ -1,10 +1,10 @@
 import {getPairs, type Row, type Term} from '../lib/erlang/term.js'
 import {formatCell} from './cell.js'
 import {bold, colorizeCell} from './colors.js'
+import {type DisplayColumn, toDisplayColumns} from './display_columns.js'
 import {fitColumns} from './fit_columns.js'
 import type {FormatOptions} from './formatters/formatter.js'
 import {formatValue as tableValue} from './formatters/table.js'
-import {type DisplayColumn, toDisplayColumns} from './readable.js'
 import {escapeLineForTerminal} from './terminal.js'
 import {measureWidth, truncateEnd, truncateMiddle, wrapText} from './width.js'
 

@@ -1,4 +1,4 @@
-import type {DisplayColumn} from './readable.js'
+import type {DisplayColumn} from './display_columns.js'
 import {measureWidth, truncateMiddle} from './width.js'
 
 /** Columns are not truncated below this width. */

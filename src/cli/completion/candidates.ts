@@ -10,7 +10,7 @@ import {commandsOf} from '../parser/manifest.js'
 import {optionTyped, parseTokens, type Switches} from '../parser/tokenize.js'
 import {describeTopic} from '../parser/tools.js'
 import {readValues} from '../parser/values.js'
-import type {Completions} from './offer.js'
+import type {Completions} from './completions.js'
 import {type CompletionScope, completeValue} from './values.js'
 
 /**

@@ -7,7 +7,7 @@ import {Io} from '../../output/io.js'
 import {measureWidth} from '../../output/width.js'
 import type {Program} from '../parser/invocation.js'
 import {findCandidates} from './candidates.js'
-import type {CompletionCandidate, Completions} from './offer.js'
+import type {CompletionCandidate, Completions} from './completions.js'
 import {escapeForBash, parseShellLine} from './shell_line.js'
 
 /** Directives for the shell, as in the completion protocol of the Go library Cobra. */

@@ -6,8 +6,8 @@ import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
 import type {Context} from '../../output/context.js'
 import {formatterNames} from '../../output/formatters/index.js'
 import type {CommandClass} from '../parser/load.js'
+import type {Completions} from './completions.js'
 import {fetchNames} from './live_names.js'
-import type {Completions} from './offer.js'
 
 /** The command being completed, and the flags parsed so far. */
 export interface CompletionScope {

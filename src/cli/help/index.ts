@@ -5,7 +5,9 @@ import type {HelpPages} from './pages.js'
 
 /** Loads the help pages for a tool. Compatibility mode uses the layout of RabbitMQ's CLI tools. */
 export const loadHelpPages = async ({isCompatibilityMode}: Tool): Promise<HelpPages> =>
-  isCompatibilityMode ? (await import('./original.js')).compatibilityPages : (await import('./own.js')).rmqctlPages
+  isCompatibilityMode
+    ? (await import('./compatibility_pages.js')).compatibilityPages
+    : (await import('./rmqctl_pages.js')).rmqctlPages
 
 /** Prints the help of the invoked command. */
 export async function printHelp(io: Io, {tool, command}: Pick<Invocation, 'tool' | 'command'>): Promise<void> {

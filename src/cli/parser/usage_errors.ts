@@ -1,7 +1,7 @@
 import {ConnectionRefused, type ToolError, UnknownColumns, type UsageError} from '../../lib/errors.js'
 import {redactSecrets} from '../../lib/redact.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import {formatParagraph, getWrapWidth} from '../../output/entries.js'
+import {formatParagraph, getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
 import {connectionWords} from './connection_args.js'
 import {globals} from './flags.js'

@@ -4,9 +4,9 @@ import {queueTotalsOnly} from '../../client/api/statistics.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
-import type {AdminSession} from './broker.js'
+import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './args.js'
 import {exportDefinitions, importDefinitions} from './definitions.js'
-import {AdminUsageError} from './failures.js'
+import {AdminUsageError} from './errors.js'
 import {formatList, validateFormat} from './formats.js'
 import {getMessages, publishMessage} from './messages.js'
 import {
@@ -18,8 +18,8 @@ import {
   listableResources,
   purgeableResources,
   showableResources,
-} from './objects.js'
-import {type AdminRequestBody, expandPathTemplate, parseArgs, withQueueType} from './words.js'
+} from './resources.js'
+import type {AdminSession} from './session.js'
 
 type Command = (session: AdminSession, args: readonly string[]) => Promise<void>
 

@@ -1,3 +1,4 @@
+import {adminFlags} from './flags.js'
 import {formatNames} from './formats.js'
 import {
   closableResources,
@@ -6,8 +7,7 @@ import {
   listableResources,
   purgeableResources,
   showableResources,
-} from './objects.js'
-import {adminFlags} from './options.js'
+} from './resources.js'
 
 /** Flags whose values are completed by listing objects on the broker. */
 const resourceByFlag = {

@@ -7,8 +7,8 @@ import {
   parseIni,
 } from '../../config/rabbitmqadmin/ini.js'
 import {readTextFileSync} from '../../output/input.js'
-import {AdminCommandError, AdminUsageError} from './failures.js'
-import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './options.js'
+import {AdminCommandError, AdminUsageError} from './errors.js'
+import {type AdminSettingKey, type AdminSettingValues, adminFlags} from './flags.js'
 
 export interface AdminConfiguration {
   /** The configuration file, if there is one. */

@@ -8,8 +8,8 @@ import {resolveSettings, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'
 import type {Io} from '../../output/io.js'
 import type {AdminConfiguration} from './configuration.js'
-import {AdminCommandError} from './failures.js'
-import type {AdminSettingValues} from './options.js'
+import {AdminCommandError} from './errors.js'
+import type {AdminSettingValues} from './flags.js'
 
 export interface AdminConnection {
   client: HttpClient

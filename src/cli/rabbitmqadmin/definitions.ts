@@ -4,8 +4,8 @@ import {path} from '../../client/http/client.js'
 import {isObject, type JsonObject, parseUserJson, stringify} from '../../lib/json.js'
 import {replaceFile} from '../../output/files.js'
 import {readTextFile} from '../../output/input.js'
-import type {AdminSession} from './broker.js'
-import {AdminCommandError, AdminUsageError} from './failures.js'
+import {AdminCommandError, AdminUsageError} from './errors.js'
+import type {AdminSession} from './session.js'
 
 /** Writes the definitions of the broker, or of one virtual host, to a file. */
 export async function exportDefinitions(session: AdminSession, args: readonly string[]): Promise<void> {

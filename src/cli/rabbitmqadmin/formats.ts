@@ -1,6 +1,6 @@
 import {compareBytes} from '../../lib/byte_order.js'
 import {isObject, type Json, type JsonObject, stringify} from '../../lib/json.js'
-import {AdminUsageError} from './failures.js'
+import {AdminUsageError} from './errors.js'
 import {dumps, dumpsPretty, pythonStr} from './python.js'
 
 /** A cell is `null` if the broker returned `null`, and an empty string if the field is missing. */

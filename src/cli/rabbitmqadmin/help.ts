@@ -1,4 +1,5 @@
-import {AdminUsageError} from './failures.js'
+import {AdminUsageError} from './errors.js'
+import {adminFlags} from './flags.js'
 import {
   type CommandSyntax,
   closableResources,
@@ -9,8 +10,7 @@ import {
   publishSyntax,
   purgeableResources,
   showableResources,
-} from './objects.js'
-import {adminFlags} from './options.js'
+} from './resources.js'
 
 /** Returns the page for `help`, `help subcommands` or `help config`. */
 export function formatHelp([topic, ...extraArgs]: readonly string[]): string {

@@ -8,11 +8,11 @@ import type {Context} from '../../output/context.js'
 import {flushDurably} from '../../output/delivery.js'
 import {readBytes} from '../../output/input_streams.js'
 import type {Io} from '../../output/io.js'
-import type {AdminSession} from './broker.js'
-import {AdminCommandError, AdminUsageError} from './failures.js'
+import {expandPathTemplate, parseArgs} from './args.js'
+import {AdminCommandError, AdminUsageError} from './errors.js'
 import {formatList, validateFormat} from './formats.js'
-import * as objects from './objects.js'
-import {expandPathTemplate, parseArgs} from './words.js'
+import * as objects from './resources.js'
+import type {AdminSession} from './session.js'
 
 /** Publishes a message. Without a `payload` argument, the payload is read from stdin. */
 export async function publishMessage(session: AdminSession, args: readonly string[]): Promise<void> {

@@ -1,10 +1,10 @@
 import type {NodeStatus} from '../../client/api/status.js'
 import type {Term} from '../../lib/erlang/term.js'
 import type {Section} from '../../output/sections.js'
-import {StatusValues} from './status/facts.js'
 import {toStatusObject} from './status/object.js'
 import {toStatusSections} from './status/sections.js'
 import {toStatusTerm} from './status/term.js'
+import {StatusValues} from './status/values.js'
 
 /** The output of `status` as text sections, as a JSON object and as an Erlang term. */
 export class StatusReport {

@@ -1,5 +1,5 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {durationFlag} from '../../cli/flags/node_options.js'
+import {durationFlag} from '../../cli/flags/node_flags.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {followsNodeReason} from '../../cli/via/reasons.js'
 

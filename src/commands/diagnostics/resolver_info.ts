@@ -1,5 +1,5 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {offlineFlag} from '../../cli/flags/node_options.js'
+import {offlineFlag} from '../../cli/flags/node_flags.js'
 import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class ResolverInfo extends ViaCommand<typeof ResolverInfo> {

@@ -1,5 +1,5 @@
 import {ViaCommand} from '../../cli/base/via.js'
-import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_options.js'
+import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
 import {pluginsFileReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 

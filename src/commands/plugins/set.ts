@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
-import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_options.js'
+import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
 import {pluginsFileReason} from '../../cli/via/reasons.js'
 
 export default class SetPlugins extends ViaCommand<typeof SetPlugins> {

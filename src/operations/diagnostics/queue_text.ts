@@ -2,7 +2,7 @@ import {countOf} from '../../client/api/queue_counts.js'
 import type {RetentionLimit} from '../../client/api/retention.js'
 import type {JsonObject} from '../../lib/json.js'
 import {formatCount, formatDuration, formatPerSecond, formatQuantity, formatSize} from '../../lib/numbers.js'
-import {type DescriptionListItem, formatDescriptionList} from '../../output/entries.js'
+import {type DescriptionListItem, formatDescriptionList} from '../../output/description_list.js'
 import type {ConsumerDescription, QueueDescription} from './queue.js'
 import {type FindingStyle, findingToJson, formatApplication, formatFindings} from './text.js'
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest'
 
 import {Capture} from '../../../src/output/capture.js'
-import {getWrapWidth} from '../../../src/output/entries.js'
+import {getWrapWidth} from '../../../src/output/description_list.js'
 import {createTestContext} from '../../helpers/context.js'
 
 describe('collected output', () => {

@@ -2,7 +2,7 @@ import {type Term, TermMap, Tuple, termMap} from '../../../lib/erlang/term.js'
 import {fromJson} from '../../../output/columns.js'
 import {toListenerMap} from '../listeners.js'
 import {toMemoryMap} from '../memory.js'
-import type {StatusValues} from './facts.js'
+import type {StatusValues} from './values.js'
 
 /** For JSON and YAML, with the keys of 3.10.8 and of later versions. */
 export function toStatusObject(values: StatusValues): Term {

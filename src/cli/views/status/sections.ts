@@ -3,7 +3,7 @@ import {formatAlarm} from '../checks.js'
 import {formatListener} from '../listeners.js'
 import {formatMemoryLines} from '../memory.js'
 import {formatBytes} from '../units.js'
-import type {StatusValues} from './facts.js'
+import type {StatusValues} from './values.js'
 
 /** The human-readable output of `status`. */
 export function toStatusSections(values: StatusValues, unit: string): Section[] {

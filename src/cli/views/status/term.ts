@@ -2,7 +2,7 @@ import {parseAddress} from '../../../lib/erlang/address.js'
 import {atom, atomPairs, atoms, type Term, Tuple} from '../../../lib/erlang/term.js'
 import {fromJson} from '../../../output/columns.js'
 import {toMemoryProplist} from '../memory.js'
-import type {StatusValues} from './facts.js'
+import type {StatusValues} from './values.js'
 
 /** For the `erlang` formatter. Values that the API does not report are omitted. */
 export function toStatusTerm(values: StatusValues): Term {

@@ -1,6 +1,6 @@
 import {afterEach, describe, expect, it, vi} from 'vitest'
 
-import {compareSections} from '../../../../src/cli/help/original.js'
+import {compareSections} from '../../../../src/cli/help/compatibility_pages.js'
 import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'

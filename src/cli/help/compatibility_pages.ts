@@ -3,8 +3,8 @@ import {shared} from '../parser/flags.js'
 import {commandsOf} from '../parser/manifest.js'
 import type {Switches} from '../parser/tokenize.js'
 import {type Bold, usageOf} from '../parser/usage.js'
-import {describeArgument, formatExamples, formatFlagUsage, guideUrl, listVisibleFlags, settingsNote} from './entries.js'
 import type {HelpPages} from './pages.js'
+import {describeArgument, formatExamples, formatFlagUsage, guideUrl, listVisibleFlags, settingsNote} from './shared.js'
 
 /** The help pages in the layout of RabbitMQ's CLI tools. */
 export const compatibilityPages: HelpPages = {

@@ -8,7 +8,7 @@ import {
   formatDescriptionList,
   formatParagraph,
   getWrapWidth,
-} from '../../output/entries.js'
+} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import {connection, consent, general, globals} from '../parser/flags.js'
@@ -18,6 +18,7 @@ import type {Switches} from '../parser/tokenize.js'
 import {describeTopic, originalOf} from '../parser/tools.js'
 import {callOf} from '../parser/usage.js'
 import {readValues} from '../parser/values.js'
+import type {HelpPages} from './pages.js'
 import {
   describeArgument,
   describeFlag,
@@ -26,8 +27,7 @@ import {
   guideUrl,
   listVisibleFlags,
   settingsNote,
-} from './entries.js'
-import type {HelpPages} from './pages.js'
+} from './shared.js'
 
 /** The commands on the overview page. */
 const featuredCommands = [

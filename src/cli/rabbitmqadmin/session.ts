@@ -2,8 +2,8 @@ import type {HttpClient} from '../../client/http/client.js'
 import type {Context} from '../../output/context.js'
 import {type AdminConfiguration, isEnabled} from './configuration.js'
 import {openConnection} from './connection.js'
-import {translateError} from './explain_failure.js'
-import {AdminCommandError} from './failures.js'
+import {AdminCommandError} from './errors.js'
+import {translateError} from './translate_error.js'
 
 /** The settings that affect commands, as opposed to the connection. */
 interface CommandSettings {

@@ -2,8 +2,8 @@ import {assertNoNewline} from '../../client/api/session.js'
 import {path} from '../../client/http/client.js'
 import {isObject, type Json, parseUserJson} from '../../lib/json.js'
 import {redactSecrets} from '../../lib/redact.js'
-import {AdminUsageError} from './failures.js'
-import type {CommandSyntax} from './objects.js'
+import {AdminUsageError} from './errors.js'
+import type {CommandSyntax} from './resources.js'
 
 /** The arguments of a command with their defaults, as sent to the broker. */
 export type AdminRequestBody = Record<string, Json>

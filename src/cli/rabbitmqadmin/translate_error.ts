@@ -1,6 +1,6 @@
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
 import {HttpError, TimedOut, ToolError, UnknownOutcome} from '../../lib/errors.js'
-import {AdminCommandError} from './failures.js'
+import {AdminCommandError} from './errors.js'
 
 /**
  * Converts an error to the message that the Python script prints.

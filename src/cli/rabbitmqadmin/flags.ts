@@ -1,4 +1,4 @@
-import {AdminFlagError} from './failures.js'
+import {AdminFlagError} from './errors.js'
 
 interface FlagDefinition {
   short?: string
