@@ -18,6 +18,8 @@ export default defineConfig({
       'node:http2': `${import.meta.dirname}/scripts/no_http2.cjs`,
     },
   },
+  // This turns the /v patterns of string-width into calls. V8 would spend over 10 ms on checking them while it reads the file.
+  transform: {target: 'es2023'},
   plugins: [viteImportGlobPlugin(), trimming],
   output: {
     dir: 'dist',

@@ -55,6 +55,7 @@ export function build() {
   const built = statSync(inRoot('dist/main.cjs'), {throwIfNoEntry: false})?.mtimeMs ?? 0
   const files = [
     'scripts/build.js',
+    'scripts/licenses.js',
     'scripts/manifest.js',
     'scripts/trimming.js',
     'rolldown.config.js',

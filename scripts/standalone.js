@@ -8,11 +8,12 @@
  * libstdc++6-arm64-cross and libatomic1-arm64-cross.
  */
 import {spawnSync} from 'node:child_process'
-import {cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import Module from 'node:module'
 import {tmpdir} from 'node:os'
 import {join, resolve} from 'node:path'
 
+import {separator} from './licenses.js'
 import {build, install, root} from './setup.js'
 
 install()
@@ -54,7 +55,9 @@ try {
   mkdirSync(target, {recursive: true})
   run(builder, ['--build-sea', config])
   if (process.platform === 'darwin') run('codesign', ['--sign', '-', output])
-  cpSync(join(root, 'dist/THIRD_PARTY_LICENSES.txt'), join(target, 'THIRD_PARTY_LICENSES.txt'))
+  const licenses = [join(root, 'dist/THIRD_PARTY_LICENSES.txt'), join(node, '../../LICENSE')]
+  const texts = licenses.map((file) => readFileSync(file, 'utf8'))
+  writeFileSync(join(target, 'THIRD_PARTY_LICENSES.txt'), texts.join(separator))
   console.log(output)
 } finally {
   rmSync(folder, {recursive: true})

@@ -5,6 +5,7 @@ import {type DisplayColumn, toDisplayColumns} from './display_columns.js'
 import {fitColumns} from './fit_columns.js'
 import type {FormatOptions} from './formatters/formatter.js'
 import {formatValue as tableValue} from './formatters/table.js'
+import {alignColumns} from './layout.js'
 import {escapeLineForTerminal} from './terminal.js'
 import {measureWidth, truncateEnd, truncateMiddle, wrapText} from './width.js'
 
@@ -53,21 +54,15 @@ function formatTable(
   {headers, color, list}: FormatOptions,
 ): string {
   const ellipsis = list?.isAscii ? '~' : '…'
-  const formatLine = (getText: (column: DisplayColumn) => string, style: (text: string, column: string) => string) => {
-    const cells = columns.map((column, index) => {
-      const width = widths[index] ?? 0
-      const text = (column.isKey ? truncateMiddle : truncateEnd)(getText(column), width, ellipsis)
-      const padding = ' '.repeat(width - measureWidth(text))
-      const styled = color ? style(text, column.name) : text
-      return column.isNumeric ? padding + styled : styled + padding
-    })
-    return `${cells.join('  ').trimEnd()}\n`
-  }
-  const headerLines = headers ? [formatLine(({heading}) => heading, bold)] : []
-  const bodyLines = Array.from({length: rowCount}, (_, row) =>
-    formatLine(({texts}) => texts[row] || emptyCell, colorizeCell),
-  )
-  return [...headerLines, ...bodyLines].join('')
+  const truncate = (text: string, index: number) =>
+    (columns[index]?.isKey ? truncateMiddle : truncateEnd)(text, widths[index] ?? 0, ellipsis)
+  const body = Array.from({length: rowCount}, (_, row) => columns.map(({texts}) => texts[row] || emptyCell))
+  const grid = (headers ? [columns.map(({heading}) => heading), ...body] : body).map((cells) => cells.map(truncate))
+  const style = (text: string, row: number, index: number) =>
+    headers && row === 0 ? bold(text) : colorizeCell(text, columns[index]?.name ?? '')
+  const isRightAligned = (index: number) => columns[index]?.isNumeric === true
+  const lines = alignColumns(grid, {widths, isRightAligned, ...(color && {style})})
+  return lines.map((line) => `${line.trimEnd()}\n`).join('')
 }
 
 const minWrapWidth = 20

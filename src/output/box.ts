@@ -1,5 +1,7 @@
 import Table from 'cli-table3'
-import {type CellGrid, measureColumns} from './width.js'
+import {strlen} from 'cli-table3/src/utils.js'
+import type {CellGrid} from './layout.js'
+import {measureColumns} from './layout.js'
 
 /**
  * The run time of cli-table3 is quadratic in the number of rows, and grows even faster with the height of a row. Long
@@ -10,7 +12,8 @@ const maxRowHeight = 10
 
 /** Draws a table with a border around every cell, including the header. */
 export function drawBoxTable(lines: CellGrid): string {
-  const colWidths = measureColumns(lines).map((width) => width + 2)
+  // cli-table3 has an older string-width, and would truncate a cell that it takes for wider.
+  const colWidths = measureColumns(lines, strlen).map((width) => width + 2)
   const chunks = splitIntoChunks(lines)
   const drawChunk = ({rows, isTall}: TableChunk, index: number) => {
     const chars = {

@@ -3,6 +3,10 @@ import {Chalk} from 'chalk'
 /** Colour is forced on, because the caller has already decided whether to use it. */
 const chalk = new Chalk({level: 1})
 
+export type TextStyle = 'bold' | 'dim' | 'red' | 'yellow' | 'cyan' | 'inverse'
+
+export const applyStyle = (style: TextStyle, text: string) => chalk[style](text)
+
 export const bold = (text: string) => chalk.bold(text)
 export const green = (text: string) => chalk.green(text)
 export const yellow = (text: string) => chalk.yellow(text)

@@ -1,3 +1,5 @@
+import {wrapText} from './width.js'
+
 /**
  * Matches control characters and bidirectional control characters. It is a function because V8 is slow to compile this
  * pattern.
@@ -39,19 +41,9 @@ const commandPattern = /(^|\W)(rmqctl|run|--\w+) /i
  *
  * @param indent the indentation of continuation lines, limited to half of the width
  */
-export const foldText = (text: string, width = Number.POSITIVE_INFINITY, indent = 0): string =>
-  text
-    .split('\n')
-    .map((line) => (line.length <= width || commandPattern.test(line) ? line : foldLine(line, width, indent)))
-    .join('\n')
-
-function foldLine(line: string, width: number, indent: number): string {
-  const margin = ' '.repeat(Math.min(indent, Math.floor(width / 2)))
-  const [first = '', ...words] = line.split(' ')
-  let column = first.length
-  return words.reduce((folded, word) => {
-    const overflows = column + 1 + word.length > width && word !== ''
-    column = overflows ? margin.length + word.length : column + 1 + word.length
-    return `${folded}${overflows ? `\n${margin}` : ' '}${word}`
-  }, first)
+export function foldText(text: string, width = Number.POSITIVE_INFINITY, indent = 0): string {
+  const options = {indent: Math.min(indent, Math.floor(width / 2)), keepsWords: true}
+  const fold = (line: string) =>
+    line.length <= width || commandPattern.test(line) ? line : wrapText(line, width, options)
+  return text.split('\n').flatMap(fold).join('\n')
 }

@@ -1,22 +1,13 @@
-import stringWidth from 'string-width'
-
-export type CellGrid = readonly (readonly string[])[]
-
-/** Returns the display width of each column. */
-export function measureColumns(lines: CellGrid): number[] {
-  const widths: number[] = []
-  for (const line of lines) {
-    line.forEach((text, index) => {
-      for (const part of text.split('\n')) widths[index] = Math.max(widths[index] ?? 0, measureWidth(part))
-    })
-  }
-  return widths
-}
+import {stringWidth} from './string_width.cjs'
 
 const isAscii = (text: string) => /^[ -~]*$/.test(text)
 
 /** Returns the display width of a string, with a fast path for ASCII. */
-export const measureWidth = (text: string) => (isAscii(text) ? text.length : stringWidth(text))
+export function measureWidth(text: string): number {
+  if (isAscii(text)) return text.length
+  // On Node.js 20, string-width takes a time that grows with the square of the length.
+  return (text.match(/.{1,500}/gsu) ?? []).reduce((width, part) => width + stringWidth(part), 0)
+}
 
 /** Truncates text to a display width. Wide characters count as two, and grapheme clusters are not split. */
 export function truncateEnd(text: string, width: number, ellipsis = ''): string {
@@ -34,22 +25,34 @@ export function truncateMiddle(text: string, width: number, ellipsis: string): s
   return [...takeFitting(characters, availableWidth - measureWidth(tail.join(''))), ellipsis, ...tail].join('')
 }
 
-/** Wraps text into lines, after a space or a comma if possible. */
-export function wrapText(text: string, width: number): string[] {
+interface WrapOptions {
+  /** The indentation of all lines but the first. */
+  indent?: number
+  /** Whether to break only at spaces, so that a long name or URL stays in one piece. */
+  keepsWords?: boolean
+}
+
+/** Wraps one line of text, after a space or a comma if possible. */
+export function wrapText(text: string, width: number, {indent = 0, keepsWords = false}: WrapOptions = {}): string[] {
   const lines: string[] = []
   for (let remaining = splitGraphemes(text); remaining.length > 0; ) {
+    const margin = lines.length === 0 ? 0 : indent
     // A single character may be wider than the line.
-    const fittingCount = Math.max(1, takeFitting(remaining, width).length)
-    const line = remaining.slice(0, fittingCount + 1)
-    const breakIndex =
-      line.length > fittingCount
-        ? line.findLastIndex((character, index) => character === ' ' || (character === ',' && index < fittingCount))
-        : -1
-    const end = breakIndex > 0 ? breakIndex + 1 : fittingCount
-    lines.push(remaining.slice(0, end).join('').trimEnd())
+    const end = findBreak(remaining, Math.max(1, takeFitting(remaining, width - margin).length), keepsWords)
+    lines.push(' '.repeat(margin) + remaining.slice(0, end).join('').trimEnd())
     remaining = remaining.slice(end)
   }
   return lines
+}
+
+/** Returns the number of characters before the line break. */
+function findBreak(characters: readonly string[], fittingCount: number, keepsWords: boolean): number {
+  if (characters.length <= fittingCount) return characters.length
+  const isBreak = (character: string, index: number) =>
+    character === ' ' || (character === ',' && index < fittingCount && !keepsWords)
+  const lastBreak = characters.slice(0, fittingCount + 1).findLastIndex(isBreak)
+  if (lastBreak > 0) return lastBreak + 1
+  return keepsWords ? characters.indexOf(' ', fittingCount) + 1 || characters.length : fittingCount
 }
 
 const splitGraphemes = (text: string): string[] =>

@@ -1,4 +1,5 @@
 import {bold} from '../../output/io.js'
+import {alignColumns} from '../../output/layout.js'
 import {shared} from '../parser/flags.js'
 import {commandsOf} from '../parser/manifest.js'
 import type {Switches} from '../parser/tokenize.js'
@@ -27,8 +28,11 @@ export const compatibilityPages: HelpPages = {
     const sections = [...new Set(commands.map(({entry}) => entry.section))].sort(compareSections)
     const blocks = sections.map((sectionName) => {
       const sectionCommands = commands.filter(({entry}) => entry.section === sectionName)
-      const lines = sectionCommands.map(({name, entry}) => `   ${name.padEnd(width)}  ${entry.summary}\n`)
-      return `\n${bold(stream)(sectionName)}:\n\n${lines.join('')}`
+      const lines = alignColumns(
+        sectionCommands.map(({name, entry}) => [name, entry.summary]),
+        {widths: [width, 0]},
+      )
+      return `\n${bold(stream)(sectionName)}:\n\n${lines.map((line) => `   ${line}\n`).join('')}`
     })
     return blocks.join('')
   },
@@ -72,8 +76,7 @@ function formatFlagTable(flagDefinitions: Switches): string {
         flag.summary ?? '',
       ] as const
     })
-  const width = Math.max(...rows.map(([, long]) => long.length))
-  return rows.map(([short, long, summary]) => `${short.padEnd(3)}${long.padEnd(width + 2)}${summary}`).join('\n')
+  return alignColumns(rows.map(([short, long, summary]) => [short.padEnd(3) + long, summary])).join('\n')
 }
 
 /**

@@ -1,4 +1,5 @@
-import {fitToWidth, type ScreenLine, type TextSpan, type TextStyle} from '../../output/screen/lines.js'
+import type {TextStyle} from '../../output/colors.js'
+import {fitToWidth, type ScreenLine, type TextSpan} from '../../output/screen/lines.js'
 
 /** A column of a table on the screen. */
 export interface ScreenColumn<T> {

@@ -6,6 +6,7 @@ import type {Row} from '../../lib/erlang/term.js'
 import type {JsonObject} from '../../lib/json.js'
 import {maxOf} from '../../lib/numbers.js'
 import {fromJson} from '../../output/columns.js'
+import {alignColumns} from '../../output/layout.js'
 
 /** Converts a message to a table row, with the fields that the API returns. */
 export const toMessageRow = ({
@@ -40,8 +41,7 @@ export function formatMessage({
     ...Object.entries(headers).map(([name, value]) => [`header ${name}`, formatPropertyValue(value)]),
     ['payload', `${message.payload_bytes} bytes${message.payload_encoding === 'base64' ? ', in Base64' : ''}`],
   ]
-  const width = Math.max(...lines.map(([name = '']) => name.length))
-  return `${lines.map(([name = '', value]) => `${name.padEnd(width)}  ${value}`).join('\n')}\n${message.payload}\n`
+  return `${alignColumns(lines).join('\n')}\n${message.payload}\n`
 }
 
 const formatPropertyValue = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))

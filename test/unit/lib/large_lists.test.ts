@@ -4,7 +4,7 @@ import type {ReceivedMessage} from '../../../src/client/api/messages.js'
 import {termToString} from '../../../src/lib/erlang/parse.js'
 import {RecoveryBuffer} from '../../../src/operations/messages/backup/recovery_buffer.js'
 import {formatCodeBlock} from '../../../src/output/formatters/markdown.js'
-import {measureColumns} from '../../../src/output/width.js'
+import {measureColumns} from '../../../src/output/layout.js'
 
 const many = <T>(item: T) => Array<T>(1_000_000).fill(item)
 

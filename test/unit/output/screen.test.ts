@@ -29,7 +29,7 @@ describe('a line', () => {
   })
 
   it('has colours only if it may', () => {
-    expect(renderLine([{text: 'x', style: 'red'}], 80, true)).toBe(`${esc}[31mx${esc}[0m`)
+    expect(renderLine([{text: 'x', style: 'red'}], 80, true)).toBe(`${esc}[31mx${esc}[39m`)
     expect(renderLine([{text: 'x', style: 'red'}], 80, false)).toBe('x')
   })
 })

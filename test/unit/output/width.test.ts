@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import {expect, it} from 'vitest'
+import {describe, expect, it} from 'vitest'
 
 import {measureWidth, truncateEnd, truncateMiddle, wrapText} from '../../../src/output/width.js'
 
@@ -27,4 +27,14 @@ it('wrapped text loses nothing but blanks', () => {
     }),
   )
   expect(wrapText('one two,three four', 9)).toEqual(['one two,', 'three', 'four'])
+})
+
+describe('measureWidth', () => {
+  it.each([
+    ['Thai letters with marks', 'ที่นี่', 2],
+    ['a recent emoji', '🫠', 2],
+    ['more characters than are measured at once', '界😀'.repeat(600), 2400],
+  ])('measures %s as a terminal shows them', (_, text, width) => {
+    expect(measureWidth(text)).toBe(width)
+  })
 })

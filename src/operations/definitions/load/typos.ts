@@ -1,4 +1,4 @@
-import distance from 'talisman/metrics/damerau-levenshtein'
+import leven from 'leven'
 
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import type {Kind} from '../kinds/kind.js'
@@ -12,7 +12,7 @@ export function findTypos({name}: Kind, item: JsonObject): string[] {
   const findNearMatches = (values: readonly unknown[], knownValues: readonly string[]) =>
     values.flatMap((value) => {
       const isSimilar = (candidate: string) =>
-        distance(candidate, String(value)) <= 2 || (candidate === 'administrator' && value === 'admin')
+        leven(candidate, String(value)) <= 2 || (candidate === 'administrator' && value === 'admin')
       const suggestion = knownValues.includes(String(value)) ? undefined : knownValues.find(isSimilar)
       return suggestion ? [`${value} looks like ${suggestion}`] : []
     })

@@ -1,0 +1,44 @@
+import {mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {tmpdir} from 'node:os'
+import {join} from 'node:path'
+
+import {describe, expect, it, onTestFinished} from 'vitest'
+
+import {root} from '../../helpers/paths.js'
+
+const {collectLicenses} = await import(new URL('../../../scripts/licenses.js', import.meta.url).href)
+
+const read = (file: string) => readFileSync(join(root, file), 'utf8')
+const licenses = read('dist/THIRD_PARTY_LICENSES.txt')
+const bundled = [...licenses.matchAll(/^(\S+) (\d+\.\d+\.\d+) \(/gm)].map(([, name, version]) => `${name}@${version}`)
+
+describe('the packages in the bundle', () => {
+  it('include all dependencies, in exactly their versions', () => {
+    const dependencies = Object.entries(JSON.parse(read('package.json')).dependencies)
+    expect(bundled).toEqual(expect.arrayContaining(dependencies.map(([name, version]) => `${name}@${version}`)))
+  })
+
+  it('are all visible to npm audit --omit=dev', () => {
+    const locked = Object.entries<{version: string; dev?: true}>(JSON.parse(read('package-lock.json')).packages)
+    const production = locked.flatMap(([path, {version, dev}]) =>
+      dev ? [] : `${path.split('node_modules/').at(-1)}@${version}`,
+    )
+    expect(production).toEqual(expect.arrayContaining(bundled))
+  })
+
+  it('come with the licences that their own files lack', () => {
+    expect(licenses).toContain('Copyright (c) Jeremy Danyow')
+    expect(licenses).toContain('undici contains llhttp (MIT)')
+  })
+
+  it('fail the build if one has no licence text', () => {
+    const project = mkdtempSync(join(tmpdir(), 'rmqctl-licenses-'))
+    onTestFinished(() => rmSync(project, {recursive: true}))
+    const directory = join(project, 'node_modules/bare')
+    mkdirSync(directory, {recursive: true})
+    writeFileSync(join(directory, 'package.json'), '{"name": "bare"}')
+    writeFileSync(join(directory, 'LICENSE'), '\n')
+    const chunks = [{modules: {[join(directory, 'index.js')]: {renderedLength: 1}}}]
+    expect(() => collectLicenses(project, chunks)).toThrow('bare has no licence text')
+  })
+})
