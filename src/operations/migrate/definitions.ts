@@ -1,4 +1,4 @@
-import {type PolicyRules, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
+import {resolveEffectivePolicy} from '../../client/api/effective_policy.js'
 import type {Queue} from '../../client/api/queue.js'
 import {listRejectedArguments} from '../../client/api/queue_arguments.js'
 import {Retention} from '../../client/api/retention.js'
@@ -8,7 +8,10 @@ import type {JsonObject} from '../../lib/json.js'
 import {formatList, groupValues} from '../../lib/text.js'
 import {toExport} from '../definitions/apply/undo.js'
 import {exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../definitions/kinds/index.js'
+import type {DefinitionItem} from '../definitions/kinds/kind.js'
 import {isInVhost, type Kind} from '../definitions/kinds/kind.js'
+import {toPolicyRules} from '../definitions/kinds/policies.js'
+import {omitFields} from '../definitions/kinds/values.js'
 import {describeItemWithVhost, quote} from '../definitions/load/naming.js'
 import {deriveQuorumPolicies, findConversionBlocker, toQuorumQueue} from '../definitions/plan/conversion.js'
 import {fetchUserDefinedItems} from '../definitions/plan/live_state.js'
@@ -67,38 +70,19 @@ export async function translateDefinitions(
   return {definitions: toExport(version, [...items, ...buildQuorumPolicies(items, converted, version)]), notes}
 }
 
-interface DefinitionItem {
-  kind: Kind
-  item: JsonObject
-}
-
 /** Returns the queues and the policies of each virtual host. */
-const groupQueuesByVhost = (
-  items: readonly DefinitionItem[],
-  version: string,
-): {queues: JsonObject[]; rules: PolicyRules}[] =>
-  groupValues(
-    items.filter(({kind}) => isInVhost(kind)),
-    ({item}) => item.vhost,
-  ).map((vhostItems) => {
-    const itemsOfKind = (selectedKind: Kind) =>
-      vhostItems.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))
-    const rules = {
-      policies: itemsOfKind(policy),
-      operatorPolicies: itemsOfKind(operatorPolicy),
-      version,
-    } as unknown as PolicyRules
-    return {queues: itemsOfKind(queue), rules}
+function groupQueuesByVhost(items: readonly DefinitionItem[], version: string) {
+  const vhostItems = items.filter(({kind}) => isInVhost(kind))
+  return groupValues(vhostItems, ({item}) => item.vhost).map((group) => {
+    const itemsOf = (selectedKind: Kind) => group.flatMap(({kind, item}) => (kind === selectedKind ? [item] : []))
+    return {queues: itemsOf(queue), rules: toPolicyRules(itemsOf(policy), itemsOf(operatorPolicy), version)}
   })
+}
 
 /**
  * Builds the policies that converted queues need, because their classic queue policies do not apply to quorum queues.
  */
-const buildQuorumPolicies = (
-  items: readonly DefinitionItem[],
-  converted: ReadonlySet<JsonObject>,
-  version: string,
-): DefinitionItem[] =>
+const buildQuorumPolicies = (items: readonly DefinitionItem[], converted: ReadonlySet<JsonObject>, version: string) =>
   groupQueuesByVhost(items, version).flatMap(({queues, rules}) => {
     const convertedQueues = queues.filter((item) => converted.has(item))
     return deriveQuorumPolicies(convertedQueues, rules).map((item) => ({kind: policy, item}))
@@ -111,14 +95,9 @@ const listBehaviorNotes = (items: readonly DefinitionItem[], version: string): s
       const name = describeItemWithVhost({kind: queue, item})
       const queueDefinition = item as unknown as Queue
       if (queueDefinition.type === 'stream') return [`${name} is a stream: its messages stay on the old cluster`]
-      const {dropsOldest} = new Retention(
-        queueDefinition,
-        resolveEffectivePolicy({queue: queueDefinition.name, type: queueDefinition.type}, rules),
-        version,
-      )
-      return dropsOldest
-        ? []
-        : [`${name} refuses messages when it is full, but publishers on the other cluster notice that only later`]
+      const effective = resolveEffectivePolicy({queue: queueDefinition.name, type: queueDefinition.type}, rules)
+      if (new Retention(queueDefinition, effective, version).dropsOldest) return []
+      return [`${name} refuses messages when it is full, but publishers on the other cluster notice that only later`]
     }),
   )
 
@@ -131,34 +110,30 @@ interface ItemTranslation {
 /** Kinds without a translator are copied unchanged. */
 const translators = new Map<Kind, (item: JsonObject, target: MigrationTarget) => ItemTranslation>([
   [user, translateUser],
-  [
-    vhost,
-    ({name, description, tags, default_queue_type: oldType}, target) => {
-      const type = resolveQueueType(target, name) ?? oldType
-      const isOnTarget = target.vhosts.has(String(name))
-      return {
-        item: {name, ...(!isOnTarget && {description, tags}), ...(type && {default_queue_type: type})} as JsonObject,
-      }
-    },
-  ],
-  [
-    exchange,
-    (item, {exchangeTypes}) =>
-      exchangeTypes.has(String(item.type))
-        ? {item}
-        : {note: `cannot be created: the new cluster has no exchange type ${quote(String(item.type))}`},
-  ],
+  [vhost, translateVhost],
+  [exchange, translateExchange],
   [queue, translateQueue],
   [policy, translatePolicy],
   [operatorPolicy, translatePolicy],
-  [
-    parameter,
-    (item) =>
-      item.component === 'shovel' || String(item.component).startsWith('federation')
-        ? {note: 'is left out, since it would carry messages at once: create it when the migration is finished'}
-        : {item},
-  ],
+  [parameter, translateParameter],
 ])
+
+function translateVhost(item: JsonObject, target: MigrationTarget): ItemTranslation {
+  const {name, description, tags} = item
+  const type = resolveQueueType(target, name) ?? item.default_queue_type
+  const isOnTarget = target.vhosts.has(String(name))
+  return {item: {name, ...(!isOnTarget && {description, tags}), ...(type && {default_queue_type: type})} as JsonObject}
+}
+
+function translateExchange(item: JsonObject, {exchangeTypes}: MigrationTarget): ItemTranslation {
+  if (exchangeTypes.has(String(item.type))) return {item}
+  return {note: `cannot be created: the new cluster has no exchange type ${quote(String(item.type))}`}
+}
+
+function translateParameter(item: JsonObject): ItemTranslation {
+  if (item.component !== 'shovel' && !String(item.component).startsWith('federation')) return {item}
+  return {note: 'is left out, since it would carry messages at once: create it when the migration is finished'}
+}
 
 /** An existing user keeps its password, because clients, including this command, may authenticate with it. */
 function translateUser(item: JsonObject, {users}: MigrationTarget): ItemTranslation {
@@ -184,9 +159,9 @@ function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslat
   const queueArguments = desired.arguments as JsonObject
   const rejectedArguments = listRejectedArguments(String(desired.type), queueArguments, version)
   if (rejectedArguments.length === 0) return {item: desired}
-  const acceptedEntries = Object.entries(queueArguments).filter(([name]) => !rejectedArguments.includes(name))
+
   return {
-    item: {...desired, arguments: Object.fromEntries(acceptedEntries)},
+    item: {...desired, arguments: omitFields(queueArguments, rejectedArguments)},
     note: `loses ${formatList(rejectedArguments)}, which RabbitMQ ${version} refuses`,
   }
 }

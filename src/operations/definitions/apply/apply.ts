@@ -7,25 +7,19 @@ import {clock} from '../../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
-import type {Io} from '../../../output/io.js'
 import {kinds, operatorPolicy, permission, policy, queue, user, vhost, vhostLimits} from '../kinds/index.js'
 import {type Kind, keyOf, toDefinition} from '../kinds/kind.js'
 import {mergeRaisedLimits} from '../kinds/vhost_limits.js'
 import type {Change} from '../plan/plan.js'
-import {recordFailure} from './outcome.js'
 import {orderPolicyChanges} from './policy_order.js'
+import type {ReplacementOptions} from './replacements.js'
 import {applyReplacements} from './replacements.js'
-import {assertVhostUnused, revalidateChanges, revalidateQueueLosses} from './revalidate.js'
+import {assertVhostUnused, recordFailure, revalidateChanges, revalidateQueueLosses} from './revalidate.js'
 
 /** The user who applies a plan, and what that user has allowed. */
-export interface ApplyOptions {
+export interface ApplyOptions extends ReplacementOptions {
   username: string
   isAdministrator: boolean
-  /** Whether queues may lose messages, because the user has seen the plan and allowed it. */
-  allowsLoss: boolean
-  /** Once it is aborted, no further change is begun. */
-  signal: AbortSignal
-  io: Io
 }
 
 /** The number of objects in the first import, and the maximum in any import: brokers limit the request body size. */
@@ -40,25 +34,21 @@ const targetImportDurationMs = 2000
  * of its stage are still applied, and the later stages are skipped. A ToolError is recorded in its change instead of
  * being thrown.
  */
-export async function applyChanges(
-  client: HttpClient,
-  changes: readonly Change[],
-  options: ApplyOptions,
-): Promise<void> {
-  for (const stage of buildStages(changes, options)) {
-    await stage(client)
+export async function applyChanges(client: HttpClient, changes: Change[], options: ApplyOptions): Promise<void> {
+  for (const stage of buildStages(client, changes, options)) {
+    await stage()
     if (changes.some(({result}) => result === 'failed') || options.signal.aborted) break
   }
   for (const change of changes) change.result ??= 'skipped'
 }
 
-type Stage = (client: HttpClient) => Promise<void>
+type Stage = () => Promise<void>
 
 /**
  * Orders the stages: creations and updates in the order of the kinds, then deletions in reverse order, and the current
  * user last. Old policies are deleted as soon as the new ones exist.
  */
-function buildStages(changes: readonly Change[], options: ApplyOptions): Stage[] {
+function buildStages(client: HttpClient, changes: readonly Change[], options: ApplyOptions): Stage[] {
   const isCurrentUser = ({kind, item}: Change) => kind === user && item.name === options.username
   // A limit that could block new queues is removed before they are created.
   const isLimitRemoval = ({kind, action}: Change) => kind === vhostLimits && action === 'delete'
@@ -80,26 +70,20 @@ function buildStages(changes: readonly Change[], options: ApplyOptions): Stage[]
   // `default_users` grants permissions in a new virtual host. That is not a concurrent change, and the file overrides
   // them.
   const isGrantInNewVhost = ({kind, item}: Change) => kind === permission && newVhosts.has(item.vhost)
-  const createStage =
-    (stageChanges: readonly Change[]): Stage =>
-    (client) =>
-      applyStage(
-        client,
-        stageChanges,
-        options,
-        stageChanges.filter((change) => !isGrantInNewVhost(change)),
-      )
+  const createStage = (stageChanges: readonly Change[]): Stage => {
+    const changesToRevalidate = stageChanges.filter((change) => !isGrantInNewVhost(change))
+    return () => applyStage(client, stageChanges, options, changesToRevalidate)
+  }
   const isPolicyKind = (kind: Kind) => kind === policy || kind === operatorPolicy
   const [vhostStage, ...otherStages] = kinds.map((kind) =>
     isPolicyKind(kind)
-      ? (client: HttpClient) =>
-          applyPolicyChanges(client, [...selectChanges(kind, false), ...selectChanges(kind, true)], options)
+      ? () => applyPolicyChanges(client, [...selectChanges(kind, false), ...selectChanges(kind, true)], options)
       : createStage(selectChanges(kind, false)),
   )
   return [
     vhostStage as Stage,
     createStage(changes.filter(isLimitRemoval)),
-    (client) => raiseLimits(client, selectChanges(vhostLimits, false)),
+    () => raiseLimits(client, selectChanges(vhostLimits, false)),
     ...otherStages,
     ...kinds
       .filter((kind) => !isPolicyKind(kind))
@@ -118,15 +102,13 @@ const isDefaultTypeSwitch = ({kind, action, item, differences}: Change, allChang
 
 /** Raises limits before creating the queues that would exceed them. Limits are lowered later, in their own stage. */
 async function raiseLimits(client: HttpClient, changes: readonly Change[]): Promise<void> {
-  const increases = changes.flatMap((change) => {
+  const increases = new Map<Change, JsonObject>()
+  for (const change of changes) {
     const limits = change.live && mergeRaisedLimits(change.item, change.live)
-    return limits ? [{change, limits}] : []
-  })
-  await revalidate(
-    client,
-    increases.map(({change}) => change),
-  )
-  for (const {change, limits} of increases) {
+    if (limits) increases.set(change, limits)
+  }
+  await revalidate(client, [...increases.keys()])
+  for (const [change, limits] of increases) {
     if (change.result !== undefined || !(await tryChange(change, () => vhostLimits.create(client, limits), false)))
       continue
     change.hasStarted = true
@@ -134,30 +116,20 @@ async function raiseLimits(client: HttpClient, changes: readonly Change[]): Prom
   }
 }
 
-/** Records a result for the changes whose objects no longer match the plan. */
-async function revalidate(client: HttpClient, changes: readonly Change[]): Promise<void> {
+/** Runs a check that records a result for the changes that no longer match the plan. If it throws, all of them fail. */
+async function revalidate(client: HttpClient, changes: readonly Change[], check = revalidateChanges): Promise<void> {
   if (client.isRecording || changes.length === 0) return
-  await revalidateChanges(client, changes).catch((error) => {
+  await check(client, changes).catch((error) => {
     for (const change of changes) recordFailure(change, error)
   })
 }
 
-/** Fails the changes that would lose more data than the plan shows. */
-async function revalidateLosses(client: HttpClient, changes: readonly Change[], options: ApplyOptions): Promise<void> {
-  if (client.isRecording || options.allowsLoss || changes.length === 0) return
-  await revalidateQueueLosses(client, changes).catch((error) => {
-    for (const change of changes) recordFailure(change, error)
-  })
-}
+const withoutResult = (changes: readonly Change[]) => changes.filter(({result}) => result === undefined)
 
 /** Stops at the first failed step, so that every queue has either its old policy or its new one. */
-async function applyPolicyChanges(
-  client: HttpClient,
-  changes: readonly Change[],
-  options: ApplyOptions,
-): Promise<void> {
-  await revalidateLosses(client, changes, options)
-  const {steps, temporaryPolicies} = orderPolicyChanges(changes.filter(({result}) => result === undefined))
+async function applyPolicyChanges(client: HttpClient, changes: Change[], options: ApplyOptions): Promise<void> {
+  if (!options.allowsLoss) await revalidate(client, changes, revalidateQueueLosses)
+  const {steps, temporaryPolicies} = orderPolicyChanges(withoutResult(changes))
   for (const step of steps) {
     await applyStage(client, step, options)
     if (step.some(({result}) => result !== 'done')) break
@@ -187,22 +159,13 @@ async function applyStage(
   while (importableChanges.length > 0 && !signal.aborted) {
     const startedAt = clock.now()
     await importChanges(client, importableChanges.splice(0, importSize))
-    importSize = Math.min(
-      maxImportSize,
-      Math.ceil((importSize * targetImportDurationMs) / Math.max(1, clock.now() - startedAt)),
-    )
+    const durationMs = Math.max(1, clock.now() - startedAt)
+    importSize = Math.min(maxImportSize, Math.ceil((importSize * targetImportDurationMs) / durationMs))
   }
   const replacements = changes.filter((change) => change.result === undefined && isReplaced(change))
-  await revalidateLosses(
-    client,
-    replacements.filter(({kind}) => kind === queue),
-    options,
-  )
-  await applyReplacements(
-    client,
-    replacements.filter(({result}) => result === undefined),
-    options,
-  )
+  const queueReplacements = replacements.filter(({kind}) => kind === queue)
+  if (!options.allowsLoss) await revalidate(client, queueReplacements, revalidateQueueLosses)
+  await applyReplacements(client, withoutResult(replacements), options)
   const remainingChanges = changes.filter((change) => change.result === undefined && !isReplaced(change))
   let isBrokerUnreachable = false
   const applyOne = async (change: Change) => {
@@ -255,13 +218,10 @@ async function applyChange(client: HttpClient, change: Change, isAdministrator: 
   const {kind, action, item, live, needs} = change
   const isLossAllowed = needs.includes('allow-data-loss')
   if (kind === vhost && action === 'delete' && !isLossAllowed) await assertVhostUnused(client, String(item.name))
-  if (action === 'create') return createItem(client, kind, item, isAdministrator)
+  // An administrator uses an import, which needs no permissions in the virtual host.
+  if (action === 'create' && isAdministrator && kind.isImportable)
+    return bulk.create(client, kind.category, [toDefinition(kind, item)])
+  if (action === 'create') return kind.create(client, item)
   if (action === 'delete') return kind.remove(client, item, isLossAllowed)
   return (kind.update as NonNullable<Kind['update']>)(client, item, live as JsonObject)
 }
-
-/** An administrator uses an import, which needs no permissions in the virtual host. */
-const createItem = (client: HttpClient, kind: Kind, item: JsonObject, isAdministrator: boolean): Promise<unknown> =>
-  isAdministrator && kind.isImportable
-    ? bulk.create(client, kind.category, [toDefinition(kind, item)])
-    : kind.create(client, item)

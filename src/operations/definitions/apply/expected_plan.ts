@@ -1,5 +1,6 @@
 import {ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
+import {omitFields} from '../kinds/values.js'
 import type {Comparison} from '../plan/comparison.js'
 import {toPlanJson} from '../report/report.js'
 
@@ -17,16 +18,12 @@ export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: 
   } catch {
     throw new ToolError('the file of --expect is no plan: make one with diff --formatter json.', 'dataError')
   }
-  const isSamePlan = (a: JsonObject, b: JsonObject) =>
-    toCanonicalJson(toComparablePlan(a)) === toCanonicalJson(toComparablePlan(b))
+
   const expectedLossKeys = new Set(((expected.losses ?? []) as JsonObject[]).map(toQueueKey))
   const actual = toPlanJson(cluster, plan)
   // `outage` is compared, so that a plan that was reviewed as preserving a queue's messages cannot discard them.
-  if (
-    isSamePlan(expected, actual) &&
-    (actual.losses as JsonObject[]).every((loss) => expectedLossKeys.has(toQueueKey(loss)))
-  )
-    return
+  const isSamePlan = toCanonicalJson(toComparablePlan(expected)) === toCanonicalJson(toComparablePlan(actual))
+  if (isSamePlan && (actual.losses as JsonObject[]).every((loss) => expectedLossKeys.has(toQueueKey(loss)))) return
   throw new ToolError('nothing was changed: the plan differs from the one of --expect. Run diff to see it.', 'differs')
 }
 
@@ -34,7 +31,7 @@ const toQueueKey = ({vhost, name}: JsonObject) => toCanonicalJson([vhost, name] 
 
 const toComparablePlan = ({cluster, changes}: JsonObject): JsonObject => ({
   cluster: cluster ?? '',
-  changes: (changes as JsonObject[]).map(
-    ({messages: _m, consumers: _c, queues: _q, bindings: _b, needs: _n, ...change}) => change,
+  changes: (changes as JsonObject[]).map((change) =>
+    omitFields(change, ['messages', 'consumers', 'queues', 'bindings', 'needs']),
   ),
 })

@@ -5,39 +5,26 @@ import {groupBy} from '../../../lib/text.js'
 import {temporaryPolicyPrefix} from '../kinds/policies.js'
 import type {Change} from '../plan/plan.js'
 
-/** A copy of the old version of a policy, which exists until all other policies have been changed. */
-export interface TemporaryPolicy {
-  change: Change
-  creation: Change
-  removal: Change
-}
-
-export interface PolicyChangeOrder {
-  /** The changes within one step may be applied concurrently. */
-  steps: Change[][]
-  temporaryPolicies: TemporaryPolicy[]
-}
-
 /**
  * Orders policy changes so that every queue has either its old or its new policy at all times. New policies are set
  * first, by descending priority; then old ones are deleted, by ascending priority. An update is both, so a temporary
  * copy of the old version is kept until the end, unless that makes no difference.
+ *
+ * @returns the steps, whose changes may be applied concurrently, and the temporary copies
  */
-export function orderPolicyChanges(changes: readonly Change[]): PolicyChangeOrder {
+export function orderPolicyChanges(changes: readonly Change[]) {
   const changesByVhost = groupBy(changes, ({kind, item}) => `${kind.name} ${item.vhost}`)
   const temporaryPolicies = [...changesByVhost.values()]
     .filter((group) => group.length > 1)
     .flatMap((group) => group.filter(mayChangeCoverage).map(toTemporaryPolicy))
   const upserts = changes.filter(({action}) => action !== 'delete')
   const deletions = changes.filter(({action}) => action === 'delete')
-  return {
-    steps: [
-      temporaryPolicies.map(({creation}) => creation),
-      ...groupByPriority(upserts).toReversed(),
-      ...groupByPriority([...deletions, ...temporaryPolicies.map(({removal}) => removal)]),
-    ],
-    temporaryPolicies,
-  }
+  const steps = [
+    temporaryPolicies.map(({creation}) => creation),
+    ...groupByPriority(upserts).toReversed(),
+    ...groupByPriority([...deletions, ...temporaryPolicies.map(({removal}) => removal)]),
+  ]
+  return {steps, temporaryPolicies}
 }
 
 const groupByPriority = (changes: readonly Change[]): Change[][] =>
@@ -51,7 +38,8 @@ function mayChangeCoverage({action, item, live}: Change): boolean {
   return coverage(item) !== coverage(live)
 }
 
-function toTemporaryPolicy(change: Change): TemporaryPolicy {
+/** A copy of the old version of a policy, which exists until all other policies have been changed. */
+function toTemporaryPolicy(change: Change): Record<'change' | 'creation' | 'removal', Change> {
   const item = {...(change.live as JsonObject), name: `${temporaryPolicyPrefix}${randomUUID()}`}
   const commonFields = {kind: change.kind, item, differences: [], isSecret: change.isSecret, needs: []}
   return {

@@ -6,11 +6,15 @@ import {replaceAll} from '../../recreate/index.js'
 import type {ReplacementItem, ResourceDefinition} from '../../recreate/item.js'
 import {queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
+import {omitFields} from '../kinds/values.js'
 import type {Change} from '../plan/plan.js'
-import {recordFailure} from './outcome.js'
+import {vhostNameOf} from '../plan/plan.js'
+import {recordFailure} from './revalidate.js'
 
-interface ReplacementOptions {
+export interface ReplacementOptions {
+  /** Whether queues may lose messages, because the user has seen the plan and allowed it. */
   allowsLoss: boolean
+  /** Once it is aborted, no further change is begun. */
   signal: AbortSignal
   io: Io
 }
@@ -22,19 +26,14 @@ interface ReplacementOptions {
  */
 export async function applyReplacements(
   client: HttpClient,
-  changes: readonly Change[],
+  changes: Change[],
   options: ReplacementOptions,
 ): Promise<void> {
-  const vhostNameOf = ({kind, item}: Change) => String(kind === vhost ? item.name : item.vhost)
   for (const vhostChanges of groupBy(changes, vhostNameOf).values())
     if (!options.signal.aborted) await replaceInVhost(client, vhostChanges, options)
 }
 
-async function replaceInVhost(
-  client: HttpClient,
-  changes: readonly Change[],
-  {io, signal, allowsLoss}: ReplacementOptions,
-): Promise<void> {
+async function replaceInVhost(client: HttpClient, changes: Change[], {io, signal, allowsLoss}: ReplacementOptions) {
   const vhostChange = changes.find(({kind}) => kind === vhost)
   const replacements = changes.filter(({kind}) => kind !== vhost)
   const changesByItem = new Map<ReplacementItem, Change>(
@@ -68,12 +67,8 @@ async function replaceInVhost(
 /** A queue whose file specifies no type keeps its current type. */
 function toReplacementItem({kind, item, live = {}, outage}: Change): ReplacementItem {
   const toResourceDefinition = (source: JsonObject) => {
-    const {
-      vhost: _,
-      name: __,
-      type,
-      ...properties
-    } = toDefinition(kind, {...source, type: source.type ?? live.type ?? null})
+    const definition = toDefinition(kind, {...source, type: source.type ?? live.type ?? null})
+    const {type, ...properties} = omitFields(definition, ['vhost', 'name'])
     // The type of a queue is already in its arguments.
     return (kind === queue ? properties : {...properties, type}) as ResourceDefinition
   }

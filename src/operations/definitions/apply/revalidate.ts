@@ -1,14 +1,15 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
+import {HttpError, isPartialFailure, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
 import {queue, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 import {describeItem, quote} from '../load/naming.js'
+import {fetchVhostContents} from '../plan/live_state.js'
 import type {Change} from '../plan/plan.js'
 import {addPolicyEffects} from '../plan/policy_effects.js'
-import {fetchQueueUsage, fetchVhostContents, mayLoseData, type QueueUsage} from '../plan/usage.js'
+import {fetchQueueUsage, mayLoseData, type QueueUsage} from '../plan/usage.js'
 
 /**
  * Fetches objects again immediately before they are changed. A change fails if its object no longer matches the plan,
@@ -52,13 +53,9 @@ async function revalidateQueueDeletions(client: HttpClient, deletions: readonly 
 
 async function revalidateVhostDeletions(client: HttpClient, deletions: readonly Change[]): Promise<void> {
   for (const change of deletions.filter(({kind}) => kind === vhost)) {
-    const {item, contents} = change
-    const name = String(item.name)
-    const newEntry = (await fetchVhostContents(client, name)).find(
-      ([kind, liveItem]) => !contents?.has(keyOf(kind, liveItem)),
-    )
-    if (newEntry)
-      failChange(change, `it holds the ${describeItem({kind: newEntry[0], item: newEntry[1]})} since the plan was made`)
+    const contents = await fetchVhostContents(client, String(change.item.name))
+    const newItem = contents.find(({kind, item}) => !change.contents?.has(keyOf(kind, item)))
+    if (newItem) failChange(change, `it holds the ${describeItem(newItem)} since the plan was made`)
   }
 }
 
@@ -70,11 +67,9 @@ async function revalidateVhostDeletions(client: HttpClient, deletions: readonly 
  */
 export async function assertVhostUnused(client: HttpClient, name: string): Promise<void> {
   const usedQueue = [...(await fetchQueueUsage(client, name)).values()].find(mayLoseData)
-  if (usedQueue)
-    throw new ToolError(
-      `${describeLoss(usedQueue, 'its queues are in use since the plan was made')}. Run apply again.`,
-      'differs',
-    )
+  if (!usedQueue) return
+  const reason = describeLoss(usedQueue, 'its queues are in use since the plan was made')
+  throw new ToolError(`${reason}. Run apply again.`, 'differs')
 }
 
 const describeLoss = ({outage}: Pick<QueueUsage, 'outage'>, defaultReason: string): string =>
@@ -95,4 +90,15 @@ export async function revalidateQueueLosses(client: HttpClient, changes: readonl
 function failChange(change: Change, reason: string): void {
   change.result = 'failed'
   change.error = `${reason}. Run apply again.`
+}
+
+/**
+ * Marks a change as failed and records the reason. Rethrows any error other than a ToolError, because that is a bug.
+ */
+export function recordFailure(change: Change, error: unknown): void {
+  if (!(error instanceof ToolError)) throw error
+  change.result = 'failed'
+  // The broker's reason is more specific than the request, which may have included other objects.
+  change.error = error instanceof HttpError && error.reason !== '' ? error.reason : error.message
+  change.hasStarted ||= isPartialFailure(error) || UnknownOutcome.findInCauses(error) !== undefined
 }

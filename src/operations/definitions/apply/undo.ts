@@ -2,9 +2,10 @@ import * as overview from '../../../client/api/overview.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import {binding, exchange, permission, topicPermission, user, vhost} from '../kinds/index.js'
+import type {DefinitionItem} from '../kinds/kind.js'
 import {type Category, categories, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {fetchVhostContents, listVhostNames} from '../plan/live_state.js'
 import type {Change} from '../plan/plan.js'
-import {fetchVhostContents} from '../plan/usage.js'
 
 /**
  * Builds definitions that revert the given changes: they restore updated and deleted objects, but not messages, and
@@ -12,38 +13,35 @@ import {fetchVhostContents} from '../plan/usage.js'
  */
 export async function buildUndoDefinitions(client: HttpClient, changes: readonly Change[]): Promise<JsonObject> {
   const {rabbitmq_version} = await overview.get(client)
-  const previousItems = new Map<string, [Kind, JsonObject]>()
-  const remember = (kind: Kind, item: JsonObject) => previousItems.set(keyOf(kind, item), [kind, item])
+  const previousItems = new Map<string, DefinitionItem>()
+  const remember = (kind: Kind, item: JsonObject) => previousItems.set(keyOf(kind, item), {kind, item})
   for (const {kind, action, live, bindings = []} of changes) {
     if (live) remember(kind, live)
     for (const dependent of bindings) remember(binding, dependent)
     if (action !== 'delete' || !live) continue
     if (kind === vhost)
-      for (const [itemKind, item] of await fetchVhostContents(client, String(live.name))) remember(itemKind, item)
+      for (const entry of await fetchVhostContents(client, String(live.name))) remember(entry.kind, entry.item)
     // From RabbitMQ 4.3 on, topic permissions are deleted with their exchange.
     if (kind === exchange)
       for (const dependent of await topicPermission.list(client, [String(live.vhost)]))
         if (dependent.exchange === live.name) remember(topicPermission, dependent)
     if (kind === user)
-      for (const [itemKind, item] of await fetchUserPermissions(client, String(live.name))) remember(itemKind, item)
+      for (const entry of await fetchPermissions(client))
+        if (entry.item.user === live.name) remember(entry.kind, entry.item)
   }
   const creations = changes.filter(({action}) => action === 'create')
   return {
     // Marks the definitions as an export, in which a binding may refer to a queue that no longer exists.
     rabbitmq_version,
     rmqctl: {absent: groupByCategory(creations.map(({kind, item}) => [kind.category, pickIdentityFields(kind, item)]))},
-    ...groupByCategory([...previousItems.values()].map(([kind, item]) => [kind.category, toDefinition(kind, item)])),
+    ...groupByCategory([...previousItems.values()].map(({kind, item}) => [kind.category, toDefinition(kind, item)])),
   }
 }
 
-async function fetchUserPermissions(client: HttpClient, name: string): Promise<[Kind, JsonObject][]> {
-  const vhosts = (await vhost.list(client, [])).map((liveVhost) => String(liveVhost.name))
-  const lists = await Promise.all(
-    [permission, topicPermission].map(async (kind) =>
-      (await kind.list(client, vhosts)).map((item): [Kind, JsonObject] => [kind, item]),
-    ),
-  )
-  return lists.flat().filter(([, item]) => item.user === name)
+async function fetchPermissions(client: HttpClient): Promise<DefinitionItem[]> {
+  const vhosts = await listVhostNames(client)
+  const listItems = async (kind: Kind) => (await kind.list(client, vhosts)).map((item) => ({kind, item}))
+  return (await Promise.all([permission, topicPermission].map(listItems))).flat()
 }
 
 /** An item that is listed as a parameter also needs its component. */
@@ -57,7 +55,7 @@ function pickIdentityFields(kind: Kind, item: JsonObject): JsonObject {
  * Builds definitions in the form of a RabbitMQ export: they are not interpolated, and a binding may refer to a queue
  * that they do not contain.
  */
-export const toExport = (version: string, items: readonly {kind: Kind; item: JsonObject}[]): JsonObject => ({
+export const toExport = (version: string, items: readonly DefinitionItem[]): JsonObject => ({
   rabbitmq_version: version,
   ...groupByCategory(items.map(({kind, item}) => [kind.category, toDefinition(kind, item)])),
 })

@@ -1,18 +1,18 @@
 import type {HttpClient} from '../../../client/http/client.js'
-import {compareBytes} from '../../../lib/byte_order.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
-import {binding, exchange, kinds, queue, user, vhost} from '../kinds/index.js'
-import {isDefaultValue, isInVhost, type Kind, keyOf, toDefinition} from '../kinds/kind.js'
+import {binding, byKindAndName, exchange, kinds, queue, user, vhost} from '../kinds/index.js'
+import type {DefinitionItem} from '../kinds/kind.js'
+import {isDefaultValue, isInVhost, type Kind, toDefinition} from '../kinds/kind.js'
 import {mayContainSecrets} from '../load/secrets.js'
-import {fetchLiveState, type LiveState} from '../plan/live_state.js'
+import {fetchLiveState, type LiveState, listVhostNames} from '../plan/live_state.js'
 import {escapeReferences, InterpolatedString} from './serialize.js'
 
 export interface DumpResult {
   definitions: JsonObject
   /** Queues and exchanges that were omitted because they are auto-delete or expire. */
-  omitted: {kind: Kind; item: JsonObject}[]
+  omitted: DefinitionItem[]
 }
 
 /**
@@ -22,26 +22,20 @@ export interface DumpResult {
  * @param onlyVhost the only virtual host to dump; its items then omit `vhost`
  */
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
-  const vhosts = onlyVhost === undefined ? (await vhost.list(client, [])).map(({name}) => String(name)) : [onlyVhost]
+  const vhosts = onlyVhost === undefined ? await listVhostNames(client) : [onlyVhost]
   const live = await fetchLiveState(client, kinds, vhosts)
   const references = new ReferenceFactory()
-  const liveItems = kinds
-    .filter((kind) => onlyVhost === undefined || isInVhost(kind))
-    .flatMap((kind) =>
-      live
-        .list(kind)
-        .map((item) => ({kind, item}))
-        .sort((a, b) => compareBytes(keyOf(kind, a.item), keyOf(kind, b.item))),
-    )
+  const liveItems = live
+    .list()
+    .filter(({kind}) => onlyVhost === undefined || isInVhost(kind))
+    .sort(byKindAndName)
   const items = liveItems
     .filter(({kind, item}) => isUserDefined(kind, item, live))
     .map(({kind, item}) => {
       const liveVhost = onlyVhost === undefined ? live.find(vhost, {name: item.vhost as Json}) : undefined
       const {vhost: vhostName, ...fields} = withoutDefaults(kind, toEditableItem(kind, item, references, liveVhost))
-      return [
-        kind.category,
-        vhostName === undefined || onlyVhost !== undefined ? fields : {...fields, vhost: vhostName},
-      ] as const
+      const isVhostOmitted = vhostName === undefined || onlyVhost !== undefined
+      return [kind.category, isVhostOmitted ? fields : {...fields, vhost: vhostName}] as const
     })
   return {
     definitions: {...(onlyVhost !== undefined && {rmqctl: {vhost: onlyVhost}}), ...groupByCategory(items)},
@@ -79,12 +73,7 @@ function isUserDefined(kind: Kind, item: JsonObject, live: LiveState): boolean {
  *
  * @param liveVhost the item's virtual host, if it is part of the dump
  */
-function toEditableItem(
-  kind: Kind,
-  item: JsonObject,
-  references: ReferenceFactory,
-  liveVhost: JsonObject | undefined,
-): JsonObject {
+function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFactory, liveVhost?: JsonObject) {
   if (kind === user) {
     const {password_hash: hash, hashing_algorithm: _, ...fields} = item
     return hash === '' ? fields : {...fields, password: references.create(`${item.name}_password`) as unknown as Json}
@@ -117,9 +106,8 @@ class ReferenceFactory {
 
   create(purpose: string): InterpolatedString {
     const name = purpose.toUpperCase().replace(/[^A-Z0-9]+/g, '_')
-    const isFree = (candidate: string) => !this.#usedNames.has(candidate)
-    const numberedNames = Array.from({length: this.#usedNames.size + 1}, (_, index) => `${name}_${index + 2}`)
-    const variableName = [name, ...numberedNames].find(isFree) ?? name
+    let variableName = name
+    for (let suffix = 2; this.#usedNames.has(variableName); suffix++) variableName = `${name}_${suffix}`
     this.#usedNames.add(variableName)
     return new InterpolatedString(`\${env:${variableName}}`)
   }

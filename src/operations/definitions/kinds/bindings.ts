@@ -1,6 +1,6 @@
 import * as bindings from '../../../client/api/bindings.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type Kind, listAcrossVhosts} from './kind.js'
+import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {formatValue, toMap} from './values.js'
 
 /** A binding has no name: all of its fields identify it. */
@@ -15,20 +15,15 @@ export const binding: Kind = {
     const formattedArgs = Object.entries(toMap(args)).map(([name, value]) => `${name}: ${formatValue(value)}`)
     return [...(routing_key === '' ? [] : [String(routing_key)]), ...formattedArgs].join(', ')
   },
-  schema: {
-    type: 'object',
-    required: ['source', 'destination'],
-    additionalProperties: false,
-    properties: {
-      vhost: {$ref: '#/definitions/vhost'},
-      source: {type: 'string', description: 'An exchange'},
-      destination: {type: 'string', description: 'A queue, or another exchange'},
-      destination_type: {enum: ['queue', 'exchange'], default: 'queue'},
-      routing_key: {type: 'string', default: ''},
-      arguments: {$ref: '#/definitions/map'},
-      properties_key: {type: 'string', description: 'Ignored'},
-    },
-  },
+  schema: itemSchema(['source', 'destination'], {
+    vhost: {$ref: '#/definitions/vhost'},
+    source: {type: 'string', description: 'An exchange'},
+    destination: {type: 'string', description: 'A queue, or another exchange'},
+    destination_type: {enum: ['queue', 'exchange'], default: 'queue'},
+    routing_key: {type: 'string', default: ''},
+    arguments: {$ref: '#/definitions/map'},
+    properties_key: {type: 'string', description: 'Ignored'},
+  }),
   normalize: ({vhost, source, destination_type = 'queue', destination, routing_key = '', arguments: args}) =>
     ({vhost, source, destination_type, destination, routing_key, arguments: toMap(args)}) as JsonObject,
   list: (client, vhosts) =>

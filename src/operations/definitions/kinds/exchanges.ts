@@ -1,6 +1,8 @@
 import * as exchanges from '../../../client/api/exchanges.js'
-import {type FindableKind, listAcrossVhosts} from './kind.js'
+import {type FindableKind, itemSchema, listAcrossVhosts} from './kind.js'
 import {toMap} from './values.js'
+
+const exchangeFields = ['name', 'type', 'durable', 'auto_delete', 'internal', 'arguments']
 
 /** Exchanges are immutable. The broker accepts a PUT with different arguments but ignores them. */
 export const exchange: FindableKind = {
@@ -10,20 +12,15 @@ export const exchange: FindableKind = {
   identity: ['vhost', 'name'],
   access: 'management',
   detail: ({type}) => String(type),
-  schema: {
-    type: 'object',
-    required: ['name'],
-    additionalProperties: false,
-    properties: {
-      vhost: {$ref: '#/definitions/vhost'},
-      name: {type: 'string'},
-      type: {type: 'string', default: 'direct', description: 'direct, fanout, topic, headers or that of a plugin'},
-      durable: {type: 'boolean', default: true},
-      auto_delete: {type: 'boolean', default: false, description: 'Delete it when its last binding is gone'},
-      internal: {type: 'boolean', default: false, description: 'Take messages only from other exchanges'},
-      arguments: {$ref: '#/definitions/exchange_arguments'},
-    },
-  },
+  schema: itemSchema(['name'], {
+    vhost: {$ref: '#/definitions/vhost'},
+    name: {type: 'string'},
+    type: {type: 'string', default: 'direct', description: 'direct, fanout, topic, headers or that of a plugin'},
+    durable: {type: 'boolean', default: true},
+    auto_delete: {type: 'boolean', default: false, description: 'Delete it when its last binding is gone'},
+    internal: {type: 'boolean', default: false, description: 'Take messages only from other exchanges'},
+    arguments: {$ref: '#/definitions/exchange_arguments'},
+  }),
   // RabbitMQ 3.10 reports `auto_delete` as the string `undefined` for an exchange that was imported without it.
   normalize: ({
     vhost,
@@ -44,14 +41,7 @@ export const exchange: FindableKind = {
   }),
   list: (client, vhosts) =>
     listAcrossVhosts(vhosts, async (vhost) => {
-      const liveExchanges = await exchanges.list(client, vhost, [
-        'name',
-        'type',
-        'durable',
-        'auto_delete',
-        'internal',
-        'arguments',
-      ])
+      const liveExchanges = await exchanges.list(client, vhost, exchangeFields)
       return liveExchanges.map((liveExchange) => exchange.normalize({...liveExchange, vhost}))
     }),
   async find(client, {vhost, name}) {

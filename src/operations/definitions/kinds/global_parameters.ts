@@ -2,6 +2,7 @@ import * as parameters from '../../../client/api/parameters.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
+import {itemSchema} from './kind.js'
 import {fromPairs} from './values.js'
 
 /** Global parameters that identify the cluster or record the definitions that it imported at boot. */
@@ -13,12 +14,7 @@ export const globalParameter: Kind = {
   category: 'global_parameters',
   identity: ['name'],
   access: 'administrator',
-  schema: {
-    type: 'object',
-    required: ['name', 'value'],
-    additionalProperties: false,
-    properties: {name: {type: 'string', minLength: 1}, value: {description: 'Any JSON'}},
-  },
+  schema: itemSchema(['name', 'value'], {name: {type: 'string', minLength: 1}, value: {description: 'Any JSON'}}),
   normalize: ({name, value}) => ({name, value}) as JsonObject,
   // rabbitmqctl 3.x exports a map as a list of pairs.
   align: (desired, live) => (isObject(live.value) ? {...desired, value: fromPairs(desired.value as Json)} : desired),

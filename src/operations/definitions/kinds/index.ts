@@ -1,8 +1,10 @@
+import {compareBytes} from '../../../lib/byte_order.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {binding} from './bindings.js'
 import {exchange} from './exchanges.js'
 import {globalParameter} from './global_parameters.js'
-import type {Category, Kind} from './kind.js'
+import type {Category, DefinitionItem, Kind} from './kind.js'
+import {keyOf} from './kind.js'
 import {parameter} from './parameters.js'
 import {permission} from './permissions.js'
 import {operatorPolicy, policy} from './policies.js'
@@ -48,3 +50,7 @@ export const kinds: readonly Kind[] = [
 /** Returns the kind of an item that a file lists under a category. */
 export const kindOf = (category: Category, item: JsonObject): Kind =>
   kinds.find((kind) => kind.category === category && (kind.includes?.(item) ?? true)) as Kind
+
+/** Sorts by the creation order of kinds, then by key, so that equal plans and dumps print identically. */
+export const byKindAndName = (a: DefinitionItem, b: DefinitionItem): number =>
+  kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || compareBytes(keyOf(a.kind, a.item), keyOf(b.kind, b.item))

@@ -85,6 +85,20 @@ export interface Kind {
   remove: (client: HttpClient, item: JsonObject, isLossAllowed: boolean) => Promise<unknown>
 }
 
+/** An object and its kind. */
+export interface DefinitionItem {
+  kind: Kind
+  item: JsonObject
+}
+
+/** Returns the JSON Schema of an item that has no fields other than `properties`. */
+export const itemSchema = (required: readonly string[], properties: JsonObject): JsonObject => ({
+  type: 'object',
+  required,
+  additionalProperties: false,
+  properties,
+})
+
 /** A kind whose objects can be fetched individually. */
 export type FindableKind = Kind & Required<Pick<Kind, 'find'>>
 

@@ -1,6 +1,6 @@
 import * as permissions from '../../../client/api/permissions.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type Kind, listAcrossVhosts} from './kind.js'
+import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {patternSchema} from './known_settings.js'
 
 const pattern = {...patternSchema, description: 'A regular expression; an empty one denies everything'}
@@ -15,18 +15,13 @@ export const permission: Kind = {
   identity: ['vhost', 'user'],
   access: 'administrator',
   title: ({user}) => String(user),
-  schema: {
-    type: 'object',
-    required: ['user', 'configure', 'write', 'read'],
-    additionalProperties: false,
-    properties: {
-      vhost: {$ref: '#/definitions/vhost'},
-      user: {type: 'string'},
-      configure: pattern,
-      write: pattern,
-      read: pattern,
-    },
-  },
+  schema: itemSchema(['user', 'configure', 'write', 'read'], {
+    vhost: {$ref: '#/definitions/vhost'},
+    user: {type: 'string'},
+    configure: pattern,
+    write: pattern,
+    read: pattern,
+  }),
   normalize: ({vhost, user, configure, write, read}) => ({vhost, user, configure, write, read}) as JsonObject,
   list: (client, vhosts) =>
     listAcrossVhosts(vhosts, (vhost) => permissions.listInVhost(client, vhost)) as unknown as Promise<JsonObject[]>,

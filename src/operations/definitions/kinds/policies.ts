@@ -1,8 +1,9 @@
+import type {PolicyRules} from '../../../client/api/effective_policy.js'
 import * as policies from '../../../client/api/policies.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type Kind, listAcrossVhosts} from './kind.js'
+import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
 import {policyFields} from './known_settings.js'
 import {parameterSchema} from './parameters.js'
 import {toMap} from './values.js'
@@ -42,12 +43,11 @@ export const policy: Kind = {
   plural: 'policies',
   category: 'policies',
   access: 'policymaker',
-  schema: {
-    type: 'object',
-    required: ['name', 'pattern', 'definition'],
-    additionalProperties: false,
-    properties: {vhost: {$ref: '#/definitions/vhost'}, name: {type: 'string', minLength: 1}, ...policyFields},
-  },
+  schema: itemSchema(['name', 'pattern', 'definition'], {
+    vhost: {$ref: '#/definitions/vhost'},
+    name: {type: 'string', minLength: 1},
+    ...policyFields,
+  }),
   normalize,
 }
 
@@ -63,3 +63,7 @@ export const operatorPolicy: Kind = {
   normalize: ({value, ...item}) => normalize({...item, ...toMap(value)}),
   toDefinition: ({vhost, name, ...value}) => ({vhost, component: 'operator_policy', name, value}) as JsonObject,
 }
+
+/** Combines the policy items of one virtual host for matching against queues. */
+export const toPolicyRules = (policies: JsonObject[], operatorPolicies: JsonObject[], version: string) =>
+  ({policies, operatorPolicies, version}) as unknown as PolicyRules

@@ -1,8 +1,8 @@
-import {QueueNotFound} from '../../../client/api/broker_errors.js'
 import {listRejectedArguments, unsupportedArguments} from '../../../client/api/queue_arguments.js'
 import * as queues from '../../../client/api/queues.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {type FindableKind, listAcrossVhosts} from './kind.js'
+import {findQueue} from '../../messages/move/counts.js'
+import {type FindableKind, itemSchema, listAcrossVhosts, toDefinition} from './kind.js'
 import {omitUndefined, toMap} from './values.js'
 
 const queueFields = ['name', 'type', 'durable', 'auto_delete', 'exclusive', 'arguments']
@@ -23,22 +23,17 @@ export const queue: FindableKind = {
   identity: ['vhost', 'name'],
   access: 'management',
   detail: ({type}) => String(type ?? ''),
-  schema: {
-    type: 'object',
-    required: ['name'],
-    additionalProperties: false,
-    properties: {
-      vhost: {$ref: '#/definitions/vhost'},
-      name: {type: 'string', minLength: 1},
-      type: {type: 'string', description: 'classic, quorum or stream; by default that of the virtual host'},
-      durable: {type: 'boolean', default: true},
-      auto_delete: {type: 'boolean', default: false, description: 'Delete it when its last consumer is gone'},
-      arguments: {
-        $ref: '#/definitions/queue_arguments',
-        description: 'Such as x-dead-letter-exchange; a policy can be changed later',
-      },
+  schema: itemSchema(['name'], {
+    vhost: {$ref: '#/definitions/vhost'},
+    name: {type: 'string', minLength: 1},
+    type: {type: 'string', description: 'classic, quorum or stream; by default that of the virtual host'},
+    durable: {type: 'boolean', default: true},
+    auto_delete: {type: 'boolean', default: false, description: 'Delete it when its last consumer is gone'},
+    arguments: {
+      $ref: '#/definitions/queue_arguments',
+      description: 'Such as x-dead-letter-exchange; a policy can be changed later',
     },
-  },
+  }),
   findContradiction({type, durable, auto_delete, arguments: args}, isExported) {
     const {'x-queue-type': declaredType = type, ...otherArgs} = toMap(args)
     if (type !== undefined && type !== declaredType) return `type is ${type}, but x-queue-type is ${declaredType}`
@@ -76,13 +71,8 @@ export const queue: FindableKind = {
       return liveQueues.map((liveQueue) => queue.normalize({...(liveQueue as unknown as JsonObject), vhost}))
     }),
   async find(client, {vhost, name}) {
-    try {
-      const liveQueue = await queues.get(client, String(vhost), String(name), queueFields)
-      return queue.normalize({...(liveQueue as unknown as JsonObject), vhost: vhost ?? ''})
-    } catch (error) {
-      if (error instanceof QueueNotFound) return undefined
-      throw error
-    }
+    const liveQueue = await findQueue(client, {vhost: String(vhost), name: String(name)}, queueFields)
+    return liveQueue && queue.normalize({...(liveQueue as unknown as JsonObject), vhost: vhost ?? ''})
   },
   isBuiltIn: ({name}) => String(name).startsWith('amq.'),
   isExemptFromPrune: ({name, exclusive, auto_delete, arguments: args}) =>
@@ -99,12 +89,9 @@ export const queue: FindableKind = {
   },
   isImportable: true,
   create(client, item) {
-    const {durable, auto_delete, arguments: args} = (queue.toDefinition as (item: JsonObject) => JsonObject)(item)
-    return queues.declare(client, String(item.vhost), String(item.name), {
-      durable,
-      auto_delete,
-      arguments: args,
-    } as never)
+    const {durable, auto_delete, arguments: args} = toDefinition(queue, item)
+    const declaration = {durable, auto_delete, arguments: args} as queues.QueueDeclaration
+    return queues.declare(client, String(item.vhost), String(item.name), declaration)
   },
   remove: (client, {vhost, name}, isLossAllowed) =>
     queues.remove(client, String(vhost), String(name), isLossAllowed ? [] : ['if-empty', 'if-unused']),

@@ -6,6 +6,7 @@ import * as users from '../../../client/api/users.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
+import {itemSchema} from './kind.js'
 import {omitUndefined, toMap} from './values.js'
 
 const hashAlgorithms: Readonly<Record<string, string>> = {
@@ -21,27 +22,22 @@ export const user: Kind = {
   category: 'users',
   identity: ['name'],
   access: 'administrator',
-  schema: {
-    type: 'object',
-    required: ['name'],
-    additionalProperties: false,
-    properties: {
-      name: {type: 'string', minLength: 1},
-      password: {
-        type: 'string',
-        minLength: 1,
-        description: 'Better a reference to a variable or a file than the password itself',
-      },
-      password_hash: {
-        type: 'string',
-        format: 'rabbitmq-password-hash',
-        description: 'As hash_password prints it; an empty one means no password',
-      },
-      hashing_algorithm: {enum: Object.keys(hashAlgorithms)},
-      tags: {description: 'Such as administrator, monitoring, policymaker, management', $ref: '#/definitions/tags'},
-      limits: {description: 'max-connections and max-channels', $ref: '#/definitions/limits'},
+  schema: itemSchema(['name'], {
+    name: {type: 'string', minLength: 1},
+    password: {
+      type: 'string',
+      minLength: 1,
+      description: 'Better a reference to a variable or a file than the password itself',
     },
-  },
+    password_hash: {
+      type: 'string',
+      format: 'rabbitmq-password-hash',
+      description: 'As hash_password prints it; an empty one means no password',
+    },
+    hashing_algorithm: {enum: Object.keys(hashAlgorithms)},
+    tags: {description: 'Such as administrator, monitoring, policymaker, management', $ref: '#/definitions/tags'},
+    limits: {description: 'max-connections and max-channels', $ref: '#/definitions/limits'},
+  }),
   mutuallyExclusiveFields: ['password', 'password_hash'],
   findContradiction: ({password, password_hash: hash}) =>
     password !== undefined && hash !== undefined ? 'it has both a password and a password_hash' : undefined,
@@ -67,12 +63,8 @@ export const user: Kind = {
   isExemptFromPrune: ({tags}) => Array.isArray(tags) && tags.includes('protected'),
   async create(client, item) {
     const name = String(item.name)
-    await users.put(
-      client,
-      name,
-      toPasswordFields({password_hash: '', ...item}),
-      ((item.tags ?? []) as string[]).join(','),
-    )
+    const tags = (item.tags ?? []) as string[]
+    await users.put(client, name, toPasswordFields({password_hash: '', ...item}), tags.join(','))
     await putLimits(client, name, toMap(item.limits), {})
   },
   update,

@@ -25,6 +25,10 @@ export function toMap(value: Json | undefined): JsonObject {
 export const omitUndefined = (fields: Record<string, Json | undefined>): JsonObject =>
   Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined))
 
+/** Returns a copy of an object without the named fields. */
+export const omitFields = (fields: JsonObject, names: readonly string[]): JsonObject =>
+  Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)))
+
 /** A field whose live value (`from`) differs from its desired value (`to`). */
 export interface Difference {
   /** Such as `arguments.x-max-length`. */
@@ -64,3 +68,18 @@ export const isEmpty = (value: Json): boolean =>
 /** Formats a value for display: a non-empty string without quotes, anything else as JSON. */
 export const formatValue = (value: Json): string =>
   typeof value === 'string' && value !== '' ? value : toCanonicalJson(value)
+
+/** Returns a copy of a value in which `replace` has replaced everything other than arrays and objects. */
+export function mapScalars(
+  value: Json,
+  replace: (scalar: Json, path: DocumentPath) => Json,
+  path: DocumentPath = [],
+): Json {
+  if (Array.isArray(value)) return value.map((item, index) => mapScalars(item, replace, [...path, index]))
+  if (!isObject(value)) return replace(value, path)
+  const entries = Object.entries(value).map(([name, item]) => [name, mapScalars(item, replace, [...path, name])])
+  return Object.fromEntries(entries)
+}
+
+/** The path to a value in a document, such as `['queues', 3, 'name']`. */
+export type DocumentPath = readonly (string | number)[]

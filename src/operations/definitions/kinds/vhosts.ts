@@ -3,6 +3,7 @@ import {isAtLeast} from '../../../client/api/versions.js'
 import * as vhosts from '../../../client/api/vhosts.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
+import {itemSchema} from './kind.js'
 import {omitUndefined} from './values.js'
 
 const metadataSchemas = {
@@ -22,17 +23,12 @@ export const vhost: Kind = {
   category: 'vhosts',
   identity: ['name'],
   access: 'administrator',
-  schema: {
-    type: 'object',
-    required: ['name'],
-    additionalProperties: false,
-    properties: {
-      name: {type: 'string', minLength: 1},
-      ...metadataSchemas,
-      metadata: {type: 'object', properties: metadataSchemas, description: 'The same members, as exports have them'},
-      limits: {description: 'Ignored, as by RabbitMQ: a parameter vhost-limits sets them'},
-    },
-  },
+  schema: itemSchema(['name'], {
+    name: {type: 'string', minLength: 1},
+    ...metadataSchemas,
+    metadata: {type: 'object', properties: metadataSchemas, description: 'The same members, as exports have them'},
+    limits: {description: 'Ignored, as by RabbitMQ: a parameter vhost-limits sets them'},
+  }),
   normalize({name, metadata, ...topLevelFields}) {
     const fields = {...topLevelFields, ...(metadata as JsonObject)}
     const {description, tags, default_queue_type: type, protected_from_deletion} = fields

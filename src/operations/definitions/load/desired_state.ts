@@ -1,11 +1,9 @@
 import type {JsonObject} from '../../../lib/json.js'
-import type {Category, Kind} from '../kinds/kind.js'
+import type {Category, DefinitionItem} from '../kinds/kind.js'
 import type {Override} from './overrides.js'
 
 /** An object that is listed in a definitions file. */
-export interface DesiredItem {
-  kind: Kind
-  item: JsonObject
+export interface DesiredItem extends DefinitionItem {
   /** Whether a field, such as `value.src-uri`, comes from a reference and must be redacted. */
   isSecret: (field: string) => boolean
   /** Whether the item comes from an export, which may refer to objects that were not exported. */

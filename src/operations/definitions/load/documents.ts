@@ -1,6 +1,7 @@
 import {readdir, stat} from 'node:fs/promises'
 import {join, sep} from 'node:path'
 import {ToolError} from '../../../lib/errors.js'
+import type {Json} from '../../../lib/json.js'
 import {
   findSyntaxError,
   formatPosition,
@@ -13,9 +14,8 @@ import {
 import {NotText, readTextFile} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
 import type {Io} from '../../../output/io.js'
-
-/** The path to a value in a document, such as `['queues', 3, 'name']`. */
-export type DocumentPath = readonly (string | number)[]
+import type {DocumentPath} from '../kinds/values.js'
+import {mapScalars} from '../kinds/values.js'
 
 /** One document of a file. A YAML file may contain several. */
 export interface DefinitionsDocument {
@@ -31,7 +31,7 @@ export interface DefinitionsDocument {
  *
  * @param position the line and column, such as `12:5`
  */
-const fileError = (file: string, position: string | undefined, message: string) =>
+const fileError = (file: string, message: string, position?: string) =>
   new ToolError(`${file}${position === undefined ? '' : `:${position}`}: ${message}`, 'dataError')
 
 /**
@@ -50,11 +50,11 @@ export async function readDocuments(io: Io, paths: readonly string[]): Promise<D
 async function listFiles(path: string): Promise<string[]> {
   if (path === '-' || !(await stat(path).catch(() => undefined))?.isDirectory()) return [path]
   const entries = await readdir(path, {recursive: true}).catch(({code}: NodeJS.ErrnoException) => {
-    throw fileError(path, undefined, `the folder cannot be read (${code}).`)
+    throw fileError(path, `the folder cannot be read (${code}).`)
   })
   const isHidden = (name: string) => name.split(sep).some((part) => part.startsWith('.'))
   const names = entries.filter((name) => /\.(json|ya?ml)$/i.test(name) && !isHidden(name)).sort()
-  if (names.length === 0) throw fileError(path, undefined, 'the folder has no file that ends in .json, .yaml or .yml.')
+  if (names.length === 0) throw fileError(path, 'the folder has no file that ends in .json, .yaml or .yml.')
   return names.map((name) => join(path, name))
 }
 
@@ -63,20 +63,16 @@ async function readFileDocuments(io: Io, path: string): Promise<DefinitionsDocum
   const text = await (path === '-' ? readStdinText(io) : readTextFile(path)).catch((error: NodeJS.ErrnoException) => {
     if (error instanceof NotText) throw error
     const {code} = error
-    throw fileError(
-      file,
-      undefined,
-      code === 'ENOENT' ? 'there is no such file.' : `the file cannot be read (${code}).`,
-    )
+    throw fileError(file, code === 'ENOENT' ? 'there is no such file.' : `the file cannot be read (${code}).`)
   })
   const isJson = /\.json$/i.test(path) || /^\s*\{\s*["}]/.test(text)
   const documents = isJson ? [await readJson(file, text)] : await readYaml(file, text)
-  if (documents.length === 0) throw fileError(file, undefined, 'the file is empty.')
+  if (documents.length === 0) throw fileError(file, 'the file is empty.')
   return documents
 }
 
 async function readJson(file: string, text: string): Promise<DefinitionsDocument> {
-  if (isTooDeep(text)) throw fileError(file, undefined, 'the JSON is nested too deeply.')
+  if (isTooDeep(text)) throw fileError(file, 'the JSON is nested too deeply.')
   try {
     // RabbitMQ's exports have no duplicate keys. Skipping that check parses a large export ten times faster.
     const value = /"rabbit(mq)?_version"/.test(text) ? await parse(text) : await parseJsonStrictly(file, text)
@@ -84,7 +80,7 @@ async function readJson(file: string, text: string): Promise<DefinitionsDocument
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
     const {position, reason} = await findSyntaxError(text)
-    throw fileError(file, position, `${reason}.`)
+    throw fileError(file, `${reason}.`, position)
   }
 }
 
@@ -94,7 +90,7 @@ async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
   return lossless.parse(text, undefined, {
     parseNumber,
     onDuplicateKey({key, position: offset}) {
-      throw fileError(file, formatPosition(text, offset), `the key ${JSON.stringify(key)} is there twice.`)
+      throw fileError(file, `the key ${JSON.stringify(key)} is there twice.`, formatPosition(text, offset))
     },
   })
 }
@@ -127,8 +123,8 @@ async function readYaml(file: string, text: string): Promise<DefinitionsDocument
     .filter(({contents, errors}) => contents !== null || errors.length > 0)
     .map((document) => {
       const [error] = document.errors
-      if (error) throw fileError(file, formatPosition(error.pos[0]), describeYamlError(error.code))
-      const value = narrowBigInts(toPlainValue(file, document))
+      if (error) throw fileError(file, describeYamlError(error.code), formatPosition(error.pos[0]))
+      const value = mapScalars(toPlainValue(file, document), narrowBigInt)
       const findOffset = (path: DocumentPath) => {
         const parent = document.getIn(path.slice(0, -1), true)
         // Report the line of the key, because the value may start on a later line.
@@ -148,11 +144,11 @@ async function readYaml(file: string, text: string): Promise<DefinitionsDocument
 }
 
 /** @throws ToolError (65) for an alias that has no anchor or expands excessively */
-function toPlainValue(file: string, document: {toJS: (options: {maxAliasCount: number}) => unknown}): unknown {
+function toPlainValue(file: string, document: {toJS: (options: {maxAliasCount: number}) => Json}): Json {
   try {
     return document.toJS({maxAliasCount: 1000})
   } catch {
-    throw fileError(file, undefined, 'an alias (*name) or a merge (<<) in the YAML leads to nothing, or to too much.')
+    throw fileError(file, 'an alias (*name) or a merge (<<) in the YAML leads to nothing, or to too much.')
   }
 }
 
@@ -169,15 +165,11 @@ const describeYamlError = (code: string) =>
     ? 'a key is there twice.'
     : `the YAML is broken here (${code.toLowerCase().replaceAll('_', ' ')}).`
 
-/** Integers are parsed as bigints to preserve precision. Converts those in the safe range back to numbers. */
-function narrowBigInts(value: unknown): unknown {
-  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value
-  if (Array.isArray(value)) return value.map(narrowBigInts)
-  if (!isObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, narrowBigInts(item)]))
-}
+/** Integers are parsed as bigints to preserve precision. Converts one in the safe range back to a number. */
+const narrowBigInt = (value: Json) =>
+  typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value
 
 function requireObject(file: string, value: unknown): JsonObject {
   if (isObject(value)) return value
-  throw fileError(file, undefined, 'the file has no definitions: a member such as "queues" is expected at its top.')
+  throw fileError(file, 'the file has no definitions: a member such as "queues" is expected at its top.')
 }

@@ -1,7 +1,8 @@
 import {dirname, resolve} from 'node:path'
-import {isObject, type Json, parseNumber} from '../../../lib/json.js'
+import {type Json, parseNumber} from '../../../lib/json.js'
 import {readTextFileSync} from '../../../output/input.js'
-import type {DocumentPath} from './documents.js'
+import type {DocumentPath} from '../kinds/values.js'
+import {mapScalars} from '../kinds/values.js'
 
 export interface UnresolvedReference {
   path: DocumentPath
@@ -45,19 +46,12 @@ export function interpolate(
 ): InterpolationResult {
   const replaced: ResolvedReference[] = []
   const unresolved: UnresolvedReference[] = []
-  return {value: interpolateValue(value, []), replaced, unresolved}
+  return {value: mapScalars(value, interpolateScalar), replaced, unresolved}
 
-  function interpolateValue(value: Json, path: DocumentPath): Json {
-    if (typeof value === 'string') {
-      if (!value.includes('${')) return value
-      const text = interpolateString(value, path)
-      return singleReferencePattern.test(value) && !expectsString(path) ? parseScalar(text) : text
-    }
-    if (Array.isArray(value)) return value.map((item, index) => interpolateValue(item, [...path, index]))
-    if (!isObject(value)) return value
-    return Object.fromEntries(
-      Object.entries(value).map(([name, item]) => [name, interpolateValue(item, [...path, name])]),
-    )
+  function interpolateScalar(scalar: Json, path: DocumentPath): Json {
+    if (typeof scalar !== 'string' || !scalar.includes('${')) return scalar
+    const text = interpolateString(scalar, path)
+    return singleReferencePattern.test(scalar) && !expectsString(path) ? parseScalar(text) : text
   }
 
   function interpolateString(text: string, path: DocumentPath): string {

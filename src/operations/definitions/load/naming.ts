@@ -3,8 +3,10 @@
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import {findClosestMatch} from '../../../lib/suggestion.js'
 import {kindOf} from '../kinds/index.js'
-import {type Category, isInVhost, type Kind} from '../kinds/kind.js'
-import type {DefinitionsDocument, DocumentPath} from './documents.js'
+import type {DefinitionItem} from '../kinds/kind.js'
+import {type Category, isInVhost} from '../kinds/kind.js'
+import type {DocumentPath} from '../kinds/values.js'
+import type {DefinitionsDocument} from './documents.js'
 import {listFieldsAt} from './schema.js'
 import {valueAt} from './secrets.js'
 
@@ -18,11 +20,11 @@ export async function formatLocation({file, lineOf}: DefinitionsDocument, path: 
 export const quote = (text: string) => JSON.stringify(text)
 
 /** Formats the kind and name of an object, such as `queue "billing.invoices"`. */
-export const describeItem = ({kind, item}: {kind: Kind; item: JsonObject}) =>
+export const describeItem = ({kind, item}: DefinitionItem) =>
   `${kind.name} ${quote(kind.title?.(item) ?? String(item.name))}`
 
 /** Like `describeItem`, with the virtual host unless it is `/`: `queue "billing.invoices" in vhost "orders"`. */
-export const describeItemWithVhost = ({kind, item}: {kind: Kind; item: JsonObject}) =>
+export const describeItemWithVhost = ({kind, item}: DefinitionItem) =>
   `${describeItem({kind, item})}${isInVhost(kind) && item.vhost !== '/' ? ` in vhost ${quote(String(item.vhost))}` : ''}`
 
 /**

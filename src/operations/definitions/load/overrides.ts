@@ -2,7 +2,7 @@
 
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
-import type {Kind} from '../kinds/kind.js'
+import type {DefinitionItem} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 import {describeItem} from './naming.js'
 
@@ -10,7 +10,7 @@ import {describeItem} from './naming.js'
 export interface Override {
   /** The override file. */
   file: string
-  target: {kind: Kind; item: JsonObject}
+  target: DefinitionItem
   /** The changed fields, such as `definition.max-length`, or `absent` if the file marks the object as absent. */
   fields: string[]
 }
@@ -36,10 +36,7 @@ export const listChangedFields = (after: JsonObject, before: JsonObject): string
 /** Formats one line per override file, such as `production.yaml overrides policy "ttl" (definition.max-length).` */
 export const formatOverrides = (overrides: readonly Override[]): string[] =>
   [...groupBy(overrides, ({file}) => file)].map(([file, fileOverrides]) => {
-    const descriptions = fileOverrides
-      .slice(0, 10)
-      .map(({target, fields}) => `${describeItem(target)} (${fields.join(', ')})`)
-    const remainder =
-      fileOverrides.length > descriptions.length ? [`${fileOverrides.length - descriptions.length} more`] : []
-    return `${file} overrides ${[...descriptions, ...remainder].join(', ')}.`
+    const shown = fileOverrides.slice(0, 10).map(({target, fields}) => `${describeItem(target)} (${fields.join(', ')})`)
+    if (fileOverrides.length > shown.length) shown.push(`${fileOverrides.length - shown.length} more`)
+    return `${file} overrides ${shown.join(', ')}.`
   })

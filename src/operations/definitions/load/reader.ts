@@ -1,16 +1,19 @@
 import {ToolError} from '../../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import {groupBy} from '../../../lib/text.js'
 import type {Context} from '../../../output/context.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
+import type {DocumentPath} from '../kinds/values.js'
+import {omitFields} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from './desired_state.js'
-import {type DefinitionsDocument, type DocumentPath, readDocuments} from './documents.js'
+import {type DefinitionsDocument, readDocuments} from './documents.js'
 import {interpolate} from './interpolation.js'
 import {describeField, describeItem, formatLocation, quote} from './naming.js'
 import {normalizeExport} from './normalize_export.js'
 import {listChangedFields, mergePatch} from './overrides.js'
 import {expectsString, findSchemaViolations} from './schema.js'
-import {findSecrets, registerSecrets, SecretFields} from './secrets.js'
+import {createSecretPredicate, findSecrets, registerSecrets} from './secrets.js'
 import {findTypos} from './typos.js'
 
 export interface LoadOptions {
@@ -78,13 +81,11 @@ class DesiredStateBuilder {
   #layer = 0
   /** The settings shared by all base files that have items without a virtual host. Override files inherit them. */
   #commonSettings: FileSettings | undefined
-  readonly #options: LoadOptions
-  readonly #fileNames: readonly string[]
 
-  constructor(options: LoadOptions, fileNames: readonly string[]) {
-    this.#options = options
-    this.#fileNames = fileNames
-  }
+  constructor(
+    private readonly options: LoadOptions,
+    private readonly fileNames: readonly string[],
+  ) {}
 
   /** Documents added after this call override the earlier ones. */
   beginLayer(): void {
@@ -92,18 +93,18 @@ class DesiredStateBuilder {
   }
 
   async add(document: DefinitionsDocument): Promise<void> {
-    const {io, env} = this.#options.context
+    const {io, env} = this.options.context
     const version = document.value.rabbitmq_version ?? document.value.rabbit_version
     const isExport = version !== undefined
     if (isExport) this.#desired.version = String(version)
     const {value, replaced, unresolved} = isExport
       ? {value: normalizeExport(document.value), replaced: [], unresolved: []}
       : interpolate(env, document.value, document.file, expectsString)
-    registerSecrets(io.redactor, value as JsonObject, replaced, this.#fileNames)
+    registerSecrets(io.redactor, value as JsonObject, replaced, this.fileNames)
     for (const {path, message, isSyntaxError} of unresolved) {
       const hint = path[0] === 'users' ? '. Set it, or leave the password out to keep the one that the user has' : ''
       if (isSyntaxError) await this.#addProblem(document, path, message)
-      else if (!this.#options.isValidationOnly) await this.#addProblem(document, path, `${message}${hint}`)
+      else if (!this.options.isValidationOnly) await this.#addProblem(document, path, `${message}${hint}`)
       else this.#desired.notes.push(`${await formatLocation(document, path)}: ${message}`)
     }
     if (isExport) await this.#rejectReferences(document)
@@ -116,9 +117,9 @@ class DesiredStateBuilder {
       await this.#addProblem(document, path, `${describeField(definitions, path)} ${message}`)
     if (violations.length > 0) return
     const {named, owns} = await this.#readSettings(document, definitions, isExport)
-    const vhost = named ?? this.#options.defaultVhost
+    const vhost = named ?? this.options.defaultVhost
     for (const {text} of replaced) this.#desired.secrets.add(text)
-    const secretFields = new SecretFields(definitions, replaced)
+    const referencesByItem = groupBy(replaced, ({path}) => path.slice(0, 2).join('\0'))
     const {absent = {}} = (definitions.rmqctl as FileSettings | undefined) ?? {}
     for (const category of categories) {
       const items = definitions[category] as JsonObject[] | undefined
@@ -128,7 +129,7 @@ class DesiredStateBuilder {
         const path = [category, index]
         await this.#addItem(this.#desired.present, document, path, category, withVhost(category, item, vhost), {
           isExported: isExport,
-          isSecret: secretFields.createPredicate(path),
+          isSecret: createSecretPredicate(category, item, referencesByItem.get(path.join('\0'))),
           owns,
         })
       }
@@ -156,21 +157,14 @@ class DesiredStateBuilder {
       this.#commonSettings = intersectSettings(this.#settings, this.#commonSettings)
     const {cluster, vhost: fromFile} = this.#settings
     const desired = this.#desired
+    const addProblem = (path: DocumentPath, message: string) => this.#addProblem(document, path, message)
     if (this.#layer === 0 && cluster !== undefined && desired.cluster !== undefined && cluster !== desired.cluster)
-      await this.#addProblem(
-        document,
-        ['rmqctl', 'cluster'],
-        `another file is for the cluster ${quote(desired.cluster)}`,
-      )
+      await addProblem(['rmqctl', 'cluster'], `another file is for the cluster ${quote(desired.cluster)}`)
     if (cluster !== undefined) desired.cluster = cluster
-    const named = this.#options.vhost ?? fromFile
+    const named = this.options.vhost ?? fromFile
     // Otherwise, an export of one virtual host could be applied to a different one.
-    if (isExport && isSingleVhost && named === undefined && !this.#options.isValidationOnly)
-      await this.#addProblem(
-        document,
-        [],
-        'this is an export of one virtual host: name the one to compare with --vhost',
-      )
+    if (isExport && isSingleVhost && named === undefined && !this.options.isValidationOnly)
+      await addProblem([], 'this is an export of one virtual host: name the one to compare with --vhost')
     return {named, owns: await this.#readOwns(document)}
   }
 
@@ -221,17 +215,11 @@ class DesiredStateBuilder {
     const kind = kindOf(category, raw)
     const fromFile = layer > 0 ? mergePatch({}, raw) : raw
     const where = () => formatLocation(document, path)
-    const newItem = {
-      kind,
-      item: kind.normalize(fromFile),
-      raw: fromFile,
-      where,
-      file: document.file,
-      layer,
-      ...provenance,
-    }
+    const addProblem = (message: string) => this.#addProblem(document, path, message)
+    const {file} = document
+    const newItem = {kind, item: kind.normalize(fromFile), raw: fromFile, where, file, layer, ...provenance}
     const missingField = kind.identity.find((field) => newItem.item[field] === undefined)
-    if (missingField) return this.#addProblem(document, path, `${kind.name} has no ${missingField}`)
+    if (missingField) return addProblem(`${kind.name} has no ${missingField}`)
     const key = keyOf(kind, newItem.item)
     const existingItem = items.get(key)
     const isOverriding = existingItem !== undefined && existingItem.layer < layer
@@ -240,17 +228,13 @@ class DesiredStateBuilder {
     const problem =
       (items === desired.present ? describeMissingField(desiredItem) : undefined) ??
       kind.findContradiction?.(desiredItem.raw, desiredItem.isExported)
-    if (problem) return this.#addProblem(document, path, `${describeItem(desiredItem)}: ${problem}`)
+    if (problem) return addProblem(`${describeItem(desiredItem)}: ${problem}`)
     const vhostName = isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
     if (vhostName !== undefined) desired.vhosts.add(String(vhostName))
     // Marking an object as absent does not make the file authoritative for its category.
     if (items === desired.present) this.#addScope(category, isInVhost(kind) ? String(item.vhost) : undefined, owns)
     if (owns && isTopology(kind) && !owns.test(nameOf(item)))
-      await this.#addProblem(
-        document,
-        path,
-        `${describeItem(desiredItem)} is not one of the names that rmqctl.owns allows`,
-      )
+      await addProblem(`${describeItem(desiredItem)} is not one of the names that rmqctl.owns allows`)
     if (kind.isBuiltIn?.(item)) {
       desired.builtIn.push(desiredItem)
       return
@@ -260,13 +244,9 @@ class DesiredStateBuilder {
         desired.notes.push(`${await where()}: ${describeItem(desiredItem)}: ${typo}`)
     if (isOverriding) this.#recordOverride(desiredItem, listChangedFields(item, existingItem.item))
     else if (existingItem && toCanonicalJson(existingItem.item) !== toCanonicalJson(item)) {
-      const hint = existingItem.file === document.file ? '' : '. To replace them, name the later file with --override'
+      const hint = existingItem.file === file ? '' : '. To replace them, name the later file with --override'
       const location = await existingItem.where()
-      await this.#addProblem(
-        document,
-        path,
-        `${describeItem(desiredItem)} is also in ${location}, with other members${hint}`,
-      )
+      await addProblem(`${describeItem(desiredItem)} is also in ${location}, with other members${hint}`)
     }
     items.set(key, desiredItem)
     // The last file decides whether the object is present or absent.
@@ -290,13 +270,12 @@ class DesiredStateBuilder {
           `${await absentItem.where()}: ${describeItem(absentItem)} is to be absent, but ${await presentItem.where()} lists it.`,
         )
     }
-    const [firstProblem, ...otherProblems] = this.#problems
-    if (firstProblem === undefined) return this.#desired
-    const shownProblems = otherProblems.slice(0, 19)
-    const remainder =
-      otherProblems.length > shownProblems.length ? [`and ${otherProblems.length - shownProblems.length} more.`] : []
-    const layout = otherProblems.length > 0 ? 'block' : 'inline'
-    throw new ToolError([firstProblem, ...shownProblems, ...remainder].join('\n'), 'dataError', {layout})
+    const {length} = this.#problems
+    if (length === 0) return this.#desired
+
+    const lines = this.#problems.slice(0, 20)
+    if (length > lines.length) lines.push(`and ${length - lines.length} more.`)
+    throw new ToolError(lines.join('\n'), 'dataError', {layout: length > 1 ? 'block' : 'inline'})
   }
 
   async #addProblem(document: DefinitionsDocument, path: DocumentPath, message: string): Promise<void> {
@@ -314,10 +293,8 @@ interface FileSettings {
 /** Merges the fields of an override into an object from earlier files. */
 function applyOverride(baseItem: DesiredItem, desiredItem: DesiredItem, patch: JsonObject): DesiredItem {
   const {mutuallyExclusiveFields = []} = desiredItem.kind
-  const isReplaced = (name: string) =>
-    mutuallyExclusiveFields.includes(name) && mutuallyExclusiveFields.some((field) => field in desiredItem.raw)
-  const keptEntries = Object.entries(baseItem.raw).filter(([name]) => !isReplaced(name))
-  const raw = mergePatch(Object.fromEntries(keptEntries), patch)
+  const isSetByOverride = mutuallyExclusiveFields.some((field) => field in desiredItem.raw)
+  const raw = mergePatch(omitFields(baseItem.raw, isSetByOverride ? mutuallyExclusiveFields : []), patch)
   return {
     ...desiredItem,
     raw,

@@ -6,7 +6,7 @@ import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {kinds} from '../kinds/index.js'
 import {categories, type Kind} from '../kinds/kind.js'
 import {exchangeArguments, limits, policyFields, policySettings, queueArguments} from '../kinds/known_settings.js'
-import type {DocumentPath} from './documents.js'
+import type {DocumentPath} from '../kinds/values.js'
 
 /** RabbitMQ-specific string formats. Editors do not validate them. */
 const formats: Readonly<Record<string, {isValid: (text: string) => boolean; message: string}>> = {
@@ -115,9 +115,8 @@ export interface SchemaViolation {
  *   `incomplete` accepts missing required fields, as in an override file
  */
 export function findSchemaViolations(value: JsonObject, tolerance?: 'unknown' | 'incomplete'): SchemaViolation[] {
-  const {errors} = new Validator(schema as never, '7', false).validate(
-    toValidatorInput(value, tolerance === 'incomplete'),
-  )
+  const input = toValidatorInput(value, tolerance === 'incomplete')
+  const {errors} = new Validator(schema as never, '7', false).validate(input)
   const ignoredKeyword = tolerance && {unknown: 'false', incomplete: 'required'}[tolerance]
   // The broker accepts any value for an argument that it does not know.
   const isExportedArgument = (path: DocumentPath) =>
@@ -125,9 +124,8 @@ export function findSchemaViolations(value: JsonObject, tolerance?: 'unknown' | 
   return errors.flatMap((error) => {
     const message = describeValidationError(error)
     const path = toDocumentPath(error)
-    return message === undefined || error.keyword === ignoredKeyword || isExportedArgument(path)
-      ? []
-      : [{path, message}]
+    if (message === undefined || error.keyword === ignoredKeyword || isExportedArgument(path)) return []
+    return [{path, message}]
   })
 }
 
@@ -169,10 +167,8 @@ const misplacedFieldHints: Readonly<Record<string, string>> = {
 /** Returns `undefined` for an error that only wraps a nested one. */
 function describeValidationError({instanceLocation, keyword, error}: OutputUnit): string | undefined {
   if (keyword === 'type') {
-    const expectedTypes = [...error.slice(error.indexOf('Expected')).matchAll(/"(\w+)"/g)].map(
-      ([, type = '']) => typeDescriptions[type],
-    )
-    return `must be ${expectedTypes[0]}`
+    const [, type = ''] = /"(\w+)"/.exec(error.slice(error.indexOf('Expected'))) ?? []
+    return `must be ${typeDescriptions[type]}`
   }
   if (keyword === 'enum')
     return `must be one of ${(JSON.parse(error.slice(error.indexOf('['), -1)) as unknown[]).join(', ')}`
@@ -181,9 +177,8 @@ function describeValidationError({instanceLocation, keyword, error}: OutputUnit)
     return `must be ${keyword === 'minimum' ? 'at least' : 'at most'} ${/\d+(?=\.$)/.exec(error)}`
   if (keyword === 'minLength') return 'must not be empty'
   if (keyword === 'required') return `has no ${/"(.+)"/.exec(error)?.[1]}`
-  return keyword === 'false'
-    ? (misplacedFieldHints[instanceLocation.replaceAll(/\d+/g, '*')] ?? 'is unknown')
-    : undefined
+  if (keyword !== 'false') return undefined
+  return misplacedFieldHints[instanceLocation.replaceAll(/\d+/g, '*')] ?? 'is unknown'
 }
 
 interface Subschema {

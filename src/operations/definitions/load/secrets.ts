@@ -4,41 +4,28 @@ import type {Redactor} from '../../../output/redactor.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories} from '../kinds/kind.js'
 import {exchangeTypes, queueTypes, userTags} from '../kinds/known_settings.js'
-import type {DocumentPath} from './documents.js'
+import type {DocumentPath} from '../kinds/values.js'
 import type {ResolvedReference} from './interpolation.js'
 
-/** Tracks which fields of a document came from references. */
-export class SecretFields {
-  readonly #paths = new Map<string, DocumentPath[]>()
-  readonly #document: JsonObject
-
-  constructor(document: JsonObject, replaced: readonly ResolvedReference[]) {
-    this.#document = document
-    for (const {path} of replaced) {
-      const key = path.slice(0, 2).join('\0')
-      this.#paths.set(key, [...(this.#paths.get(key) ?? []), path.slice(2)])
-    }
-  }
-
-  /**
-   * Returns a predicate that tells whether a field of the normalized item at `path` came from a reference. The item is
-   * normalized again with sentinels in place of those values, to see where they end up.
-   */
-  createPredicate(path: DocumentPath): (field: string) => boolean {
-    const secretPaths = this.#paths.size > 0 && this.#paths.get(path.join('\0'))
-    if (!secretPaths) return isNeverSecret
-    const [category] = path as [Category]
-    const raw = secretPaths.reduce(
-      (item, secretPath) => withValueAt(item, secretPath, sentinel),
-      valueAt(this.#document, path) as JsonObject,
-    )
-    const markedItem = kindOf(category, raw).normalize(raw)
-    return (field) => {
-      const [name = '', ...subpath] = field.split('.')
-      const fieldValue = markedItem[name]
-      const value = subpath.length > 0 && isObject(fieldValue) ? fieldValue[subpath.join('.')] : fieldValue
-      return toCanonicalJson(value).includes(sentinel)
-    }
+/**
+ * Returns a predicate that tells whether a field of the normalized item came from a reference. The item is normalized
+ * again with sentinels in place of those values, to see where they end up.
+ *
+ * @param references the references in the item, with their paths in the document
+ */
+export function createSecretPredicate(
+  category: Category,
+  item: JsonObject,
+  references: readonly ResolvedReference[] = [],
+): (field: string) => boolean {
+  if (references.length === 0) return isNeverSecret
+  const raw = references.reduce((marked, {path}) => withValueAt(marked, path.slice(2), sentinel), item)
+  const markedItem = kindOf(category, raw).normalize(raw)
+  return (field) => {
+    const [name = '', ...subpath] = field.split('.')
+    const fieldValue = markedItem[name]
+    const value = subpath.length > 0 && isObject(fieldValue) ? fieldValue[subpath.join('.')] : fieldValue
+    return toCanonicalJson(value).includes(sentinel)
   }
 }
 

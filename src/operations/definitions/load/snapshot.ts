@@ -16,11 +16,8 @@ export async function readSnapshot(
   files: readonly string[],
   defaultVersion: string,
 ): Promise<Snapshot> {
-  const {present, version = defaultVersion} = await loadDesiredState(files, {
-    context,
-    defaultVhost: '/',
-    isValidationOnly: true,
-  })
+  const options = {context, defaultVhost: '/', isValidationOnly: true}
+  const {present, version = defaultVersion} = await loadDesiredState(files, options)
   const listItems = <T>(name: string) =>
     [...present.values()].flatMap(({kind, item}) => (kind.name === name ? [item as unknown as T] : []))
   return {

@@ -24,16 +24,11 @@ const tagsByAccessLevel: Readonly<Record<AccessLevel, readonly string[]>> = {
 export async function assertAccess(client: HttpClient, changes: readonly Change[]): Promise<void> {
   const caller = await session.whoami(client)
   const callerTags = session.parseTags(caller.tags)
-  const changeWithoutTag = changes.find(
-    (change) => !tagsByAccessLevel[requiredAccessLevel(change)].some((tag) => callerTags.includes(tag)),
-  )
-  if (changeWithoutTag) {
-    const {plural} = changeWithoutTag.kind
-    const access = requiredAccessLevel(changeWithoutTag)
-    throw new ToolError(
-      `user '${caller.name}' needs the tag ${access} to change ${plural}: nothing was changed.`,
-      'noPermission',
-    )
+  for (const change of changes) {
+    const access = requiredAccessLevel(change)
+    if (tagsByAccessLevel[access].some((tag) => callerTags.includes(tag))) continue
+    const problem = `user '${caller.name}' needs the tag ${access} to change ${change.kind.plural}`
+    throw new ToolError(`${problem}: nothing was changed.`, 'noPermission')
   }
   if (!session.isAdministrator(caller)) return
   const plannedGrants = changes.filter(
@@ -43,11 +38,9 @@ export async function assertAccess(client: HttpClient, changes: readonly Change[
     ...plannedGrants.map(({item}) => item as unknown as permissions.Grant),
     ...(changes.some(requiresVhostPermission) ? await permissions.listForUser(client, caller.name) : []),
   ]
-  const changeWithoutPermission = changes.find(
-    (change) => requiresVhostPermission(change) && !isPermitted(change, grants),
-  )
-  if (!changeWithoutPermission) return
-  const [quotedVhost, quotedUser] = [String(changeWithoutPermission.item.vhost), caller.name].map(shellQuote)
+  const deniedChange = changes.find((change) => requiresVhostPermission(change) && !isPermitted(change, grants))
+  if (!deniedChange) return
+  const [quotedVhost, quotedUser] = [String(deniedChange.item.vhost), caller.name].map(shellQuote)
   throw new ToolError(
     `to delete queues, exchanges and bindings, even an administrator needs permissions in their virtual host: set_permissions -p ${quotedVhost} ${quotedUser} '.*' '.*' '.*'. Nothing was changed.`,
     'noPermission',

@@ -5,16 +5,15 @@ import {ConfigError} from '../../../lib/errors.js'
 import {kinds} from '../kinds/index.js'
 import type {Difference} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
+import {quote} from '../load/naming.js'
 import {type LoadOptions, loadDesiredState} from '../load/reader.js'
 import {addEffects} from './effects.js'
 import {ItemFilter} from './item_filter.js'
 import {fetchLiveState} from './live_state.js'
+import type {PruneOptions} from './plan.js'
 import {type Change, createPlan, type Plan} from './plan.js'
 
-export interface ComparisonOptions {
-  prune?: boolean
-  pruneUsers?: boolean
-  pruneVhosts?: boolean
+export interface ComparisonOptions extends PruneOptions {
   /** Selectors such as `queues` or `queues/^billing\.`. Default: all objects. */
   only?: readonly string[] | undefined
   /** Whether to exclude a change from the plan. */
@@ -31,7 +30,7 @@ export class Comparison {
     /** Warnings about the files. */
     readonly notes: readonly string[],
     /** Plans again against the current live state, to verify the applied changes. */
-    readonly replan: (planClient: HttpClient) => Promise<Plan>,
+    readonly replan: (client: HttpClient) => Promise<Plan>,
     /** The changes that `isExcluded` removed from the plan. */
     readonly excludedChanges: readonly Change[],
     /** The virtual hosts that the files describe. */
@@ -45,35 +44,33 @@ export class Comparison {
    *   another cluster
    */
   static async fromFiles(
-    planClient: HttpClient,
+    client: HttpClient,
     files: readonly string[],
     loadOptions: LoadOptions,
     options: ComparisonOptions,
   ): Promise<Comparison> {
     const filter = new ItemFilter(options.only)
-    return Comparison.fromDesiredState(planClient, await loadDesiredState(files, loadOptions), options, filter)
+    return Comparison.fromDesiredState(client, await loadDesiredState(files, loadOptions), options, filter)
   }
 
   /**
    * @throws ToolError (65) if an object depends on a missing one; ConfigError (78) if the files are for another cluster
    */
   static async fromDesiredState(
-    planClient: HttpClient,
+    client: HttpClient,
     desired: DesiredState,
     options: ComparisonOptions = {},
     filter = new ItemFilter(undefined),
   ): Promise<Comparison> {
-    const cluster = await overview.getClusterName(planClient)
+    const cluster = await overview.getClusterName(client)
     if (desired.cluster !== undefined && desired.cluster !== cluster)
-      throw new ConfigError(
-        `the files are for the cluster ${JSON.stringify(desired.cluster)}, and this is ${JSON.stringify(cluster)}.`,
-      )
-    const replan = (planClient: HttpClient) => fetchPlan(planClient, desired, options, filter)
-    const plan = await replan(planClient)
+      throw new ConfigError(`the files are for the cluster ${quote(desired.cluster)}, and this is ${quote(cluster)}.`)
+    const replan = (client: HttpClient) => fetchPlan(client, desired, options, filter)
+    const plan = await replan(client)
     const {isExcluded = () => false} = options
     const excludedChanges = plan.changes.filter(isExcluded)
     plan.changes = plan.changes.filter((change) => !isExcluded(change))
-    await addEffects(planClient, plan)
+    await addEffects(client, plan)
     // The limit in a live policy may also have come from a reference.
     const isPublic = ({from, to}: Difference) => ![from, to].some((value) => desired.secrets.has(String(value)))
     for (const loss of plan.losses)
@@ -82,21 +79,13 @@ export class Comparison {
   }
 }
 
-async function fetchPlan(
-  planClient: HttpClient,
-  desired: DesiredState,
-  options: ComparisonOptions,
-  filter: ItemFilter,
-): Promise<Plan> {
+async function fetchPlan(client: HttpClient, desired: DesiredState, options: PruneOptions, filter: ItemFilter) {
   const categories = new Set([
     ...desired.scopes.map(({category}) => category),
     ...[...desired.absent.values()].map(({kind}) => kind.category),
   ])
   const comparedKinds = kinds.filter((kind) => categories.has(kind.category) && filter.matchesKind(kind))
-  const live = await fetchLiveState(planClient, comparedKinds, desired.vhosts)
-  const [{name: username}, {rabbitmq_version: version}] = await Promise.all([
-    session.whoami(planClient),
-    overview.get(planClient),
-  ])
-  return createPlan(desired, live, {...options, username, version, isSelected: filter.matches})
+  const live = await fetchLiveState(client, comparedKinds, desired.vhosts)
+  const [caller, {rabbitmq_version: version}] = await Promise.all([session.whoami(client), overview.get(client)])
+  return createPlan(desired, live, {...options, username: caller.name, version, isSelected: filter.matches})
 }

@@ -15,9 +15,11 @@ import {formatApplication} from '../../diagnostics/text.js'
 import {isTemporary} from '../../messages/move/temporary.js'
 import {operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {toDefinition} from '../kinds/kind.js'
+import {toPolicyRules} from '../kinds/policies.js'
 import {isPluginQueue} from '../kinds/queues.js'
+import {omitFields} from '../kinds/values.js'
 import {quote} from '../load/naming.js'
-import {ConsumerCompatibility} from './incompatible_consumers.js'
+import {fetchConsumerCompatibility} from './incompatible_consumers.js'
 
 /** The first RabbitMQ version that can change the default queue type of a virtual host. */
 const mutableDefaultTypeVersion = '3.11.17'
@@ -46,7 +48,7 @@ export interface QuorumConversion {
  */
 export async function planQuorumConversion(client: HttpClient, options: ConversionOptions): Promise<QuorumConversion> {
   const [{rabbitmq_version: version}, liveVhosts] = await Promise.all([overview.get(client), vhost.list(client, [])])
-  const conversions: VhostConversion[] = []
+  const conversions = []
   for (const name of options.vhosts) {
     const defaultType = String(liveVhosts.find((item) => item.name === name)?.default_queue_type ?? 'classic')
     conversions.push(await planVhostConversion(client, {name, defaultType, version}, options))
@@ -69,24 +71,13 @@ interface VhostInfo {
   version: string
 }
 
-interface VhostConversion {
-  vhosts: JsonObject[]
-  policies: JsonObject[]
-  queues: JsonObject[]
-  notes: string[]
-}
-
-async function planVhostConversion(
-  client: HttpClient,
-  vhostInfo: VhostInfo,
-  options: ConversionOptions,
-): Promise<VhostConversion> {
+async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, options: ConversionOptions) {
   const {name, version, defaultType: before} = vhostInfo
   const [liveQueues, policies, operatorPolicies, consumers] = await Promise.all([
     queue.list(client, [name]),
     policy.list(client, [name]),
     operatorPolicy.list(client, [name]),
-    ConsumerCompatibility.fetch(client, name, version),
+    fetchConsumerCompatibility(client, name, version),
   ])
   const isSelected = createQueueSelector(liveQueues, name, options)
   const classicQueues = liveQueues.filter((item) => item.type === 'classic' && !isTemporary(String(item.name)))
@@ -97,9 +88,7 @@ async function planVhostConversion(
   const convertsAll = convertibleQueues.every((item) => isSelected(item) && !createIncompatibilityCheck('quorum')(item))
   const after = convertsAll && isAtLeast(version, mutableDefaultTypeVersion) ? 'quorum' : before
   const findIncompatibility = createIncompatibilityCheck(after)
-  const convertedQueues = convertibleQueues.filter(
-    (item) => isSelected(item) && findIncompatibility(item) === undefined,
-  )
+  const convertedQueues = convertibleQueues.filter((item) => isSelected(item) && !findIncompatibility(item))
   const incompatibilities = convertibleQueues.filter(isSelected).flatMap((item) => {
     const clients = consumers.getApplications(item).map(formatApplication).join(', ')
     const reason = findIncompatibility(item)
@@ -110,45 +99,29 @@ async function planVhostConversion(
       `nothing was changed: ${incompatibilities[0]}. Add --ignore-clients to convert it all the same.`,
       'differs',
     )
+  const unconvertibleQueues = classicQueues.filter((item) => isSelected(item) && !convertibleQueues.includes(item))
+  const notes = [...describeUnconvertibleQueues(unconvertibleQueues), ...incompatibilities]
+  if (convertedQueues.length > 0)
+    notes.push(...describeBehaviorChanges(convertedQueues, version), ...describeDeclarationChanges(vhostInfo, after))
   return {
     vhosts: after === before || convertedQueues.length === 0 ? [] : [{name, default_queue_type: after}],
-    policies: deriveQuorumPolicies(convertedQueues, {
-      policies,
-      operatorPolicies,
-      version,
-    } as unknown as PolicyRules),
+    policies: deriveQuorumPolicies(convertedQueues, toPolicyRules(policies, operatorPolicies, version)),
     queues: convertedQueues.map((item) => toDefinition(queue, toQuorumQueue(item))),
-    notes: [
-      ...describeUnconvertibleQueues(
-        classicQueues.filter((item) => isSelected(item) && !convertibleQueues.includes(item)),
-      ),
-      ...incompatibilities,
-      ...(convertedQueues.length > 0
-        ? [...describeBehaviorChanges(convertedQueues, version), ...describeDeclarationChanges(vhostInfo, after)]
-        : []),
-    ],
+    notes,
   }
 }
 
 /** @throws ToolError (65) if a named queue does not exist or cannot be converted */
-function createQueueSelector(
-  liveQueues: readonly JsonObject[],
-  vhostName: string,
-  {names, isMatch}: ConversionOptions,
-): (item: JsonObject) => boolean {
+function createQueueSelector(liveQueues: JsonObject[], vhostName: string, {names, isMatch}: ConversionOptions) {
   for (const name of names) {
     const liveQueue = liveQueues.find((item) => item.name === name)
     if (!liveQueue) throw new ToolError(`there is no queue '${name}' in vhost '${vhostName}'.`, 'dataError')
-    const blocker =
-      liveQueue.type === 'stream'
-        ? 'a stream'
-        : liveQueue.type === 'classic'
-          ? findConversionBlocker(liveQueue)
-          : undefined
+    if (liveQueue.type !== 'classic' && liveQueue.type !== 'stream') continue
+    const blocker = liveQueue.type === 'stream' ? 'a stream' : findConversionBlocker(liveQueue)
     if (blocker !== undefined)
       throw new ToolError(`'${name}' cannot become a quorum queue: it is ${blocker}.`, 'dataError')
   }
-  return ({name}) => (names.length === 0 || names.includes(String(name))) && isMatch(String(name))
+  return ({name}: JsonObject) => (names.length === 0 || names.includes(String(name))) && isMatch(String(name))
 }
 
 /**
@@ -171,28 +144,23 @@ const describeUnconvertibleQueues = (unconvertibleQueues: readonly JsonObject[])
 
 /** Lists the differences between classic and quorum queues that affect the converted queues. */
 function describeBehaviorChanges(convertedQueues: readonly JsonObject[], version: string): string[] {
-  const filterByArgument = (name: string, value?: string) =>
-    convertedQueues.filter(({arguments: args}) => {
-      const argumentValue = (args as JsonObject)[name]
-      return value === undefined ? argumentValue !== undefined : argumentValue === value
-    })
-  const rejectPublishDlxQueues = filterByArgument('x-overflow', 'reject-publish-dlx')
-  return [
-    ...classicArguments.flatMap((name) => {
-      const affectedQueues = filterByArgument(name)
-      return affectedQueues.length > 0
-        ? [`clients must no longer declare ${formatQueueNames(affectedQueues)} with ${name}`]
-        : []
-    }),
-    ...(rejectPublishDlxQueues.length > 0
-      ? [
-          `quorum queues do not know reject-publish-dlx: ${formatQueueNames(rejectPublishDlxQueues)} will drop the oldest messages when full`,
-        ]
-      : []),
-    ...(isAtLeast(version, '4.0')
-      ? ['a quorum queue drops a message that was returned more than 20 times, unless a policy sets delivery-limit']
-      : []),
-  ]
+  const notes: string[] = []
+  for (const name of classicArguments) {
+    const affected = convertedQueues.filter((item) => (item.arguments as JsonObject)[name] !== undefined)
+    if (affected.length > 0) notes.push(`clients must no longer declare ${formatQueueNames(affected)} with ${name}`)
+  }
+  const rejecting = convertedQueues.filter(
+    (item) => (item.arguments as JsonObject)['x-overflow'] === 'reject-publish-dlx',
+  )
+  if (rejecting.length > 0)
+    notes.push(
+      `quorum queues do not know reject-publish-dlx: ${formatQueueNames(rejecting)} will drop the oldest messages when full`,
+    )
+  if (isAtLeast(version, '4.0'))
+    notes.push(
+      'a quorum queue drops a message that was returned more than 20 times, unless a policy sets delivery-limit',
+    )
+  return notes
 }
 
 function describeDeclarationChanges({name, version, defaultType}: VhostInfo, newDefaultType: string): string[] {
@@ -208,10 +176,7 @@ const formatQueueNames = (items: readonly JsonObject[]): string =>
 
 /** Converts a classic queue item to a quorum queue item, dropping the arguments that only classic queues support. */
 export function toQuorumQueue(item: JsonObject): JsonObject {
-  const argumentEntries = Object.entries(item.arguments as JsonObject).filter(
-    ([name]) => !classicArguments.includes(name),
-  )
-  return {...item, type: 'quorum', arguments: Object.fromEntries(argumentEntries)}
+  return {...item, type: 'quorum', arguments: omitFields(item.arguments as JsonObject, classicArguments)}
 }
 
 /**
@@ -228,9 +193,7 @@ export function deriveQuorumPolicies(convertedQueues: readonly JsonObject[], rul
     )
     if (!classicPolicy || copies.has(classicPolicy)) continue
     const unsupportedSettings = findUnsupportedSettings(classicPolicy, 'quorum', rules.version)
-    const supportedSettings = Object.fromEntries(
-      Object.entries(classicPolicy.definition).filter(([setting]) => !unsupportedSettings.includes(setting)),
-    )
+    const supportedSettings = omitFields(classicPolicy.definition, unsupportedSettings)
     // A user who has one policy per queue type has already chosen the settings for quorum queues.
     const isAlreadyCovered =
       unsupportedSettings.length === 0 &&

@@ -1,43 +1,32 @@
 /** Dependencies between objects: a queue depends on its virtual host, a binding on its source and destination. */
 
 import {ToolError} from '../../../lib/errors.js'
-import type {JsonObject} from '../../../lib/json.js'
+import type {Json, JsonObject} from '../../../lib/json.js'
 import {groupBy, pluralize} from '../../../lib/text.js'
 import {binding, exchange, permission, queue, user, vhost} from '../kinds/index.js'
+import type {DefinitionItem} from '../kinds/kind.js'
 import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
 import {toMap} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import {describeItem} from '../load/naming.js'
 import {LiveState} from './live_state.js'
 
-export interface DefinitionItem {
-  kind: Kind
-  item: JsonObject
-}
-
 /** Resolves dependencies against the objects that are in the files, or on the broker and not marked as absent. */
 export class DependencyResolver {
-  readonly #desired: DesiredState
-  readonly #live: LiveState
-
-  constructor(desired: DesiredState, live: LiveState) {
-    this.#desired = desired
-    this.#live = live
-  }
+  constructor(
+    private readonly desired: DesiredState,
+    private readonly live: LiveState,
+  ) {}
 
   has(kind: Kind, item: JsonObject): boolean {
     // Every virtual host has the built-in exchanges. A queue with such a name, however, lives only as long as its
     // client.
     if (kind === exchange && exchange.isBuiltIn?.(item)) return true
     const key = keyOf(kind, item)
-    return (
-      this.#desired.present.has(key) || (!this.#desired.absent.has(key) && this.#live.find(kind, item) !== undefined)
-    )
+    return this.desired.present.has(key) || (!this.desired.absent.has(key) && this.live.find(kind, item) !== undefined)
   }
 
-  isAbsent = (kind: Kind, item: JsonObject): boolean => this.#desired.absent.has(keyOf(kind, item))
-
-  hasAllDependencies = (desiredItem: DesiredItem): boolean => this.findMissingDependency(desiredItem) === undefined
+  isAbsent = (kind: Kind, item: JsonObject): boolean => this.desired.absent.has(keyOf(kind, item))
 
   /** Returns the first dependency of an item that does not exist, or `undefined`. */
   findMissingDependency({kind, item}: DesiredItem): DefinitionItem | undefined {
@@ -47,18 +36,15 @@ export class DependencyResolver {
 
 /** Lists the objects that an item cannot exist without. Each result has only its identity fields. */
 export function listDependencies(kind: Kind, item: JsonObject): DefinitionItem[] {
-  const {vhost: name, destination_type: type, destination, source} = item as Record<string, string>
-  const inVhost = {vhost: name ?? '', name: ''}
-  return [
-    ...(isInVhost(kind) ? [{kind: vhost, item: {name: name ?? ''}}] : []),
-    ...(kind === permission ? [{kind: user, item: {name: item.user ?? ''}}] : []),
-    ...(kind === binding
-      ? [
-          {kind: exchange, item: {...inVhost, name: source ?? ''}},
-          {kind: type === 'queue' ? queue : exchange, item: {...inVhost, name: destination ?? ''}},
-        ]
-      : []),
-  ]
+  if (!isInVhost(kind)) return []
+  const inVhost = (name: Json | undefined) => ({vhost: item.vhost ?? '', name: name ?? ''})
+  const dependencies: DefinitionItem[] = [{kind: vhost, item: {name: item.vhost ?? ''}}]
+  if (kind === permission) dependencies.push({kind: user, item: {name: item.user ?? ''}})
+  if (kind === binding) {
+    dependencies.push({kind: exchange, item: inVhost(item.source)})
+    dependencies.push({kind: item.destination_type === 'queue' ? queue : exchange, item: inVhost(item.destination)})
+  }
+  return dependencies
 }
 
 /** Creates the error (65) for items whose dependencies are missing or marked as absent. */
@@ -72,9 +58,8 @@ export async function createMissingDependencyError(
     const advice = ` (add it to the files as vhosts: [{name: ${JSON.stringify(item.name)}}], or create it with add_vhost)`
     return `${kind === vhost ? advice : ''}, which is neither in the files nor on the broker`
   })
-  return new ToolError(lines.map((line) => `${line}.`).join('\n'), 'dataError', {
-    layout: lines.length > 1 ? 'block' : 'inline',
-  })
+  const layout = lines.length > 1 ? 'block' : 'inline'
+  return new ToolError(lines.map((line) => `${line}.`).join('\n'), 'dataError', {layout})
 }
 
 /**
@@ -111,8 +96,7 @@ function formatMissingDependencies(
 ): Promise<string[]> {
   const groups = groupBy(pairs, ({missing}) => `${describeItem(missing)}${formatSuffix(missing)}`)
   return Promise.all(
-    [...groups].slice(0, 20).map(async ([missing, [firstPair, ...otherPairs]]) => {
-      const {each} = firstPair as (typeof pairs)[number]
+    [...groups].slice(0, 20).map(async ([missing, [{each}, ...otherPairs]]) => {
       const verbPhrase = otherPairs.length > 0 ? ` and ${pluralize(otherPairs.length, 'other object')} need` : ' needs'
       return `${await each.where()}: ${describeItem(each)}${verbPhrase} the ${missing}`
     }),

@@ -12,20 +12,19 @@ import {groupBy} from '../../../lib/text.js'
 import {fetchQueueLimits} from '../../messages/move/capacity.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
-import {type Change, keepsMessages, type Plan} from './plan.js'
+import {fetchVhostContents} from './live_state.js'
+import {type Change, keepsMessages, type Plan, vhostNameOf} from './plan.js'
 import {addPolicyEffects} from './policy_effects.js'
-import {fetchQueueUsage, fetchVhostContents, mayLoseData, type QueueUsage} from './usage.js'
+import {fetchQueueUsage, mayLoseData, type QueueUsage} from './usage.js'
 
 /**
  * Queries the broker for the side effects of a plan, such as lost messages, blocked users and deleted bindings. Records
  * them in the plan, together with the flags that they require.
  */
 export async function addEffects(client: HttpClient, {changes, losses}: Plan): Promise<void> {
-  for (const [vhostName, vhostChanges] of groupBy(changes, ({kind, item}) =>
-    String(kind === vhost ? item.name : item.vhost),
-  )) {
+  for (const [vhostName, vhostChanges] of groupBy(changes, vhostNameOf)) {
     const queueRemovals = vhostChanges.filter(
-      ({kind, action}) => kind === queue && (action === 'replace' || action === 'delete'),
+      ({kind, action}) => kind === queue && ['replace', 'delete'].includes(action),
     )
     const isVhostDeleted = vhostChanges.some(({kind, action}) => kind === vhost && action === 'delete')
     const isVhostCreated = vhostChanges.some(({kind, action}) => kind === vhost && action === 'create')
@@ -62,15 +61,13 @@ function addLosses(change: Change, usage: QueueUsage | undefined): void {
 
 /** Rejects changes that involve a queue whose node is down, on RabbitMQ versions that hide such a queue. */
 async function addOutageObjections(client: HttpClient, vhost: string, changes: readonly Change[]): Promise<void> {
-  const affectedChanges = changes.filter(({kind, action, outage}) =>
-    kind === exchange ? action === 'replace' : outage,
-  )
-  if (affectedChanges.length === 0) return
+  const affected = changes.filter(({kind, action, outage}) => (kind === exchange ? action === 'replace' : outage))
+  if (affected.length === 0) return
   const queuesWithHiddenBindings = await listWithUnknownBindings(client, vhost)
   const [firstQueue] = queuesWithHiddenBindings
   if (!firstQueue) return
   const {rabbitmq_version: version} = await overview.get(client)
-  for (const change of affectedChanges) {
+  for (const change of affected) {
     if (change.kind === exchange)
       change.objection ??= `RabbitMQ ${version} does not list all bindings while ${describeOutage(firstQueue)}`
     else if (queuesWithHiddenBindings.some(({name}) => name === change.item.name))
@@ -119,27 +116,22 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
         ? deadLetterExchange === change.item.name
         : deadLetterExchange === '' && key === change.item.name,
     )
-    change.risks = [
-      ...(receivesDeadLetters ? ['dead letters that come meanwhile may be lost'] : []),
-      ...(change.kind === exchange && alternateExchanges.has(change.item.name)
-        ? ['messages that come meanwhile may be lost, since it is an alternate exchange']
-        : (await hasPublishActivity(change))
-          ? ['messages that are published meanwhile may be lost']
-          : []),
-      ...(change.bindings ?? []).flatMap((liveBinding) =>
-        [...findUnpublishableHeaders(liveBinding.arguments as JsonObject)].map(
-          ([argument, reason]) => `a binding would not come back as it is, since its argument '${argument}' ${reason}`,
-        ),
-      ),
-      ...(change.kind === queue && !session.canMonitor(caller)
-        ? [`clients may lose messages, since ${username} does not see who they are: use a user with the monitoring tag`]
-        : []),
-      ...(blocksCurrentUser
-        ? [
-            `clients of ${username} cannot be kept out and may lose messages, since you log in as ${username} too: use another user`,
-          ]
-        : []),
-    ]
+    const risks = receivesDeadLetters ? ['dead letters that come meanwhile may be lost'] : []
+    if (change.kind === exchange && alternateExchanges.has(change.item.name))
+      risks.push('messages that come meanwhile may be lost, since it is an alternate exchange')
+    else if (await hasPublishActivity(change)) risks.push('messages that are published meanwhile may be lost')
+    for (const liveBinding of change.bindings ?? [])
+      for (const [argument, reason] of findUnpublishableHeaders(liveBinding.arguments as JsonObject))
+        risks.push(`a binding would not come back as it is, since its argument '${argument}' ${reason}`)
+    if (change.kind === queue && !session.canMonitor(caller))
+      risks.push(
+        `clients may lose messages, since ${username} does not see who they are: use a user with the monitoring tag`,
+      )
+    if (blocksCurrentUser)
+      risks.push(
+        `clients of ${username} cannot be kept out and may lose messages, since you log in as ${username} too: use another user`,
+      )
+    change.risks = risks
     if (blocksCurrentUser) change.blockedUsers = change.blockedUsers?.filter((user) => user !== username) ?? []
     if (change.risks.length > 0 && !change.needs.includes('allow-data-loss')) change.needs.push('allow-data-loss')
   }
@@ -148,16 +140,13 @@ async function addRisks(client: HttpClient, name: string, changes: readonly Chan
 /** Returns the names of the exchanges that are another exchange's alternate exchange. */
 async function listAlternateExchanges(client: HttpClient, vhost: string): Promise<Set<unknown>> {
   const liveExchanges = await exchanges.list(client, vhost, ['name', 'arguments', 'policy'])
-  return new Set(
-    await Promise.all(
-      liveExchanges.map((liveExchange) => exchanges.findAlternateExchange(client, vhost, liveExchange)),
-    ),
-  )
+  const lookups = liveExchanges.map((liveExchange) => exchanges.findAlternateExchange(client, vhost, liveExchange))
+  return new Set(await Promise.all(lookups))
 }
 
 async function addVhostContents(client: HttpClient, change: Change, queueUsages: readonly QueueUsage[]): Promise<void> {
   const contents = await fetchVhostContents(client, String(change.item.name))
-  change.contents = new Set(contents.map(([kind, item]) => keyOf(kind, item)))
+  change.contents = new Set(contents.map(({kind, item}) => keyOf(kind, item)))
   change.queues = queueUsages.length
   change.messages = sumOf(queueUsages.map(({messages}) => messages))
   const outage = queueUsages.find((usage) => usage.outage)?.outage
@@ -171,11 +160,9 @@ async function addBindings(client: HttpClient, vhostName: string, changes: reado
     changes.map(({kind, item}) => [toEndKey(kind.name, item.name), []]),
   )
   for (const liveBinding of await binding.list(client, [vhostName])) {
-    const endKeys = new Set([
-      toEndKey('exchange', liveBinding.source),
-      toEndKey(liveBinding.destination_type, liveBinding.destination),
-    ])
-    for (const endKey of endKeys) bindingsByEnd.get(endKey)?.push(liveBinding)
+    const {source, destination, destination_type: type} = liveBinding
+    for (const endKey of new Set([toEndKey('exchange', source), toEndKey(type, destination)]))
+      bindingsByEnd.get(endKey)?.push(liveBinding)
   }
   for (const change of changes) change.bindings = bindingsByEnd.get(toEndKey(change.kind.name, change.item.name)) ?? []
 }

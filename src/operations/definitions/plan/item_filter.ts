@@ -34,8 +34,6 @@ export class ItemFilter {
 function parseKindName(name: string): Kind[] {
   const selectedKinds = kinds.filter((kind) => [kind.plural, kind.name.replaceAll(' ', '_')].includes(name))
   if (selectedKinds.length > 0) return selectedKinds
-  throw new ToolError(
-    `--only takes ${kinds.map(({plural}) => plural).join(', ')}, and not ${JSON.stringify(name)}.`,
-    'usage',
-  )
+  const names = kinds.map(({plural}) => plural).join(', ')
+  throw new ToolError(`--only takes ${names}, and not ${JSON.stringify(name)}.`, 'usage')
 }

@@ -2,21 +2,19 @@ import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {isRmqctlObject} from '../../messages/move/temporary.js'
 import {binding, exchange, kinds, permission, queue, user, vhost} from '../kinds/index.js'
+import type {DefinitionItem} from '../kinds/kind.js'
 import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'
 
 /** The objects on a broker, for some kinds and virtual hosts, indexed by kind and key. */
 export class LiveState {
-  readonly #objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>
-
-  constructor(objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>) {
-    this.#objects = objects
-  }
+  constructor(private readonly objects: ReadonlyMap<Kind, ReadonlyMap<string, JsonObject>>) {}
 
   /** @param item an item with at least its identity fields */
-  find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.#objects.get(kind)?.get(keyOf(kind, item))
+  find = (kind: Kind, item: JsonObject): JsonObject | undefined => this.objects.get(kind)?.get(keyOf(kind, item))
 
-  /** Lists the objects of a kind; empty if the kind was not fetched. */
-  list = (kind: Kind): JsonObject[] => [...(this.#objects.get(kind)?.values() ?? [])]
+  /** Lists the fetched objects, in the order of their kinds. */
+  list = (): DefinitionItem[] =>
+    kinds.flatMap((kind) => Array.from(this.objects.get(kind)?.values() ?? [], (item) => ({kind, item})))
 }
 
 const listDependencyKinds = (kind: Kind): Kind[] =>
@@ -38,13 +36,8 @@ export async function fetchLiveState(
     if (kind === vhost) return [kind, indexByKey(kind, liveVhosts)]
     const shouldFetch = requiredKinds.has(kind) && (existingVhosts.length > 0 || !isInVhost(kind))
     const items = shouldFetch ? await kind.list(client, existingVhosts) : []
-    return [
-      kind,
-      indexByKey(
-        kind,
-        items.filter((item) => !isInternalItem(item)),
-      ),
-    ]
+    const visibleItems = items.filter((item) => !isInternalItem(item))
+    return [kind, indexByKey(kind, visibleItems)]
   }
   return new LiveState(new Map(await Promise.all(kinds.map(fetchKind))))
 }
@@ -54,21 +47,23 @@ export async function fetchLiveState(
  *
  * @param onlyVhost the only virtual host to read; default: all
  */
-export async function fetchUserDefinedItems(
-  client: HttpClient,
-  onlyVhost?: string,
-): Promise<{kind: Kind; item: JsonObject}[]> {
-  const vhostNames =
-    onlyVhost === undefined ? (await vhost.list(client, [])).map(({name}) => String(name)) : [onlyVhost]
+export async function fetchUserDefinedItems(client: HttpClient, onlyVhost?: string): Promise<DefinitionItem[]> {
+  const vhostNames = onlyVhost === undefined ? await listVhostNames(client) : [onlyVhost]
+  const isSelected = ({kind, item}: DefinitionItem) => kind !== vhost || vhostNames.includes(String(item.name))
   const live = await fetchLiveState(client, kinds, vhostNames)
-  return kinds.flatMap((kind) =>
-    live
-      .list(kind)
-      .filter((item) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
-      .filter((item) => kind !== vhost || vhostNames.includes(String(item.name)))
-      .map((item) => ({kind, item})),
-  )
+  return live
+    .list()
+    .filter(({kind, item}) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
+    .filter(isSelected)
 }
+
+/** Fetches all objects in a virtual host except built-in ones, exclusive queues and rmqctl's internal objects. */
+export const fetchVhostContents = async (client: HttpClient, name: string): Promise<DefinitionItem[]> =>
+  (await fetchUserDefinedItems(client, name)).filter(({kind}) => isInVhost(kind))
+
+/** Lists the names of all virtual hosts: `GET /api/vhosts`. */
+export const listVhostNames = async (client: HttpClient): Promise<string[]> =>
+  (await vhost.list(client, [])).map(({name}) => String(name))
 
 /** Objects that rmqctl is using, or needs in order to finish an interrupted run, are not part of the live state. */
 const isInternalItem = (item: JsonObject) =>

@@ -1,17 +1,12 @@
 import type {Count} from '../../../client/api/queue_counts.js'
-import {compareBytes} from '../../../lib/byte_order.js'
 import {isObject, type JsonObject} from '../../../lib/json.js'
-import {binding, kinds, permission, user, vhost} from '../kinds/index.js'
+import {binding, byKindAndName, permission, user, vhost} from '../kinds/index.js'
+import type {DefinitionItem} from '../kinds/kind.js'
 import {isDefaultValue, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
 import {compare, type Difference} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import type {Override} from '../load/overrides.js'
-import {
-  createMissingDependencyError,
-  type DefinitionItem,
-  DependencyResolver,
-  listDependencies,
-} from './dependencies.js'
+import {createMissingDependencyError, DependencyResolver, listDependencies} from './dependencies.js'
 import type {LiveState} from './live_state.js'
 import type {QueueLoss} from './queue_losses.js'
 
@@ -64,6 +59,9 @@ export interface Change {
 export const keepsMessages = ({action, live, outage}: Change): boolean =>
   action === 'replace' && live?.type !== 'stream' && outage === undefined
 
+/** Returns the virtual host that a change affects. */
+export const vhostNameOf = ({kind, item}: Change): string => String(kind === vhost ? item.name : item.vhost)
+
 export interface Plan {
   changes: Change[]
   /** The data that queues lose because their policies or arguments change. */
@@ -85,10 +83,13 @@ export interface Plan {
   overrides: Override[]
 }
 
-export interface PlanOptions {
+export interface PruneOptions {
   prune?: boolean
   pruneUsers?: boolean
   pruneVhosts?: boolean
+}
+
+interface PlanOptions extends PruneOptions {
   /** The user that rmqctl authenticates as, which is never pruned. */
   username: string
   /** The broker's version, such as `4.0.5`. */
@@ -111,11 +112,11 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
   const validItems: DesiredItem[] = []
   const danglingItems: DesiredItem[] = []
   for (const entry of desired.present.values())
-    if (isSelected(entry)) (resolver.hasAllDependencies(entry) ? validItems : danglingItems).push(entry)
+    if (isSelected(entry)) (resolver.findMissingDependency(entry) ? danglingItems : validItems).push(entry)
   const invalidItems = danglingItems.filter((entry) => !(entry.isExported && entry.kind === binding))
   if (invalidItems.length > 0) throw await createMissingDependencyError(invalidItems, resolver)
 
-  const comparisons = validItems.map((entry) => planChange(entry, live.find(entry.kind, entry.item), options.version))
+  const comparisons = validItems.map((entry) => planChange(entry, live, options.version))
   const changes = comparisons.filter((change) => change !== undefined)
   const unmanaged = findUnmanagedItems(desired, live, options)
   const prunedItems = unmanaged.filter((entry) => shouldPrune(entry, desired, live, options))
@@ -138,10 +139,6 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
   }
 }
 
-/** Sorts by the creation order of kinds, then by key, so that equal plans print identically. */
-const byKindAndName = (a: Change, b: Change) =>
-  kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || compareBytes(keyOf(a.kind, a.item), keyOf(b.kind, b.item))
-
 const toDeletion = ({kind, item}: DefinitionItem): Change => ({
   action: 'delete',
   kind,
@@ -152,19 +149,15 @@ const toDeletion = ({kind, item}: DefinitionItem): Change => ({
   needs: [],
 })
 
-function planChange(
-  {kind, item, isSecret}: DesiredItem,
-  live: JsonObject | undefined,
-  version: string,
-): Change | undefined {
+function planChange({kind, item, isSecret}: DesiredItem, state: LiveState, version: string): Change | undefined {
+  const live = state.find(kind, item)
   const objection = kind.findObjection?.(item, live, version)
   const commonFields = {kind, item, isSecret, ...(objection !== undefined && {objection})}
   if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item), needs: []}
   const differences = compare(kind.align?.(item, live) ?? item, live)
   if (differences.length === 0) return undefined
-  const isReplaced = !kind.update
-  const needs: RequiredFlag[] = isReplaced ? ['replace'] : []
-  return {...commonFields, action: isReplaced ? 'replace' : 'update', live, differences, needs}
+  if (kind.update) return {...commonFields, action: 'update', live, differences, needs: []}
+  return {...commonFields, action: 'replace', live, differences, needs: ['replace']}
 }
 
 /** Lists the fields of a new object, except its identity fields and default values. */
@@ -177,26 +170,15 @@ function listInitialFields(kind: Kind, item: JsonObject): Difference[] {
 }
 
 /** Finds the live objects that are in the scopes of the files but that no file mentions. */
-function findUnmanagedItems(
-  {scopes, present, absent}: DesiredState,
-  live: LiveState,
-  {isSelected}: PlanOptions,
-): DefinitionItem[] {
+function findUnmanagedItems({scopes, present, absent}: DesiredState, live: LiveState, options: PlanOptions) {
   const scopeKeys = new Set(scopes.map(({category, vhost: name}) => `${category} ${name}`))
-  const isInScope = ({category}: Kind, {vhost: name}: JsonObject) => scopeKeys.has(`${category} ${name}`)
-  const unmanaged = kinds
-    .flatMap((kind) => live.list(kind).map((item) => ({kind, item})))
-    .filter(({kind, item}) => {
-      const key = keyOf(kind, item)
-      return (
-        isInScope(kind, item) &&
-        !present.has(key) &&
-        !absent.has(key) &&
-        !kind.isBuiltIn?.(item) &&
-        isSelected(kind, item)
-      )
-    })
+  const unmanaged = live.list().filter(({kind, item}) => {
+    const key = keyOf(kind, item)
+    if (!scopeKeys.has(`${kind.category} ${item.vhost}`) || present.has(key) || absent.has(key)) return false
+    return !kind.isBuiltIn?.(item) && options.isSelected(kind, item)
+  })
   if (unmanaged.length === 0) return []
+
   // An object that a listed item depends on, such as the queue of a binding, counts as mentioned.
   const dependencies = [...present.values()].flatMap(({kind, item}) => listDependencies(kind, item))
   const dependencyKeys = new Set(dependencies.map(({kind, item}) => keyOf(kind, item)))
@@ -213,12 +195,7 @@ const isProtectedFromPrune = ({kind, item}: DefinitionItem, options: PlanOptions
   kind.isExemptFromPrune?.(item) === true &&
   item.name !== '/'
 
-function shouldPrune(
-  {kind, item}: DefinitionItem,
-  {scopes}: DesiredState,
-  live: LiveState,
-  options: PlanOptions,
-): boolean {
+function shouldPrune({kind, item}: DefinitionItem, {scopes}: DesiredState, live: LiveState, options: PlanOptions) {
   if (kind.isLeftover?.(item)) return true
   const {username} = options
   const belongsToCurrentUser = username === (kind === user ? item.name : kind === permission ? item.user : undefined)
@@ -244,8 +221,6 @@ const isExemptFromPrune = (kind: Kind, item: JsonObject, live: LiveState): boole
  */
 function omitCascadingDeletions(deletedItems: readonly DefinitionItem[]): DefinitionItem[] {
   const keys = new Set(deletedItems.map(({kind, item}) => keyOf(kind, item)))
-  return deletedItems.filter(
-    ({kind, item}) =>
-      !listDependencies(kind, item).some((dependency) => keys.has(keyOf(dependency.kind, dependency.item))),
-  )
+  const isDeleted = ({kind, item}: DefinitionItem) => keys.has(keyOf(kind, item))
+  return deletedItems.filter(({kind, item}) => !listDependencies(kind, item).some(isDeleted))
 }

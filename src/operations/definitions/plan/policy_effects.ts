@@ -1,13 +1,14 @@
 import {type EffectivePolicy, type PolicyRules, resolvePossiblePolicies} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
-import type {NamedPolicy} from '../../../client/api/policies.js'
 import type {Queue} from '../../../client/api/queue.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {operatorPolicy, policy, queue} from '../kinds/index.js'
 import {type Kind, keyOf} from '../kinds/kind.js'
+import {toPolicyRules} from '../kinds/policies.js'
 import type {Change} from './plan.js'
+import type {QueueWithPolicies} from './queue_losses.js'
 import {findQueueLoss, type QueueLoss} from './queue_losses.js'
 
 /**
@@ -28,12 +29,12 @@ export async function addPolicyEffects(
     operatorPolicy.list(client, [vhost]),
     queues.listWithCounts(client, vhost, ['arguments']),
   ])
-  const toRules = (policies: JsonObject[], operatorPolicies: JsonObject[]) =>
-    ({policies, operatorPolicies, version}) as unknown as PolicyRules
-  const rulesBefore = toRules(livePolicies, liveOperatorPolicies)
-  const rulesAfter = toRules(
+
+  const rulesBefore = toPolicyRules(livePolicies, liveOperatorPolicies, version)
+  const rulesAfter = toPolicyRules(
     applyPolicyChanges(livePolicies, policy, changes),
     applyPolicyChanges(liveOperatorPolicies, operatorPolicy, changes),
+    version,
   )
   const plannedItems = new Set<unknown>(changes.map(({item}) => item))
   const changesByQueue = new Map(
@@ -43,33 +44,22 @@ export async function addPolicyEffects(
   const losses = liveQueues.flatMap((liveQueue) => {
     const change = changesByQueue.get(liveQueue.name)
     if (change?.action === 'delete') return []
-    const stateBefore = {
-      queue: liveQueue,
-      policies: resolvePossiblePolicies({queue: liveQueue.name, type: liveQueue.type}, rulesBefore),
-    }
-    const queueAfter = change ? toReplacedQueue(stateBefore.queue, change.item) : stateBefore.queue
-    const stateAfter = {
-      queue: queueAfter,
-      policies: resolvePossiblePolicies({queue: queueAfter.name, type: queueAfter.type}, rulesAfter),
-    }
-    for (const name of new Set(
-      [stateBefore, stateAfter].flatMap(({policies: [effectivePolicy]}) =>
-        listPolicyKeys(effectivePolicy as EffectivePolicy),
-      ),
-    ))
-      queueCountsByPolicy.set(name, (queueCountsByPolicy.get(name) ?? 0) + 1)
-    return (
-      findQueueLoss(stateBefore, stateAfter, {
-        version,
-        isSetByPlan: (candidate: NamedPolicy) => plannedItems.has(candidate),
-      }) ?? []
-    )
+    const before = withPolicies(liveQueue, rulesBefore)
+    const after = withPolicies(change ? toReplacedQueue(liveQueue, change.item) : liveQueue, rulesAfter)
+    const policyKeys = [before, after].flatMap(({policies}) => listPolicyKeys(policies[0] as EffectivePolicy))
+    for (const key of new Set(policyKeys)) queueCountsByPolicy.set(key, (queueCountsByPolicy.get(key) ?? 0) + 1)
+    return findQueueLoss(before, after, {version, isSetByPlan: (candidate) => plannedItems.has(candidate)}) ?? []
   })
   for (const change of changes)
     if (change.kind === policy || change.kind === operatorPolicy)
       change.queues = queueCountsByPolicy.get(`${change.kind.name} ${change.item.name}`) ?? 0
   return losses
 }
+
+const withPolicies = (liveQueue: Queue, rules: PolicyRules): QueueWithPolicies => ({
+  queue: liveQueue,
+  policies: resolvePossiblePolicies({queue: liveQueue.name, type: liveQueue.type}, rules),
+})
 
 /** Returns the policies of a kind as they will be after the changes. */
 function applyPolicyChanges(livePolicies: readonly JsonObject[], kind: Kind, changes: readonly Change[]): JsonObject[] {

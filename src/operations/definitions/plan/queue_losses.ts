@@ -64,16 +64,11 @@ export function findQueueLoss(
 
 const serializeSettings = ({policies}: QueueWithPolicies) => toCanonicalJson(policies.map(({definition}) => definition))
 
-interface RetentionChange {
-  isReplaced: boolean
-  isTtlExplicit: boolean
-}
-
 function compareRetention(
   queue: Queue,
   from: Retention,
   to: Retention,
-  {isReplaced, isTtlExplicit}: RetentionChange,
+  {isReplaced, isTtlExplicit}: {isReplaced: boolean; isTtlExplicit: boolean},
 ): QueueLoss | undefined {
   const {vhost, name, type} = queue
   const messages = countOf(queue)

@@ -4,11 +4,7 @@ import * as consumers from '../../../client/api/consumers.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import type {JsonObject} from '../../../lib/json.js'
 import {groupBy} from '../../../lib/text.js'
-import {kinds} from '../kinds/index.js'
-import type {Kind} from '../kinds/kind.js'
-import {fetchLiveState} from './live_state.js'
 
 export interface QueueUsage {
   type: string
@@ -39,13 +35,4 @@ export async function fetchQueueUsage(client: HttpClient, vhost: string): Promis
     ...(!isAvailable(queue) && {outage: describeOutage(queue)}),
   })
   return new Map(liveQueues.map((queue) => [queue.name, toUsage(queue)]))
-}
-
-/** Fetches all objects in a virtual host except built-in ones, exclusive queues and rmqctl's internal objects. */
-export async function fetchVhostContents(client: HttpClient, vhost: string): Promise<[Kind, JsonObject][]> {
-  const live = await fetchLiveState(client, kinds, [vhost])
-  return kinds
-    .filter(({identity}) => identity[0] === 'vhost')
-    .flatMap((kind) => live.list(kind).map((item): [Kind, JsonObject] => [kind, item]))
-    .filter(([kind, item]) => !kind.isBuiltIn?.(item) && item.exclusive !== true)
 }

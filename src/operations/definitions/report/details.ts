@@ -1,9 +1,9 @@
 import {describeMessages} from '../../../client/api/queue_counts.js'
-import {isObject, type Json, toCanonicalJson} from '../../../lib/json.js'
+import {type Json, toCanonicalJson} from '../../../lib/json.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import {pluralize} from '../../../lib/text.js'
 import {escapeLineForTerminal} from '../../../output/terminal.js'
-import {type Difference, formatValue} from '../kinds/values.js'
+import {type Difference, formatValue, mapScalars} from '../kinds/values.js'
 import {type Change, keepsMessages} from '../plan/plan.js'
 import type {QueueLoss} from '../plan/queue_losses.js'
 
@@ -16,12 +16,12 @@ export function redactDifference({isSecret, item}: Change, {path, from, to}: Dif
 }
 
 /** Redacts the credentials in each string of a value, judging each by the name of its field. */
-function redactCredentials(value: Json, name: string): Json {
-  if (typeof value === 'string') return redactSecrets(value, /^[a-z][a-z0-9+.-]*:\/\//i.test(value) ? 'url' : name)
-  if (Array.isArray(value)) return value.map((item) => redactCredentials(item, name))
-  if (!isObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([field, item]) => [field, redactCredentials(item, field)]))
-}
+const redactCredentials = (value: Json, name: string): Json =>
+  mapScalars(value, (scalar, path) => {
+    if (typeof scalar !== 'string') return scalar
+    const field = path.findLast((segment) => typeof segment === 'string') ?? name
+    return redactSecrets(scalar, /^[a-z][a-z0-9+.-]*:\/\//i.test(scalar) ? 'url' : field)
+  })
 
 /** Returns the lines that describe a change in a plan, the most important first. */
 export function describeChange(change: Change): string[] {
@@ -52,11 +52,8 @@ const formatOptionalValue = (value: Json | undefined) => (value === undefined ? 
 
 /** Describes what a queue loses and which settings cause the loss. */
 export function describeQueueLoss({messages, fields, outage}: QueueLoss): string {
-  const isDeleted = fields.some(({path}) => path === 'expires')
-  const losses = [
-    ...(messages === undefined ? [] : [`loses ${describeMessages(messages)}`]),
-    ...(isDeleted ? ['is deleted when nobody uses it'] : []),
-  ]
+  const losses = messages === undefined ? [] : [`loses ${describeMessages(messages)}`]
+  if (fields.some(({path}) => path === 'expires')) losses.push('is deleted when nobody uses it')
   return [losses.join(', ') || 'may lose messages', ...fields.map(formatDifference), ...formatOutage(outage)].join('; ')
 }
 
@@ -64,38 +61,20 @@ const formatOutage = (outage: string | undefined): string[] => (outage ? [escape
 
 /** Describes the side effects of a change. */
 function describeEffects(change: Change): string[] {
-  const {
-    action,
-    kind,
-    live,
-    queues = 0,
-    messages,
-    consumers,
-    outage,
-    bindings = [],
-    blockedUsers = [],
-    risks = [],
-  } = change
-  const isVhost = kind.name === 'vhost'
-  const isQueue = kind.name === 'queue'
+  const {action, kind, live, queues = 0, messages, consumers, bindings = [], blockedUsers = [], risks = []} = change
   const preservesMessages = keepsMessages(change)
-  const mayHaveMessages =
-    isQueue && !preservesMessages && live !== undefined && messages === 0 && live.type !== 'classic'
-  const losses = [
-    ...(messages ? [`${preservesMessages ? 'keeps' : 'loses'} ${describeMessages(messages)}`] : []),
-    ...(consumers ? [`disconnects ${pluralize(consumers, 'consumer')}`] : []),
-  ]
-  return [
-    ...(queues > 0
-      ? [isVhost ? `deletes ${pluralize(queues, 'queue')}` : `in effect on ${pluralize(queues, 'queue')}`]
-      : []),
-    ...(losses.length > 0 ? [losses.join(', ')] : []),
-    ...formatOutage(outage),
-    ...(mayHaveMessages ? [`may hold messages, as a ${live?.type} queue`] : []),
-    ...(bindings.length > 0
-      ? [`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`]
-      : []),
-    ...(blockedUsers.length > 0 ? [`keeps out clients of ${blockedUsers.join(', ')} meanwhile`] : []),
-    ...risks,
-  ]
+  const losses: string[] = []
+  if (messages) losses.push(`${preservesMessages ? 'keeps' : 'loses'} ${describeMessages(messages)}`)
+  if (consumers) losses.push(`disconnects ${pluralize(consumers, 'consumer')}`)
+
+  const effects: string[] = []
+  if (queues > 0) effects.push(`${kind.name === 'vhost' ? 'deletes' : 'in effect on'} ${pluralize(queues, 'queue')}`)
+  if (losses.length > 0) effects.push(losses.join(', '))
+  effects.push(...formatOutage(change.outage))
+  if (kind.name === 'queue' && !preservesMessages && live && messages === 0 && live.type !== 'classic')
+    effects.push(`may hold messages, as a ${live.type} queue`)
+  if (bindings.length > 0)
+    effects.push(`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`)
+  if (blockedUsers.length > 0) effects.push(`keeps out clients of ${blockedUsers.join(', ')} meanwhile`)
+  return [...effects, ...risks]
 }

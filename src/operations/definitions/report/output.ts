@@ -2,19 +2,12 @@ import type {Row} from '../../../lib/erlang/term.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
+import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
 import type {Output} from '../../../output/io.js'
 import {foldText} from '../../../output/terminal.js'
 import type {Comparison} from '../plan/comparison.js'
 import type {Change, Plan, RequiredFlag} from '../plan/plan.js'
-import {formatPlanMarkdown} from './markdown.js'
-import {
-  createEntryFormatter,
-  formatSummary,
-  formatTitle,
-  groupPlanEntries,
-  type PlanLine,
-  toPlanJson,
-} from './report.js'
+import * as report from './report.js'
 
 const colors = {create: green, update: yellow, replace: yellow, delete: red, failed: red}
 
@@ -33,12 +26,12 @@ export function renderPlan(
   const {cluster, plan} = comparison
   const lines = [
     ...formatPlanLines(stdout, plan),
-    ...(isQuiet ? [] : formatSummary(plan, missingFlags).map((line) => foldText(line, wrapWidth(stdout)))),
+    ...(isQuiet ? [] : report.formatSummary(plan, missingFlags).map((line) => foldText(line, wrapWidth(stdout)))),
   ]
   return {
     text: lines.map((line) => `${line}\n`).join(''),
     markdown: formatPlanMarkdown(comparison, missingFlags, isQuiet),
-    object: fromJson(toPlanJson(cluster, plan)),
+    object: fromJson(report.toPlanJson(cluster, plan)),
     rows: plan.changes.map(toRow),
   }
 }
@@ -48,25 +41,56 @@ const wrapWidth = (stdout: Output) => (stdout.isInteractive ? stdout.columns || 
 
 /** Formats the changes of a plan, grouped by virtual host. */
 function formatPlanLines(stdout: Output, plan: Plan): string[] {
-  const groups = groupPlanEntries(plan)
-  const formatEntry = createEntryFormatter([...groups.values()].flat())
-  const wrapAndColor = ({tone, indent, text}: PlanLine) =>
+  const groups = report.groupPlanEntries(plan)
+  const formatEntry = report.createEntryFormatter([...groups.values()].flat())
+  const wrapAndColor = ({tone, indent, text}: report.PlanLine) =>
     foldText(`  ${text}`, wrapWidth(stdout), indent + 2)
       .split('\n')
       .map((line) => (stdout.hasColor ? colors[tone](line) : line))
   return [...groups].flatMap(([heading, entries]) => [heading, ...entries.flatMap(formatEntry).flatMap(wrapAndColor)])
 }
 
-const toRow = (change: Change): Row => {
+function toRow(change: Change): Row {
   const {action, kind, needs, result, error} = change
   const {vhost} = change.item as {vhost?: string} & JsonObject
-  return Object.entries({
+  const cells = {
     action,
     kind: kind.name,
     vhost,
-    name: formatTitle(change),
+    name: report.formatTitle(change),
     needs: needs.join(' '),
     result,
     error,
-  }).map(([name, value]) => [name, value ?? ''])
+  }
+  return Object.entries(cells).map(([name, value]) => [name, value ?? ''])
+}
+
+/**
+ * Formats a plan as Markdown for a pull request, with the destructive changes first.
+ *
+ * @param missingFlags the flags that are still required to apply the plan
+ * @param isQuiet whether to omit the summary and the notes
+ */
+function formatPlanMarkdown({cluster, plan}: Comparison, missingFlags: readonly RequiredFlag[], isQuiet: boolean) {
+  const [summaryLine = '', ...noteLines] = report.formatSummary(plan, missingFlags)
+  const groups = [...report.groupPlanEntries(plan)]
+  const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
+  const formatSection = (title: string, predicate: (entry: report.PlanEntry) => boolean) => {
+    const lines = groups.flatMap(([heading, entries]) => {
+      const groupLines = entries.filter(predicate).flatMap((entry) => {
+        // GitHub highlights lines that start with `+`, `-` and `!` in green, red and orange.
+        const mark = '+-'.includes(entry.mark) ? entry.mark : '!'
+        return formatEntry(entry).map(({text}) => `${mark}${text.slice(1)}`)
+      })
+      return groupLines.length > 0 ? [`@@ ${heading} @@`, ...groupLines] : []
+    })
+    return lines.length > 0 ? [`**${title}**\n\n${formatCodeBlock('diff', lines)}`] : []
+  }
+  const sections = [
+    ...formatSection('Deletes or may lose something', ({isDestructive}) => isDestructive),
+    ...formatSection('Creates or changes', ({isDestructive}) => !isDestructive),
+  ]
+  const summary = isQuiet ? [] : [`### Plan for ${escapeMarkdown(cluster)}\n\n${summaryLine}\n`]
+  const notes = isQuiet || noteLines.length === 0 ? [] : [formatCodeBlock('text', noteLines)]
+  return [...summary, ...sections, ...notes].join('\n')
 }

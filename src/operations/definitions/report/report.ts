@@ -82,12 +82,9 @@ export interface PlanLine {
 /** Returns a function that formats an entry as lines, with columns aligned across all `entries`. */
 export function createEntryFormatter(entries: readonly PlanEntry[]): (entry: PlanEntry) => PlanLine[] {
   const kindWidth = columnWidth(entries, 9, ({kind}) => kind)
-  const nameWidth = Math.min(
-    40,
-    columnWidth(entries, 20, ({title}) => title),
-  )
+  const titleWidth = columnWidth(entries, 20, ({title}) => title)
   return ({tone, mark, kind, title, details: [firstDetail = '', ...otherDetails], outcome}) => {
-    const prefix = `${mark} ${kind.padEnd(kindWidth)} ${title.padEnd(nameWidth)} `
+    const prefix = `${mark} ${kind.padEnd(kindWidth)} ${title.padEnd(Math.min(40, titleWidth))} `
     const indent = prefix.length
     const indentLine = (text: string) => `${' '.repeat(indent)}${text}`
     return [
@@ -122,43 +119,35 @@ const verbs: Readonly<Record<ChangeAction, [toDo: string, done: string]>> = {
  * Formats the summary lines of a plan: the numbers of planned or applied changes, the ignored objects, the overrides
  * and the missing flags.
  */
-export function formatSummary(
-  {changes, unchanged, unmanaged, protectedItems, builtIn, dangling, overrides}: Plan,
-  missingFlags: readonly RequiredFlag[],
-): string[] {
+export function formatSummary(plan: Plan, missingFlags: readonly RequiredFlag[]): string[] {
+  const {changes, unchanged, unmanaged, builtIn, dangling} = plan
   const isApplied = changes.some(({result}) => result !== undefined)
   const countedChanges = isApplied ? changes.filter(({result}) => result === 'done') : changes
-  const counts = (Object.keys(verbs) as ChangeAction[]).flatMap((action) => {
-    const count = countedChanges.filter((change) => change.action === action).length
-    return count > 0 ? [`${count} ${verbs[action][isApplied ? 1 : 0]}`] : []
-  })
-  const failedCount = changes.filter(({result}) => result === 'failed').length
-  const skippedCount = changes.filter(({result}) => result === 'skipped').length
-  const incompleteCounts = [
-    ...(failedCount > 0 ? [`${failedCount} failed`] : []),
-    ...(skippedCount > 0 ? [`${skippedCount} not started`] : []),
-  ]
-  const [totals, ...otherCounts] = [
-    [...counts, ...incompleteCounts].join(', ') || (changes.length === 0 ? 'There is nothing to change' : ''),
-    ...(unchanged > 0 ? [`${unchanged} unchanged`] : []),
-    ...(unmanaged > 0
-      ? [`${pluralize(unmanaged, 'other object')} on the broker ${unmanaged === 1 ? 'stays' : 'stay'}`]
-      : []),
-  ]
-  return [
-    `${[totals, ...otherCounts].filter(Boolean).join('; ')}.`,
-    ...protectedItems.map(
-      (protectedItem) => `The ${describeItem(protectedItem)} stays, although no file lists it: it is protected.`,
+  const formatCount = ({length}: readonly Change[], label: string) => (length > 0 ? [`${length} ${label}`] : [])
+  const byAction = groupBy(countedChanges, ({action}) => action)
+  const byResult = groupBy(changes, ({result}) => result)
+  const counts = [
+    ...(Object.keys(verbs) as ChangeAction[]).flatMap((action) =>
+      formatCount(byAction.get(action) ?? [], verbs[action][isApplied ? 1 : 0]),
     ),
-    ...(builtIn > 0
-      ? [`${pluralize(builtIn, 'object')} of the files left alone, which RabbitMQ or a job makes itself.`]
-      : []),
-    ...(dangling > 0
-      ? [`${pluralize(dangling, 'binding')} of the export left out, whose queue or exchange it does not have.`]
-      : []),
-    ...formatOverrides(overrides),
-    ...(missingFlags.length > 0 ? [`To apply this, add ${missingFlags.map((flag) => `--${flag}`).join(' ')}.`] : []),
+    ...formatCount(byResult.get('failed') ?? [], 'failed'),
+    ...formatCount(byResult.get('skipped') ?? [], 'not started'),
   ]
+  const totals = [changes.length === 0 ? 'There is nothing to change' : counts.join(', ')]
+  if (unchanged > 0) totals.push(`${unchanged} unchanged`)
+  if (unmanaged > 0)
+    totals.push(`${pluralize(unmanaged, 'other object')} on the broker ${unmanaged === 1 ? 'stays' : 'stay'}`)
+
+  const lines = [`${totals.filter(Boolean).join('; ')}.`]
+  for (const item of plan.protectedItems)
+    lines.push(`The ${describeItem(item)} stays, although no file lists it: it is protected.`)
+  if (builtIn > 0)
+    lines.push(`${pluralize(builtIn, 'object')} of the files left alone, which RabbitMQ or a job makes itself.`)
+  if (dangling > 0)
+    lines.push(`${pluralize(dangling, 'binding')} of the export left out, whose queue or exchange it does not have.`)
+  lines.push(...formatOverrides(plan.overrides))
+  if (missingFlags.length > 0) lines.push(`To apply this, add ${missingFlags.map((flag) => `--${flag}`).join(' ')}.`)
+  return lines
 }
 
 /**
@@ -190,10 +179,8 @@ function toChangeJson(change: Change): JsonObject {
   const {action, kind, item, differences, needs} = change
   const {messages, consumers, outage, queues, bindings, objection, result, error} = change
   const fields = differences.map((difference): JsonObject => {
-    const redactedDifference = redactDifference(change, difference)
-    return 'from' in redactedDifference || 'to' in redactedDifference
-      ? {...redactedDifference}
-      : {...redactedDifference, changed: true}
+    const redacted = redactDifference(change, difference)
+    return 'from' in redacted || 'to' in redacted ? {...redacted} : {...redacted, changed: true}
   })
   return {
     action,

@@ -1,3 +1,4 @@
+import {QueueNotFound} from '../../../client/api/broker_errors.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
@@ -41,6 +42,17 @@ export const fetchCountIfKnown = (client: HttpClient, queueRef: ResourceRef): Pr
     },
   )
 
+/**
+ * Fetches fields of a queue, or `undefined` if it does not exist: `GET /api/queues/{vhost}/{name}`.
+ *
+ * @throws ToolError as `queues.get` does, except QueueNotFound
+ */
+export const findQueue = (client: HttpClient, {vhost, name}: ResourceRef, fields: string[]) =>
+  queues.get(client, vhost, name, fields).catch((error) => {
+    if (error instanceof QueueNotFound) return undefined
+    throw error
+  })
+
 /** Quorum queues refresh their counts every 5 seconds. */
 const quorumRefreshMs = 5500
 
@@ -81,9 +93,37 @@ export const isSameDepth = (a: QueueDepth, b: QueueDepth) =>
 /** Returns the number of ready messages in a queue, capped at `max`. */
 export async function fetchMovableCount(
   client: HttpClient,
-  queueRef: ResourceRef,
+  queue: ResourceRef,
   max = Number.POSITIVE_INFINITY,
 ): Promise<number> {
-  const {messages_ready: ready} = await fetchFreshDepth(client, queueRef, (depth) => depth.messages_ready >= max)
+  const {messages_ready: ready} = await fetchFreshDepth(client, queue, (depth) => depth.messages_ready >= max)
   return Math.min(max, ready)
+}
+
+/** The message counts of the source and the destination before a move. */
+interface InitialDepths {
+  source: QueueDepth
+  /** `undefined` if the destination is an exchange. */
+  destination?: QueueDepth | undefined
+}
+
+/**
+ * Counts the messages that did not reach the destination and were requeued in the source. Clients may change the count
+ * of either queue during the move, so the result is the smaller of the source's surplus and the destination's
+ * shortfall.
+ *
+ * @param size the number of messages that the shovels counted as moved
+ */
+export async function fetchRejectedCount(
+  client: HttpClient,
+  {source, destination, size}: {source: ResourceRef; destination?: ResourceRef | undefined; size: number},
+  initial: InitialDepths,
+): Promise<number> {
+  const surplus = ({messages}: QueueDepth) => messages - (initial.source.messages - size)
+  const sourceSurplus = surplus(await fetchFreshDepth(client, source, (depth) => surplus(depth) <= 0))
+  if (sourceSurplus <= 0 || !destination || !initial.destination) return Math.min(size, Math.max(0, sourceSurplus))
+  const {messages: initialCount} = initial.destination
+  const shortfall = ({messages}: QueueDepth) => initialCount + size - messages
+  const destinationShortfall = shortfall(await fetchFreshDepth(client, destination, (depth) => shortfall(depth) <= 0))
+  return Math.max(0, Math.min(size, sourceSurplus, destinationShortfall))
 }
