@@ -8,7 +8,7 @@ import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {ToolError} from '../lib/errors.js'
 import {ClusterView} from '../operations/diagnostics/cluster.js'
-import {type ConnectivityCheckResult, messageToResult} from '../operations/diagnostics/connectivity/check_results.js'
+import {type CheckResult, messageToResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
 import {type Finding, prependCommandFlags, runRules} from '../operations/diagnostics/finding.js'
 import {healthRules} from '../operations/diagnostics/health/index.js'
@@ -27,7 +27,7 @@ import type {Output} from '../output/io.js'
 import {escapeLineForTerminal} from '../output/terminal.js'
 
 /** A check of an endpoint or, without one, of the configuration file. */
-interface Check extends ConnectivityCheckResult {
+interface Check extends CheckResult {
   endpoint: string
 }
 

@@ -5,7 +5,7 @@ import type {ViaCall} from '../../cli/via/call.js'
 import {qualifyNodeName} from '../../config/node_name.js'
 import {termMap} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
-import {lookUpAddresses} from '../../operations/diagnostics/connectivity/hostname.js'
+import {lookUpAddresses} from '../../operations/diagnostics/connectivity/network.js'
 
 export default class ResolveHostname extends BaseCommand<typeof ResolveHostname> {
   static override summary = 'Resolve a host name to its addresses'

@@ -5,11 +5,8 @@ import type {QueueSnapshot} from '../../client/api/history.js'
 import {Retention} from '../../client/api/retention.js'
 import {Routing} from '../../client/api/routing.js'
 import {type ExchangeSnapshot, keyOf, type Snapshot} from '../../client/api/snapshot.js'
-
-interface ResourceRef {
-  vhost: string
-  name: string
-}
+import {groupBy} from '../../lib/text.js'
+import type {ResourceRef} from '../messages/move/counts.js'
 
 /** A snapshot with the lookups that rules need: the consumers and limits of a queue, and the routing of an exchange. */
 export class ClusterView {
@@ -18,8 +15,8 @@ export class ClusterView {
   readonly #queues: Map<string, QueueSnapshot>
   readonly #routing = new Map<string, Routing>()
   readonly #policies = new Map<string, PolicyRules>()
-  /** The names of the consuming connections, by queue. */
-  readonly #consumerConnections = new Map<string, Set<string | undefined>>()
+  /** The consumers of each queue. */
+  readonly #consumers: Map<string, Snapshot['consumers'][number][]>
 
   /** @param queues the queues that rules check */
   constructor(
@@ -29,11 +26,7 @@ export class ClusterView {
     this.#connections = new Map(snapshot.connections.map((connection) => [connection.name, connection]))
     this.#exchanges = new Map(snapshot.exchanges.map((exchange) => [keyOf(exchange), exchange]))
     this.#queues = new Map(snapshot.queues.map((queue) => [keyOf(queue), queue]))
-    for (const {queue, channel_details: channel} of snapshot.consumers)
-      this.#consumerConnections.set(
-        keyOf(queue),
-        (this.#consumerConnections.get(keyOf(queue)) ?? new Set()).add(channel.connection_name),
-      )
+    this.#consumers = groupBy(snapshot.consumers, ({queue}) => keyOf(queue))
   }
 
   /** Groups connections into applications. Connections that the user cannot see are skipped. */
@@ -49,7 +42,8 @@ export class ClusterView {
    * Returns the applications that consume from any of these queues. The broker does not report who publishes to them.
    */
   findConsumingApplications(queues: readonly ResourceRef[]): ClientApplication[] {
-    return this.findApplications(queues.flatMap((queue) => [...(this.#consumerConnections.get(keyOf(queue)) ?? [])]))
+    const consumers = queues.flatMap((queue) => this.#consumers.get(keyOf(queue)) ?? [])
+    return this.findApplications(consumers.map(({channel_details: channel}) => channel.connection_name))
   }
 
   findExchange(ref: ResourceRef): ExchangeSnapshot | undefined {
@@ -81,11 +75,7 @@ export class ClusterView {
     if (cached) return cached
     const {policies, operatorPolicies, version} = this.snapshot
     const isInVhost = (policy: {vhost: string}) => policy.vhost === vhost
-    const rules = {
-      policies: policies.filter(isInVhost),
-      operatorPolicies: operatorPolicies.filter(isInVhost),
-      version,
-    }
+    const rules = {policies: policies.filter(isInVhost), operatorPolicies: operatorPolicies.filter(isInVhost), version}
     this.#policies.set(vhost, rules)
     return rules
   }

@@ -20,6 +20,10 @@ export interface FindingSubject {
 /** Returns the subject for a client problem that cannot be attributed to an exchange or a queue. */
 export const vhostSubject = (name: string): FindingSubject => ({kind: 'vhost', name})
 
+/** Returns the subjects for the named objects, or for their virtual host if there are none. */
+export const subjectsOrVhost = (kind: 'queue' | 'exchange', vhost: string, names: string[]): FindingSubject[] =>
+  names.length > 0 ? names.map((name) => ({kind, vhost, name})) : [vhostSubject(vhost)]
+
 /** A current or future problem. */
 export interface Finding {
   /** The severity, as one word. */
@@ -43,8 +47,11 @@ export const queueCommandArgs = (command: string, {vhost, name}: {vhost: string;
 export interface DiagnosticRule<Input> {
   name: string
   level: string
-  find(input: Input): (Omit<Finding, 'level' | 'rule' | 'clients'> & {clients?: ClientApplication[]})[]
+  find(input: Input): RuleFinding[]
 }
+
+/** What a rule reports. `runRules` adds the level and the name of the rule. */
+export type RuleFinding = Omit<Finding, 'level' | 'rule' | 'clients'> & {clients?: ClientApplication[]}
 
 /** Runs rules and returns their findings in rule order. */
 export const runRules = <Input>(rules: readonly DiagnosticRule<Input>[], input: Input): Finding[] =>

@@ -27,10 +27,12 @@ export interface QueueDescription {
   policyDefinition: JsonObject
   /** Policies that match the queue but do not apply to it. */
   ineffectivePolicies: {name: string; reason: string}[]
-  deadLetters?: {exchange: string; routing_key: string | null; queues: string[]}
+  deadLetters?: DeadLetterRoute | undefined
   consumers: ConsumerDescription[]
   findings: Finding[]
 }
+
+export type DeadLetterRoute = {exchange: string; routing_key: string | null; queues: string[]}
 
 export interface ConsumerDescription {
   consumer: Consumer
@@ -60,7 +62,7 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
       const blocker = findPolicyBlocker(candidate, details, rules)
       return blocker ? {name: candidate.name, reason: formatPolicyBlocker(blocker, type)} : []
     }),
-    ...findDeadLetters(cluster, queue, retention),
+    deadLetters: findDeadLetterRoute(cluster, queue, retention),
     consumers: (details.consumer_details ?? []).map((consumer) => {
       const {name: channel, connection_name: connection} = consumer.channel_details
       const [client] = cluster.findApplications([connection])
@@ -74,19 +76,14 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
   }
 }
 
-function findDeadLetters(
-  cluster: ClusterView,
-  {vhost, name}: QueueSnapshot,
-  retention: Retention,
-): Pick<QueueDescription, 'deadLetters'> {
+function findDeadLetterRoute(cluster: ClusterView, {vhost, name}: QueueSnapshot, retention: Retention) {
   const exchange = retention.get('dead-letter-exchange')
-  if (exchange === undefined) return {}
+  if (exchange === undefined) return undefined
   const key = retention.get('dead-letter-routing-key')?.toString()
   // Dead letters keep their routing key unless the queue sets one. For messages published to the default exchange, that
   // key is the queue name.
-  const queues = cluster
-    .routing(vhost)
-    .findReachableQueues(String(exchange), key ?? (exchange === '' ? name : undefined))
+  const effectiveKey = key ?? (exchange === '' ? name : undefined)
+  const queues = cluster.routing(vhost).findReachableQueues(String(exchange), effectiveKey)
   const existingQueues = [...queues].filter((queueName) => cluster.findQueue({vhost, name: queueName}))
-  return {deadLetters: {exchange: String(exchange), routing_key: key ?? null, queues: existingQueues}}
+  return {exchange: String(exchange), routing_key: key ?? null, queues: existingQueues}
 }

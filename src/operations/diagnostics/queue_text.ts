@@ -3,7 +3,7 @@ import type {RetentionLimit} from '../../client/api/retention.js'
 import type {JsonObject} from '../../lib/json.js'
 import {formatCount, formatDuration, formatPerSecond, formatQuantity, formatSize} from '../../lib/numbers.js'
 import {type DescriptionListItem, formatDescriptionList} from '../../output/description_list.js'
-import type {ConsumerDescription, QueueDescription} from './queue.js'
+import type {ConsumerDescription, DeadLetterRoute, QueueDescription} from './queue.js'
 import {type FindingStyle, findingToJson, formatApplication, formatFindings} from './text.js'
 
 /** Formats a queue description as human-readable sections. */
@@ -13,25 +13,16 @@ export function formatQueueDescription(
 ): string {
   const {queue, consumers, findings} = description
   const vhostSuffix = queue.vhost === '/' ? '' : ` in vhost ${JSON.stringify(queue.vhost)}`
+  const formatItems = (items: DescriptionListItem[]) => formatDescriptionList(items, style.width)
+  const problems = formatFindings(findings, {...style, width: style.width - 2})
   const sections: [heading: string, text: string][] = [
-    [
-      `Queue ${JSON.stringify(queue.name)}${vhostSuffix}`,
-      formatDescriptionList(toSummaryEntries(description), style.width),
-    ],
+    [`Queue ${JSON.stringify(queue.name)}${vhostSuffix}`, formatItems(toSummaryEntries(description))],
     [
       'Bindings',
-      formatDescriptionList(
-        queue.bindings.map(({source, routing_key: key}) => [source, key === '' ? '(no routing key)' : key]),
-        style.width,
-      ),
+      formatItems(queue.bindings.map(({source, routing_key: key}) => [source, key === '' ? '(no routing key)' : key])),
     ],
-    ['Consumers', formatDescriptionList(consumers.map(toConsumerEntry), style.width)],
-    [
-      'Problems',
-      formatFindings(findings, {...style, width: style.width - 2})
-        .trimEnd()
-        .replace(/^(?=.)/gm, '  '),
-    ],
+    ['Consumers', formatItems(consumers.map(toConsumerEntry))],
+    ['Problems', problems.trimEnd().replace(/^(?=.)/gm, '  ')],
   ]
   return sections.map(([heading, text]) => `${style.bold(heading)}\n${text || '  none'}\n`).join('\n')
 }
@@ -46,15 +37,13 @@ function formatMessageCounts(queue: QueueDescription['queue']): string {
 
 function toSummaryEntries(description: QueueDescription): DescriptionListItem[] {
   const {queue, policy, operatorPolicy, ineffectivePolicies, deadLetters, growth} = description
-  const features = [
-    queue.durable ? 'durable' : 'transient',
-    ...(queue.exclusive ? ['exclusive'] : []),
-    ...(queue.auto_delete ? ['deleted after its last consumer'] : []),
-  ]
+  const features = [queue.type, queue.durable ? 'durable' : 'transient']
+  if (queue.exclusive) features.push('exclusive')
+  if (queue.auto_delete) features.push('deleted after its last consumer')
   const {message_stats: stats} = queue
   const formatRate = (details: {rate?: number} | undefined) => formatPerSecond(details?.rate ?? 0)
   const summary: (DescriptionListItem | undefined)[] = [
-    ['type', [queue.type, ...features].join(', ')],
+    ['type', features.join(', ')],
     ['state', formatState(description)],
     ['messages', formatMessageCounts(queue)],
     growth === undefined ? undefined : ['growth', formatGrowth(growth)],
@@ -101,8 +90,8 @@ function formatRetention({retention, deadLetters}: QueueDescription): string {
     return Number.isFinite(value) ? [format(value)] : []
   })
   if (limits.length === 0) return 'all messages'
-  const hasLengthLimit = ['max-length', 'max-length-bytes'].some((name) =>
-    Number.isFinite(retention.limit(name as RetentionLimit)),
+  const hasLengthLimit = (['max-length', 'max-length-bytes'] as const).some((name) =>
+    Number.isFinite(retention.limit(name)),
   )
   if (!hasLengthLimit) return limits.join(', ')
   const overflowText = retention.dropsOldest
@@ -116,16 +105,10 @@ const formatArguments = (queueArguments: JsonObject) =>
     .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .join(' ')
 
-function formatDeadLettering({
-  exchange,
-  routing_key: key,
-  queues,
-}: NonNullable<QueueDescription['deadLetters']>): string {
-  const routeParts = [
-    exchange === '' ? 'the default exchange' : `exchange ${exchange}`,
-    ...(key === null ? [] : [`with routing key ${key}`]),
-  ]
-  return `to ${queues.length > 0 ? queues.join(', ') : 'no queue'} by ${routeParts.join(' ')}`
+function formatDeadLettering({exchange, routing_key: key, queues}: DeadLetterRoute): string {
+  const exchangeText = exchange === '' ? 'the default exchange' : `exchange ${exchange}`
+  const keyText = key === null ? '' : ` with routing key ${key}`
+  return `to ${queues.length > 0 ? queues.join(', ') : 'no queue'} by ${exchangeText}${keyText}`
 }
 
 function toConsumerEntry({consumer, client, held: unackedCount}: ConsumerDescription): DescriptionListItem {
@@ -146,17 +129,7 @@ function formatUnacked(unackedCount: number, prefetchCount: number): string {
 
 /** Converts a queue description to its machine-readable form, with field names in the style of the HTTP API. */
 export function queueDescriptionToJson(description: QueueDescription): JsonObject {
-  const {
-    queue,
-    growth,
-    policy,
-    operatorPolicy,
-    policyDefinition,
-    ineffectivePolicies,
-    deadLetters,
-    consumers,
-    findings,
-  } = description
+  const {queue, growth, policy, operatorPolicy, deadLetters, consumers, findings} = description
   const {consumer_details: _consumers, messages_details: _lengths, message_stats: stats, ...queueFields} = queue
   const rateOf = (details: {rate?: number} | undefined) => details?.rate ?? 0
   return {
@@ -169,13 +142,9 @@ export function queueDescriptionToJson(description: QueueDescription): JsonObjec
     },
     policy: policy ?? null,
     operator_policy: operatorPolicy ?? null,
-    effective_policy_definition: policyDefinition,
-    policies_without_effect: ineffectivePolicies,
-    bindings: queue.bindings.map(({source, routing_key, arguments: bindingArguments}) => ({
-      source,
-      routing_key,
-      arguments: bindingArguments,
-    })),
+    effective_policy_definition: description.policyDefinition,
+    policies_without_effect: description.ineffectivePolicies,
+    bindings: queue.bindings.map(({source, routing_key, arguments: args}) => ({source, routing_key, arguments: args})),
     dead_letters: deadLetters ?? null,
     consumers: consumers.map(({consumer, client, held: unackedCount}) => ({
       consumer_tag: consumer.consumer_tag,

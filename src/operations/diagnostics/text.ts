@@ -1,6 +1,7 @@
 import type {ClientApplication} from '../../client/api/clients.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
+import {groupValues} from '../../lib/text.js'
 import {red, yellow} from '../../output/colors.js'
 import {getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
@@ -33,32 +34,22 @@ export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingS
 export function formatFindings(findings: readonly Finding[], {width, colorize, isVerbose}: FindingStyle): string {
   const levelWidth = Math.max(0, ...findings.map(({level}) => level.length)) + 2
   const indent = ' '.repeat(levelWidth)
-  return [...new Set(findings.map(({rule}) => rule))]
-    .flatMap((rule) => {
-      const ruleFindings = findings.filter((finding) => finding.rule === rule)
-      const visibleFindings = isVerbose ? ruleFindings : ruleFindings.slice(0, maxListed)
-      const omittedCount = ruleFindings.length - visibleFindings.length
-      return [
-        ...visibleFindings.flatMap((finding) => {
-          const [firstLine = '', ...otherLines] = wrapText(
-            formatFindingSentence(finding),
-            Math.max(20, width - levelWidth),
-          )
-          const {level, clients, command} = finding
-          return [
-            colorize(level) + ' '.repeat(levelWidth - level.length) + firstLine,
-            ...otherLines.map((line) => indent + line),
-            ...truncateClientList(clients.map(formatApplication), isVerbose)
-              .flatMap((client) => wrapText(client, Math.max(20, width - levelWidth - 2)))
-              .map((line) => `${indent}  ${line}`),
-            ...(command ? [`${indent}  ${formatCommand(command)}`] : []),
-          ]
-        }),
-        ...(omittedCount > 0 ? [`${indent}… and ${omittedCount} more like these: --verbose shows all`] : []),
-      ]
-    })
-    .map((line) => `${line}\n`)
-    .join('')
+  const lines: string[] = []
+  for (const ruleFindings of groupValues(findings, ({rule}) => rule)) {
+    const visibleFindings = isVerbose ? ruleFindings : ruleFindings.slice(0, maxListed)
+    for (const finding of visibleFindings) {
+      const {level, clients, command} = finding
+      const [firstLine = '', ...otherLines] = wrapText(formatFindingSentence(finding), Math.max(20, width - levelWidth))
+      lines.push(colorize(level) + ' '.repeat(levelWidth - level.length) + firstLine)
+      for (const line of otherLines) lines.push(indent + line)
+      for (const client of truncateClientList(clients.map(formatApplication), isVerbose))
+        for (const line of wrapText(client, Math.max(20, width - levelWidth - 2))) lines.push(`${indent}  ${line}`)
+      if (command) lines.push(`${indent}  ${formatCommand(command)}`)
+    }
+    const omittedCount = ruleFindings.length - visibleFindings.length
+    if (omittedCount > 0) lines.push(`${indent}… and ${omittedCount} more like these: --verbose shows all`)
+  }
+  return lines.map((line) => `${line}\n`).join('')
 }
 
 const truncateClientList = (texts: readonly string[], isVerbose: boolean) =>
@@ -76,10 +67,8 @@ export function formatSubjects(objects: readonly FindingSubject[]): string {
   if (!first) return ''
   const {kind, vhost} = first
   const names = objects.map(({name}) => (kind === 'node' ? name : JSON.stringify(name)))
-  const nameList =
-    names.length > maxListed
-      ? `${names.slice(0, maxListed).join(', ')} and ${names.length - maxListed} more`
-      : names.join(', ')
+  const remainder = names.length > maxListed ? ` and ${names.length - maxListed} more` : ''
+  const nameList = names.slice(0, maxListed).join(', ') + remainder
   const noun = names.length > 1 ? `${kind.replace(/y$/, 'ie')}s` : kind
   return `${noun} ${nameList}${vhost === undefined || vhost === '/' ? '' : ` in vhost ${JSON.stringify(vhost)}`}`
 }

@@ -14,7 +14,7 @@ import {connect, createHooks} from '../../../config/connect.js'
 import type {Settings, TargetNode} from '../../../config/resolve.js'
 import {HttpError} from '../../../lib/errors.js'
 import type {Io} from '../../../output/io.js'
-import {type ConnectivityCheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
+import {type CheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
 
 const minTestedVersion = '3.10.0'
 const maxSkewSeconds = 60
@@ -28,7 +28,7 @@ export async function checkBroker(
   target: Target,
   settings: Settings,
   timeoutMs: number,
-): Promise<ConnectivityCheckResult[]> {
+): Promise<CheckResult[]> {
   const endpoint = new Endpoint(target, {...defaultLimits, connectMs: timeoutMs}, createHooks(io, settings))
   const request = {
     method: 'GET',
@@ -37,7 +37,7 @@ export async function checkBroker(
   const sentAt = Date.now()
   const timeBudget = {endpointMs: timeoutMs, remainingMs: timeoutMs, totalMs: timeoutMs}
   let response: HttpResponse
-  let pathResult: ConnectivityCheckResult
+  let pathResult: CheckResult
   try {
     const credentials = await endpoint.resolveCredentials()
     const attempt = await endpoint.send(request, timeBudget, credentials)
@@ -63,11 +63,7 @@ export async function checkBroker(
 }
 
 /** Some reverse proxies decode `%2F` in a path, so that names containing a slash never reach the broker. */
-async function checkEncodedSlash(
-  endpoint: Endpoint,
-  timeBudget: TimeBudget,
-  credentials: Credentials,
-): Promise<ConnectivityCheckResult> {
+async function checkEncodedSlash(endpoint: Endpoint, timeBudget: TimeBudget, credentials: Credentials) {
   const altered = await endpoint.probePath({method: 'GET', path: '/api/vhosts/%2F'}, timeBudget, credentials)
   return altered?.error
     ? errorToResult('path', altered.error)
@@ -75,7 +71,7 @@ async function checkEncodedSlash(
 }
 
 /** Returns `undefined` if the response is not from RabbitMQ. */
-function checkVersion(response: HttpResponse): ConnectivityCheckResult | undefined {
+function checkVersion(response: HttpResponse): CheckResult | undefined {
   if (response.status !== 200 || isHtml(response)) return undefined
   let overview: {node?: unknown; rabbitmq_version?: unknown; erlang_version?: unknown} | null
   try {
@@ -97,7 +93,7 @@ function checkVersion(response: HttpResponse): ConnectivityCheckResult | undefin
  * Tolerates small differences: the `Date` header has a resolution of one second and can be a second old, and the
  * request takes time.
  */
-function checkClock({header}: HttpResponse, sentAt: number): ConnectivityCheckResult {
+function checkClock({header}: HttpResponse, sentAt: number): CheckResult {
   const serverTime = Date.parse(header('date'))
   if (Number.isNaN(serverTime))
     return warningResult('clock', 'the answer has no date', 'nothing to do, unless you use tokens')
@@ -110,7 +106,7 @@ function checkClock({header}: HttpResponse, sentAt: number): ConnectivityCheckRe
   return warningResult('clock', detail, 'synchronise both clocks with NTP: certificates and tokens depend on them')
 }
 
-async function checkUser(io: Io, target: Target, settings: Settings): Promise<ConnectivityCheckResult[]> {
+async function checkUser(io: Io, target: Target, settings: Settings): Promise<CheckResult[]> {
   const client = connect(io, {...settings, targets: [target], retries: 0})
   try {
     const user = await session.whoami(client)
@@ -118,12 +114,9 @@ async function checkUser(io: Io, target: Target, settings: Settings): Promise<Co
     const advice = session.canMonitor(user) ? '' : 'the monitoring or administrator tag would show all virtual hosts'
     const userResult = okResult('user', `${JSON.stringify(user.name)} with ${tags.join(', ') || 'no tags'}`, advice)
     const vhostResult = await checkVhost(client, settings, user).catch((error) => errorToResult('vhost', error))
-    return [
-      userResult,
-      vhostResult,
-      ...(await checkStatistics(client)),
-      ...(settings.node ? [await checkNode(client, settings.node)] : []),
-    ]
+    const results = [userResult, vhostResult, ...(await checkStatistics(client))]
+    if (settings.node) results.push(await checkNode(client, settings.node))
+    return results
   } catch (error) {
     return [errorToResult('user', error)]
   } finally {
@@ -131,19 +124,16 @@ async function checkUser(io: Io, target: Target, settings: Settings): Promise<Co
   }
 }
 
-async function checkStatistics(client: HttpClient): Promise<ConnectivityCheckResult[]> {
+async function checkStatistics(client: HttpClient): Promise<CheckResult[]> {
   if (await statistics.areCollected(client)) return []
-  return [
-    failedResult(
-      'statistics',
-      'a node collects none any more, so the API answers 500 to whatever needs them',
-      "on every node, run rabbitmqctl eval 'rabbit_mgmt_agent_sup_sup:start_child().', or start the node again",
-    ),
-  ]
+  const detail = 'a node collects none any more, so the API answers 500 to whatever needs them'
+  const advice =
+    "on every node, run rabbitmqctl eval 'rabbit_mgmt_agent_sup_sup:start_child().', or start the node again"
+  return [failedResult('statistics', detail, advice)]
 }
 
 /** Every other command fails if the selected node is not in the cluster. */
-async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<ConnectivityCheckResult> {
+async function checkNode(client: HttpClient, {name, source}: TargetNode): Promise<CheckResult> {
   try {
     await nodes.assertRunning(client, name)
     return okResult('node', `${name} runs in this cluster`)
@@ -154,24 +144,19 @@ async function checkNode(client: HttpClient, {name, source}: TargetNode): Promis
 }
 
 /** The API shows permissions only to administrators. */
-async function checkVhost(
-  client: HttpClient,
-  {vhost, hasVhost}: Pick<Settings, 'vhost' | 'hasVhost'>,
-  user: session.CurrentUser,
-): Promise<ConnectivityCheckResult> {
+async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user: session.CurrentUser) {
   const name = JSON.stringify(vhost)
-  const isAdministrator = session.isAdministrator(user)
+
   if (!(await vhosts.exists(client, vhost))) {
     if (!hasVhost) return okResult('vhost', `the user does not see ${name}`, 'choose another one with --vhost')
     if (session.canMonitor(user))
       return failedResult('vhost', `virtual host ${name} does not exist`, 'check --vhost, or run add_vhost')
     const advice = 'check --vhost, or ask an administrator to run set_permissions'
-    return {
-      ...failedResult('vhost', `virtual host ${name} does not exist, or the user has no access to it`, advice),
-      isAccessDenied: true,
-    }
+    const detail = `virtual host ${name} does not exist, or the user has no access to it`
+    return {...failedResult('vhost', detail, advice), isAccessDenied: true}
   }
-  if (!isAdministrator) return okResult('vhost', `${name} exists; only administrators can see permissions`)
+  if (!session.isAdministrator(user))
+    return okResult('vhost', `${name} exists; only administrators can see permissions`)
   const grants = await permissions.listForUser(client, user.name)
   const grant = grants.find((candidate) => candidate.vhost === vhost)
   if (!grant) {

@@ -5,8 +5,9 @@ import {checkServerIdentity, connect, type DetailedPeerCertificate, rootCertific
 import {translateConnectionError} from '../../../client/http/connection_errors.js'
 import type {Target} from '../../../client/http/options.js'
 import {TimedOut} from '../../../lib/errors.js'
-import {type ConnectivityCheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
-import {type SocketAddress, toSocketAddress} from './network.js'
+import {pluralize} from '../../../lib/text.js'
+import {type CheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
+import {toSocketAddress} from './network.js'
 
 const dayMs = 86_400_000
 const expiryWarningDays = 30
@@ -17,12 +18,11 @@ const expiryWarningDays = 30
  *
  * @param tunnel the connection through an HTTP proxy, if one is used
  */
-export async function checkTls(target: Target, timeoutMs: number, tunnel?: Duplex): Promise<ConnectivityCheckResult[]> {
+export async function checkTls(target: Target, timeoutMs: number, tunnel?: Duplex): Promise<CheckResult[]> {
   const {url, proxy} = target
-  const address = toSocketAddress(url)
   let socket: TLSSocket
   try {
-    socket = await handshake(target, address, timeoutMs, tunnel)
+    socket = await handshake(target, timeoutMs, tunnel)
   } catch (error) {
     const errorContext = {url, label: url.origin, hasRespondedBefore: false, wasSent: false, hasHeaders: false}
     const limits = {connectMs: timeoutMs, idleMs: timeoutMs, maxResponseBytes: 0}
@@ -33,32 +33,19 @@ export async function checkTls(target: Target, timeoutMs: number, tunnel?: Duple
   const detail = `${socket.getProtocol()}, ${socket.getCipher().name}${proxySuffix}`
   const error = `${socket.authorizationError ?? ''}`
   socket.destroy()
-  const results = [
-    checkChain(error, certificate, target),
-    checkNames(certificate, address, target),
-    checkExpiry(certificate),
-  ]
-  return [
-    okResult('tls', detail),
-    ...results.map((result) => (isVerificationEnabled(target) ? result : downgradeToWarning(result))),
-  ]
+  const results = [checkChain(error, certificate, target), checkNames(certificate, target), checkExpiry(certificate)]
+  return [okResult('tls', detail), ...(target.tls.rejectUnauthorized ? results : results.map(downgradeToWarning))]
 }
 
-const isVerificationEnabled = ({tls}: Target) => tls.rejectUnauthorized
-
 /** With `--insecure`, an invalid certificate does not stop any command. */
-const downgradeToWarning = (result: ConnectivityCheckResult): ConnectivityCheckResult =>
+const downgradeToWarning = (result: CheckResult): CheckResult =>
   result.verdict === 'failed'
     ? warningResult(result.check, `${result.detail}; accepted because of --insecure`, result.next)
     : result
 
 /** Accepts any certificate, so that all problems can be reported instead of only the first. */
-async function handshake(
-  {tls}: Target,
-  address: SocketAddress,
-  timeoutMs: number,
-  tunnel?: Duplex,
-): Promise<TLSSocket> {
+async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex): Promise<TLSSocket> {
+  const address = toSocketAddress(url)
   const {getPassphrase, checkServerIdentity: _names, ...options} = tls
   const passphrase = options.passphrase ?? (await getPassphrase?.())
   return new Promise((resolve, reject) => {
@@ -84,17 +71,14 @@ async function handshake(
 }
 
 /** Reports OpenSSL's verification result for the chain. Validity errors are left to `checkExpiry`. */
-function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): ConnectivityCheckResult {
+function checkChain(error: string, certificate: DetailedPeerCertificate, {tls}: Target): CheckResult {
   const isValidityError = /EXPIRED|NOT_YET_VALID/.test(error)
   const isTrusted = isValidityError ? hasTrustedRoot(certificate, tls.ca) : error === '' || /ALTNAME/.test(error)
   const issuerText = `issued by ${formatName(certificate.issuer)}`
   if (isTrusted) return okResult('chain', issuerText)
   const advice = 'use --cacert with the CA that signed it'
-  return failedResult(
-    'chain',
-    `${issuerText}, which is not trusted${isValidityError ? '' : ` (${error})`}`,
-    tls.ca ? `${advice}: the present one did not` : advice,
-  )
+  const detail = `${issuerText}, which is not trusted${isValidityError ? '' : ` (${error})`}`
+  return failedResult('chain', detail, tls.ca ? `${advice}: the present one did not` : advice)
 }
 
 /** Returns whether the last certificate of the chain is a trusted root or is issued by one. */
@@ -110,24 +94,17 @@ function hasTrustedRoot(leaf: DetailedPeerCertificate, ca: string | undefined): 
   })
 }
 
-function checkNames(
-  certificate: DetailedPeerCertificate,
-  {host}: SocketAddress,
-  {tls}: Target,
-): ConnectivityCheckResult {
+function checkNames(certificate: DetailedPeerCertificate, {tls, url}: Target): CheckResult {
+  const {host} = toSocketAddress(url)
   const names = certificate.subjectaltname ?? `CN:${formatName(certificate.subject)}`
   if (!checkServerIdentity(host, certificate)) return okResult('names', `for ${names}`)
-  if (tls.checkServerIdentity)
-    return warningResult('names', `for ${names} and not for ${host}, which the profile allows`, '')
-  return failedResult(
-    'names',
-    `for ${names} and not for ${host}`,
-    'connect to one of those names, or get a certificate for this one',
-  )
+  const detail = `for ${names} and not for ${host}`
+  if (tls.checkServerIdentity) return warningResult('names', `${detail}, which the profile allows`)
+  return failedResult('names', detail, 'connect to one of those names, or get a certificate for this one')
 }
 
 /** Checks the whole chain, because one expired certificate invalidates it. */
-function checkExpiry(leaf: DetailedPeerCertificate): ConnectivityCheckResult {
+function checkExpiry(leaf: DetailedPeerCertificate): CheckResult {
   const chain = listChain(leaf)
   const notBefore = Math.max(...chain.map(({valid_from: date}) => Date.parse(date)))
   const notAfter = Math.min(...chain.map(({valid_to: date}) => Date.parse(date)))
@@ -138,7 +115,7 @@ function checkExpiry(leaf: DetailedPeerCertificate): ConnectivityCheckResult {
   if (now < notBefore)
     return failedResult('expiry', `not valid before ${formatDate(notBefore)}`, 'check the clock of this machine')
   const daysLeft = Math.floor((notAfter - now) / dayMs)
-  const detail = `valid until ${formatDate(notAfter)}, for ${daysLeft} ${daysLeft === 1 ? 'day' : 'days'}`
+  const detail = `valid until ${formatDate(notAfter)}, for ${pluralize(daysLeft, 'day')}`
   return daysLeft < expiryWarningDays ? warningResult('expiry', detail, 'renew it soon') : okResult('expiry', detail)
 }
 

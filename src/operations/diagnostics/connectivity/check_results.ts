@@ -1,7 +1,7 @@
 import {isAccessDenied, ToolError} from '../../../lib/errors.js'
 
 /** The result of one connectivity check. All fields except `isAccessDenied` appear in the output of `doctor`. */
-export interface ConnectivityCheckResult {
+export interface CheckResult {
   check:
     | 'config'
     | 'name'
@@ -27,45 +27,29 @@ export interface ConnectivityCheckResult {
   isAccessDenied?: boolean
 }
 
-type CheckName = ConnectivityCheckResult['check']
+type CheckName = CheckResult['check']
+
+function createFactory(verdict: CheckResult['verdict']) {
+  return (check: CheckName, detail: string, next = ''): CheckResult => ({check, verdict, detail, next})
+}
 
 /** Creates the result of a check that passed. */
-export const okResult = (check: CheckName, detail: string, next = ''): ConnectivityCheckResult => ({
-  check,
-  verdict: 'ok',
-  detail,
-  next,
-})
+export const okResult = createFactory('ok')
+
 /** Creates the result of a check that found a problem which does not prevent using the broker. */
-export const warningResult = (check: CheckName, detail: string, next: string): ConnectivityCheckResult => ({
-  check,
-  verdict: 'warning',
-  detail,
-  next,
-})
+export const warningResult = createFactory('warning')
+
 /** Creates the result of a check that failed. */
-export const failedResult = (check: CheckName, detail: string, next: string): ConnectivityCheckResult => ({
-  check,
-  verdict: 'failed',
-  detail,
-  next,
-})
+export const failedResult = createFactory('failed')
 
 /** Converts a message of the form `problem: suggested action` to a result, by default a warning. */
-export function messageToResult(
-  check: CheckName,
-  message: string,
-  createResult = warningResult,
-): ConnectivityCheckResult {
+export function messageToResult(check: CheckName, message: string, createResult = warningResult): CheckResult {
   const [, detail = message, next = ''] = /^(.*?): (.*)$/s.exec(message) ?? []
   return createResult(check, detail, next)
 }
 
 /** Converts a `ToolError` to a failed result. Rethrows any other error. */
-export function errorToResult(check: CheckName, error: unknown): ConnectivityCheckResult {
+export function errorToResult(check: CheckName, error: unknown): CheckResult {
   if (!(error instanceof ToolError)) throw error
-  return {
-    ...messageToResult(check, error.message, failedResult),
-    ...(isAccessDenied(error) && {isAccessDenied: true}),
-  }
+  return {...messageToResult(check, error.message, failedResult), ...(isAccessDenied(error) && {isAccessDenied: true})}
 }

@@ -1,12 +1,13 @@
-import type {Target} from '../../../client/http/options.js'
+import type {Duplex} from 'node:stream'
+import type {HttpProxy, Target} from '../../../client/http/options.js'
 import {isLoopback} from '../../../client/http/options.js'
+import {connectToProxy, proxyAuthHeaders} from '../../../client/http/proxied.js'
 import type {Settings} from '../../../config/resolve.js'
 import type {Io} from '../../../output/io.js'
 import {checkBroker} from './broker.js'
 import {checkTls} from './certificates.js'
-import {type ConnectivityCheckResult, okResult, warningResult} from './check_results.js'
+import {type CheckResult, okResult, warningResult} from './check_results.js'
 import {checkDns, checkTcp, toSocketAddress} from './network.js'
-import {openTunnel} from './tunnel.js'
 
 const maxStepTimeout = 10
 
@@ -14,14 +15,14 @@ const maxStepTimeout = 10
  * Checks DNS, TCP, TLS and the broker for one endpoint, and stops at the first step that fails. Each step times out
  * after at most 10 seconds.
  */
-export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<ConnectivityCheckResult[]> {
+export async function checkEndpoint(io: Io, target: Target, settings: Settings): Promise<CheckResult[]> {
   const timeoutMs = Math.min(settings.timeout ?? maxStepTimeout, maxStepTimeout) * 1000
   const {url, proxy} = target
   // With an HTTP proxy, this machine connects to the proxy instead of the broker.
   const address = toSocketAddress(proxy?.url ?? url)
-  const {verdict: dnsResult, addresses} = await checkDns(address)
+  const {result: dnsResult, addresses} = await checkDns(address.host)
   if (dnsResult.verdict === 'failed') return [dnsResult]
-  const tcpResult = await checkTcp(address, addresses, timeoutMs)
+  const tcpResult = await checkTcp(address.port, addresses, timeoutMs)
   const networkResults = [dnsResult, tcpResult]
   if (tcpResult.verdict === 'failed') return networkResults
 
@@ -30,19 +31,34 @@ export async function checkEndpoint(io: Io, target: Target, settings: Settings):
   return [...networkResults, ...tlsResults, ...(await checkBroker(io, target, settings, timeoutMs))]
 }
 
-async function checkTransport(target: Target, timeoutMs: number): Promise<ConnectivityCheckResult[]> {
+async function checkTransport(target: Target, timeoutMs: number): Promise<CheckResult[]> {
   const {url, proxy} = target
   if (url.protocol === 'https:') {
     if (!proxy) return checkTls(target, timeoutMs)
     const socket = await openTunnel(target, proxy, timeoutMs)
     if (socket) return checkTls(target, timeoutMs, socket)
     const proxyLabel = `the proxy ${proxy.url.origin} of ${proxy.source}`
-    return [
-      warningResult('tls', `not checked, because ${proxyLabel} opens no tunnel to ${url.host}`, 'see the next check'),
-    ]
+    const detail = `not checked, because ${proxyLabel} opens no tunnel to ${url.host}`
+    return [warningResult('tls', detail, 'see the next check')]
   }
   if (isLoopback(url.hostname)) return [okResult('tls', 'none, which is safe on this machine')]
-  return [
-    warningResult('tls', 'none: others on the network can read the password', 'use https:// if the broker supports it'),
-  ]
+  const advice = 'use https:// if the broker supports it'
+  return [warningResult('tls', 'none: others on the network can read the password', advice)]
+}
+
+/**
+ * Opens a `CONNECT` tunnel to an HTTPS server through an HTTP proxy. Returns `undefined` if the proxy refuses or fails.
+ */
+async function openTunnel({url, tls}: Target, proxy: HttpProxy, timeoutMs: number): Promise<Duplex | undefined> {
+  const pool = connectToProxy({tls, connectMs: timeoutMs}, proxy, {headersTimeout: timeoutMs})
+  const path = `${url.hostname}:${url.port || 443}`
+  try {
+    const headers = {host: path, ...proxyAuthHeaders(proxy)}
+    const {statusCode, socket} = await pool.connect({origin: proxy.url.origin, path, headers})
+    if (statusCode === 200) return socket
+    socket.destroy()
+    return undefined
+  } catch {
+    return undefined
+  }
 }

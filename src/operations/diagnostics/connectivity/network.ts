@@ -1,7 +1,7 @@
 import {lookup} from 'node:dns/promises'
 import {connect, isIP} from 'node:net'
 
-import {type ConnectivityCheckResult, failedResult, okResult, warningResult} from './check_results.js'
+import {type CheckResult, failedResult, okResult, warningResult} from './check_results.js'
 
 export interface SocketAddress {
   /** A hostname or an IP address. IPv6 addresses have no brackets. */
@@ -15,27 +15,21 @@ export function toSocketAddress({hostname, port, protocol}: URL): SocketAddress 
 }
 
 /** Resolves a host, and returns the check result with the addresses. There are no addresses if the check fails. */
-export async function checkDns({
-  host,
-}: SocketAddress): Promise<{verdict: ConnectivityCheckResult; addresses: string[]}> {
-  if (isIP(host)) return {verdict: okResult('name', `${host} is an address`), addresses: [host]}
+export async function checkDns(host: string): Promise<{result: CheckResult; addresses: string[]}> {
+  if (isIP(host)) return {result: okResult('name', `${host} is an address`), addresses: [host]}
   try {
     const records = await lookup(host, {all: true})
     const addresses = [...new Set(records.map(({address}) => address))]
-    return {verdict: okResult('name', `${host} resolves to ${addresses.join(', ')}`), addresses}
+    return {result: okResult('name', `${host} resolves to ${addresses.join(', ')}`), addresses}
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException
     const advice = 'check the name and the DNS settings of this machine'
-    return {verdict: failedResult('name', `${host} cannot be resolved (${code})`, advice), addresses: []}
+    return {result: failedResult('name', `${host} cannot be resolved (${code})`, advice), addresses: []}
   }
 }
 
 /** Connects to each address. Fails if none accepts the connection, and warns if only some do. */
-export async function checkTcp(
-  {port}: SocketAddress,
-  addresses: readonly string[],
-  timeoutMs: number,
-): Promise<ConnectivityCheckResult> {
+export async function checkTcp(port: number, addresses: readonly string[], timeoutMs: number): Promise<CheckResult> {
   const errors = await Promise.all(addresses.map((address) => probePort({host: address, port}, timeoutMs)))
   const errorCodes = errors.map((error) => error && (error.code ?? 'failed'))
   const unreachable = addresses.flatMap((address, index) =>
@@ -45,14 +39,10 @@ export async function checkTcp(
   const detail = `port ${port} does not accept connections at ${unreachable.join(', ')}`
   if (unreachable.length < addresses.length)
     return warningResult('tcp', detail, 'remove these addresses from the name, or make the server listen on them')
-  const isRefused = errorCodes.every((code) => code === 'ECONNREFUSED')
-  return failedResult(
-    'tcp',
-    detail,
-    isRefused
-      ? 'check that the broker is running, that its plugin rabbitmq_management is enabled, and that this is the port of the management API'
-      : 'check the network and any firewalls',
-  )
+  const advice = errorCodes.every((code) => code === 'ECONNREFUSED')
+    ? 'check that the broker is running, that its plugin rabbitmq_management is enabled, and that this is the port of the management API'
+    : 'check the network and any firewalls'
+  return failedResult('tcp', detail, advice)
 }
 
 /**
@@ -72,4 +62,11 @@ export function probePort(address: SocketAddress, timeoutMs: number): Promise<No
     socket.once('connect', () => finish())
     socket.once('error', finish)
   })
+}
+
+/** Resolves a hostname to its distinct addresses of one family. Returns an empty array if it does not resolve. */
+export async function lookUpAddresses(hostname: string, family: 4 | 6): Promise<string[]> {
+  if (hostname === '') return []
+  const records = await lookup(hostname, {all: true, family}).catch(() => [])
+  return [...new Set(records.map(({address}) => address))]
 }

@@ -1,10 +1,11 @@
+import type {ClientApplication} from '../../../client/api/clients.js'
 import {groupByApplication} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
 import type {ChannelSnapshot} from '../../../client/api/history.js'
 import {formatApproximateDuration, formatQuantity} from '../../../lib/numbers.js'
 import {groupBy} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
-import {type DiagnosticRule, type FindingSubject, vhostSubject} from '../finding.js'
+import {type DiagnosticRule, subjectsOrVhost, vhostSubject} from '../finding.js'
 
 interface Inactivity {
   ms: number
@@ -37,13 +38,10 @@ function measureInactivity({message_stats: stats}: ChannelSnapshot): Inactivity 
  * How long a consumer may hold messages before it is reported. Processing can take minutes, but a consumer that is at
  * its prefetch limit and has never acknowledged a message has probably omitted the acknowledgement.
  */
-const stuckThresholdMs = (
-  {message_stats: stats, messages_unacknowledged: unackedCount = 0}: ChannelSnapshot,
-  prefetchLimit: number,
-) =>
-  prefetchLimit > 1 && unackedCount >= prefetchLimit && stats?.ack_details?.samples?.[0]?.sample === 0
-    ? 30_000
-    : 300_000
+function stuckThresholdMs(channel: ChannelSnapshot, prefetchLimit: number): number {
+  const isAtLimit = prefetchLimit > 1 && (channel.messages_unacknowledged ?? 0) >= prefetchLimit
+  return isAtLimit && channel.message_stats?.ack_details?.samples?.[0]?.sample === 0 ? 30_000 : 300_000
+}
 
 /**
  * Returns whether a connection is blocked because it published during a resource alarm. Until the alarm clears, the
@@ -61,16 +59,11 @@ export const stuckConsumerRule: DiagnosticRule<ClusterView> = {
       const {ms: inactiveMs, isLowerBound} = measureInactivity(channel)
       if (unackedCount === 0 || inactiveMs < 30_000 || isBlocked(client)) return []
       const consumers = cluster.snapshot.consumers.filter(({channel_details: {name}}) => name === channel.name)
-      const prefetchLimit = Math.max(
-        ...[channel, ...consumers].map(({prefetch_count: prefetchCount}) => prefetchCount ?? 0),
-      )
+      const prefetchLimit = Math.max(...[channel, ...consumers].map(({prefetch_count: count}) => count ?? 0))
       if (unackedCount < prefetchLimit || inactiveMs < stuckThresholdMs(channel, prefetchLimit)) return []
       const queues = [...new Set(consumers.map(({queue}) => queue.name))]
       return {
-        objects:
-          queues.length > 0
-            ? queues.map((name): FindingSubject => ({kind: 'queue', vhost, name}))
-            : [vhostSubject(vhost)],
+        objects: subjectsOrVhost('queue', vhost, queues),
         message: `${queues.length > 1 ? 'have' : 'has'} a consumer that has held ${formatQuantity(unackedCount, 'message')} for ${isLowerBound ? 'at least ' : ''}${formatApproximateDuration(inactiveMs)} and acknowledged none`,
         clients: cluster.findApplications([connection]),
         ...(connection !== undefined && {command: ['close_connection', connection, 'stuck consumer']}),
@@ -80,6 +73,8 @@ export const stuckConsumerRule: DiagnosticRule<ClusterView> = {
 
 /** This many connections from one host, or channels on one connection, are unlikely to be intended. */
 const leakThreshold = 200
+
+const toFilter = ({name, host}: ClientApplication) => (name === '' ? `peer_host=${host}` : `user_provided_name=${name}`)
 
 export const manyConnectionsRule: DiagnosticRule<ClusterView> = {
   name: 'many-connections',
@@ -92,14 +87,7 @@ export const manyConnectionsRule: DiagnosticRule<ClusterView> = {
           objects: [vhostSubject(vhost)],
           message: `has ${formatQuantity(client.connections.length, 'connection')} of the same application from the same host`,
           clients: [client],
-          command: [
-            'list_connections',
-            '--where',
-            client.name === '' ? `peer_host=${client.host}` : `user_provided_name=${client.name}`,
-            'user_provided_name',
-            'name',
-            'channels',
-          ],
+          command: ['list_connections', '--where', toFilter(client), 'user_provided_name', 'name', 'channels'],
         })),
     ),
 }

@@ -10,14 +10,11 @@ export const alarmRule: DiagnosticRule<ClusterView> = {
   level: 'blocked',
   find: (cluster) =>
     cluster.snapshot.alarms.map(({node, resource}) => {
-      const usage = formatResourceUsage(
-        resource,
-        cluster.snapshot.nodes.find(({name}) => name === node),
-      )
+      const nodeStats = cluster.snapshot.nodes.find(({name}) => name === node)
       const blockedConnections = cluster.snapshot.connections.filter(isBlocked)
       return {
         objects: [{kind: 'node', name: node}],
-        message: `has a ${resource} alarm${usage}, so publishers on all nodes wait`,
+        message: `has a ${resource} alarm${formatResourceUsage(resource, nodeStats)}, so publishers on all nodes wait`,
         clients: cluster.findApplications(blockedConnections.map(({name}) => name)),
         command:
           resource === 'memory'

@@ -3,7 +3,8 @@ import type {QueueSnapshot} from '../../../client/api/history.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {groupBy} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
-import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'
+import type {RuleFinding} from '../finding.js'
+import {type DiagnosticRule, queueCommandArgs} from '../finding.js'
 
 /** Reports policies that match a queue but apply to none. Only one policy applies to each queue. */
 export const ineffectivePolicyRule: DiagnosticRule<ClusterView> = {
@@ -36,8 +37,6 @@ function groupQueuesByPolicy(cluster: ClusterView): QueuesByPolicy {
   return queuesByPolicy
 }
 
-type PolicyFinding = Pick<Finding, 'objects' | 'message' | 'command'>
-
 /**
  * Explains why a policy has no effect on the queues that it matches. Returns `undefined` if it matches none or is an
  * intended fallback.
@@ -46,7 +45,7 @@ function explainIneffectivePolicy(
   policy: NamedPolicy,
   cluster: ClusterView,
   queuesByPolicy: QueuesByPolicy,
-): PolicyFinding | undefined {
+): RuleFinding | undefined {
   const {vhost, name} = policy
   const rules = cluster.policyRules(vhost)
   const blockersByQueue = new Map(
@@ -55,8 +54,14 @@ function explainIneffectivePolicy(
       return blocker ? [[queue, blocker] as const] : []
     }),
   )
+  // A policy is a fallback for queues that no other policy matches if the winning policy has a higher priority and
+  // matches fewer queues.
+  const isFallbackFor = (winningPolicy: NamedPolicy) =>
+    Number(winningPolicy.priority) > Number(policy.priority) &&
+    winningPolicy.pattern !== policy.pattern &&
+    (queuesByPolicy.get(winningPolicy) ?? []).every((queue) => blockersByQueue.has(queue))
   for (const [queue, blocker] of blockersByQueue) {
-    if ('policy' in blocker && isFallback(policy, blocker.policy, blockersByQueue, queuesByPolicy)) continue
+    if ('policy' in blocker && isFallbackFor(blocker.policy)) continue
     return {
       objects: [{kind: 'policy', vhost, name}],
       message: `has no effect on queue ${JSON.stringify(queue.name)} or any other, since ${formatPolicyBlocker(blocker, queue.type)}`,
@@ -71,17 +76,3 @@ export const formatPolicyBlocker = (blocker: PolicyBlocker, type: string): strin
   'setting' in blocker
     ? `${type} queues do not support its ${blocker.setting}`
     : `policy ${JSON.stringify(blocker.policy.name)} goes before it`
-
-/**
- * Returns whether a policy is a fallback for queues that no other policy matches: the winning policy has a higher
- * priority and matches fewer queues.
- */
-const isFallback = (
-  policy: NamedPolicy,
-  winningPolicy: NamedPolicy,
-  blockersByQueue: ReadonlyMap<QueueSnapshot, unknown>,
-  queuesByPolicy: QueuesByPolicy,
-): boolean =>
-  Number(winningPolicy.priority) > Number(policy.priority) &&
-  winningPolicy.pattern !== policy.pattern &&
-  (queuesByPolicy.get(winningPolicy) ?? []).every((queue) => blockersByQueue.has(queue))

@@ -44,7 +44,7 @@ export const queueFullRule: DiagnosticRule<ClusterView> = {
         objects: queueSubjects(queue),
         message: `has reached its limit of ${formatQuantity(maxLength, 'message')}${queue.consumers ? '' : ' without a consumer'}, and ${overflowText}`,
         clients: cluster.findConsumingApplications([queue]),
-        command: describeQueueArgs(queue),
+        command: queueCommandArgs('describe_queue', queue),
       }
     }),
 }
@@ -92,7 +92,7 @@ export const growingQueueRule: DiagnosticRule<ClusterView> = {
         objects: queueSubjects(queue),
         message: `has ${formatQuantity(newest.sample, 'message')} and grows: ${formatPerSecond(publishRate)} a second arrive, and its consumers take ${formatPerSecond(consumeRate)}`,
         clients: cluster.findConsumingApplications([queue]),
-        command: describeQueueArgs(queue),
+        command: queueCommandArgs('describe_queue', queue),
       }
     }),
 }
@@ -118,8 +118,6 @@ export const noConsumerRule: DiagnosticRule<ClusterView> = {
       .map((queue) => ({
         objects: queueSubjects(queue),
         message: `has ${formatQuantity(Number(queue.messages), 'message')} and no consumer`,
-        command: describeQueueArgs(queue),
+        command: queueCommandArgs('describe_queue', queue),
       })),
 }
-
-const describeQueueArgs = (queue: QueueSnapshot) => queueCommandArgs('describe_queue', queue)

@@ -2,7 +2,7 @@ import type {ChannelSnapshot, QueueSnapshot} from '../../../client/api/history.j
 import {formatCount, formatPerSecond} from '../../../lib/numbers.js'
 import {groupBy, groupValues} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
-import {type DiagnosticRule, type FindingSubject, queueCommandArgs, vhostSubject} from '../finding.js'
+import {type DiagnosticRule, type FindingSubject, queueCommandArgs, subjectsOrVhost} from '../finding.js'
 
 const dropRate = ({message_stats: stats}: ChannelSnapshot) => Number(stats?.drop_unroutable_details?.avg_rate ?? 0)
 
@@ -36,18 +36,14 @@ export const unroutableRule: DiagnosticRule<ClusterView> = {
           Number(publishIn?.avg_rate) <= 2 * totalDropRate &&
           Number(publishOut?.avg_rate ?? 0) === 0,
       )
+      const names = suspectExchanges.map(({name}) => name)
       return {
-        objects:
-          suspectExchanges.length > 0
-            ? suspectExchanges.map(({name}): FindingSubject => ({kind: 'exchange', vhost, name}))
-            : [vhostSubject(vhost)],
+        objects: subjectsOrVhost('exchange', vhost, names),
         message: `${suspectExchanges.length > 1 ? 'get' : 'gets'} ${formatPerSecond(totalDropRate)} messages a second that reach no queue`,
         clients: cluster.findApplications(vhostChannels.map(({connection_details: connection}) => connection?.name)),
         // `trace_tail` prints the routing keys, which are needed to add a binding.
         command:
-          suspectExchanges[0] && suspectExchanges.length === 1
-            ? ['trace_tail', '-p', vhost, '--exchange', suspectExchanges[0].name]
-            : ['list_bindings', '-p', vhost],
+          names.length === 1 ? ['trace_tail', '-p', vhost, '--exchange', ...names] : ['list_bindings', '-p', vhost],
       }
     })
   },
@@ -78,16 +74,14 @@ export const deadLettersRule: DiagnosticRule<ClusterView> = {
   },
 }
 
-interface DeadEnd {
-  object: FindingSubject
-  problem: string
-}
-
 /**
  * Explains why the dead letters of a queue are unroutable. Returns `undefined` if it has no dead-letter exchange or
  * they may be routed.
  */
-function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | undefined {
+function findDeadEnd(
+  cluster: ClusterView,
+  queue: QueueSnapshot,
+): {object: FindingSubject; problem: string} | undefined {
   const {vhost} = queue
   const retention = cluster.retention(queue)
   const exchange = retention.get('dead-letter-exchange')
@@ -95,9 +89,8 @@ function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | unde
   const name = String(exchange)
   if (name === '') {
     const target = String(retention.get('dead-letter-routing-key') ?? queue.name)
-    return cluster.findQueue({vhost, name: target})
-      ? undefined
-      : {object: {kind: 'queue', vhost, name: target}, problem: 'does not exist'}
+    if (cluster.findQueue({vhost, name: target})) return undefined
+    return {object: {kind: 'queue', vhost, name: target}, problem: 'does not exist'}
   }
   const object = {kind: 'exchange', vhost, name} as const
   const deadLetterExchange = cluster.findExchange({vhost, name})
@@ -108,8 +101,6 @@ function findDeadEnd(cluster: ClusterView, queue: QueueSnapshot): DeadEnd | unde
   const routing = cluster.routing(vhost)
   if (routing.findReachableQueues(name, key === undefined ? key : String(key)).size > 0) return undefined
   const reachesAnyQueue = routing.findReachableQueues(name).size > 0
-  return {
-    object,
-    problem: reachesAnyQueue ? `sends routing key ${JSON.stringify(key)} to no queue` : 'leads to no queue',
-  }
+  const problem = reachesAnyQueue ? `sends routing key ${JSON.stringify(key)} to no queue` : 'leads to no queue'
+  return {object, problem}
 }

@@ -1,9 +1,11 @@
 import {listWithGlobalPrefetch} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
+import type {Queue} from '../../../client/api/queue.js'
 import {keyOf} from '../../../client/api/snapshot.js'
-import {groupValues, selectPlural} from '../../../lib/text.js'
+import {groupBy, selectPlural} from '../../../lib/text.js'
 import {listMirroredQueues, toQueueFindings} from './queues.js'
 import type {UpgradeRule} from './rule.js'
+import {clusterFinding} from './rule.js'
 
 const connectionNames = (connections: readonly Connection[]) => connections.map(({name}) => name)
 
@@ -20,14 +22,10 @@ export const smallFramesRule: UpgradeRule = {
         type === 'network' && protocol?.startsWith('AMQP 0') && frameMax > 0 && frameMax < minFrameMaxBytes,
     )
     if (connections.length === 0) return []
-    return [
-      {
-        objects: [],
-        message:
-          'applications ask for frames below 8192 bytes, and 4.1 closes their connections: upgrade amqplib for Node.js to 0.10.7, and set no small frame_max',
-        clients: cluster.findApplications(connectionNames(connections)),
-      },
-    ]
+    return clusterFinding(
+      'applications ask for frames below 8192 bytes, and 4.1 closes their connections: upgrade amqplib for Node.js to 0.10.7, and set no small frame_max',
+      {clients: cluster.findApplications(connectionNames(connections))},
+    )
   },
 }
 
@@ -39,24 +37,17 @@ export const globalPrefetchOnMirrorsRule: UpgradeRule = {
   find({cluster, from}) {
     const {connections: allConnections, channels} = cluster.snapshot
     const names = new Set<string | undefined>(listWithGlobalPrefetch(from, allConnections, channels))
-    const consumerGroups = groupValues(
-      cluster.snapshot.consumers.filter(({channel_details: channel}) => names.has(channel.connection_name)),
-      ({queue}) => keyOf(queue),
+    const consumers = cluster.snapshot.consumers.filter(({channel_details: channel}) =>
+      names.has(channel.connection_name),
     )
-    const connectionsByQueue = new Map(
-      consumerGroups.map((queueConsumers) => [
-        keyOf(queueConsumers[0].queue),
-        queueConsumers.map(({channel_details: channel}) => channel.connection_name),
-      ]),
-    )
-    return toQueueFindings(
-      cluster,
-      listMirroredQueues(cluster).filter((queue) => connectionsByQueue.has(keyOf(queue))),
-      (queues) => ({
-        message: `${selectPlural(queues, 'has', 'have')} consumers with one prefetch limit for a whole channel (global), which quorum queues refuse before 4.3: limit each consumer instead, as Celery does from 5.5 on`,
-        clients: cluster.findApplications(queues.flatMap((queue) => connectionsByQueue.get(keyOf(queue)) ?? [])),
-      }),
-    )
+    const consumersByQueue = groupBy(consumers, ({queue}) => keyOf(queue))
+    const listConnections = (queue: Queue) =>
+      consumersByQueue.get(keyOf(queue))?.map(({channel_details: channel}) => channel.connection_name) ?? []
+    const affectedQueues = listMirroredQueues(cluster).filter((queue) => consumersByQueue.has(keyOf(queue)))
+    return toQueueFindings(cluster, affectedQueues, (queues) => ({
+      message: `${selectPlural(queues, 'has', 'have')} consumers with one prefetch limit for a whole channel (global), which quorum queues refuse before 4.3: limit each consumer instead, as Celery does from 5.5 on`,
+      clients: cluster.findApplications(queues.flatMap(listConnections)),
+    }))
   },
 }
 
@@ -69,14 +60,10 @@ export const globalPrefetchRule: UpgradeRule = {
     const {connections, channels} = cluster.snapshot
     const names = permittedFeatures?.has('global_qos') ? [] : listWithGlobalPrefetch(from, connections, channels)
     if (names.length === 0) return []
-    return [
-      {
-        objects: [],
-        message:
-          'applications set one prefetch limit for a whole channel (global): 4.3 applies it to each consumer, so they may get more messages at a time',
-        clients: cluster.findApplications(names),
-      },
-    ]
+    return clusterFinding(
+      'applications set one prefetch limit for a whole channel (global): 4.3 applies it to each consumer, so they may get more messages at a time',
+      {clients: cluster.findApplications(names)},
+    )
   },
 }
 
@@ -88,13 +75,9 @@ export const amqpAddressV1Rule: UpgradeRule = {
   find({cluster, permittedFeatures}) {
     const connections = cluster.snapshot.connections.filter(({protocol}) => /^AMQP 1[.-]0$/.test(protocol ?? ''))
     if (connections.length === 0 || permittedFeatures?.has('amqp_address_v1')) return []
-    return [
-      {
-        objects: [],
-        message:
-          'whether applications with AMQP 1.0 use old addresses, such as /queue/orders: 4.3 accepts only new ones, such as /queues/orders, which came with 4.0',
-        clients: cluster.findApplications(connectionNames(connections)),
-      },
-    ]
+    return clusterFinding(
+      'whether applications with AMQP 1.0 use old addresses, such as /queue/orders: 4.3 accepts only new ones, such as /queues/orders, which came with 4.0',
+      {clients: cluster.findApplications(connectionNames(connections))},
+    )
   },
 }

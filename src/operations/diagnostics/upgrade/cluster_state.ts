@@ -50,21 +50,17 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
 }
 
 /** Extracts the settings that the rules need from the application environment of a node. */
-function parseSettings(
-  environmentText: string | undefined,
-): Pick<UpgradeContext, 'maxMessageBytes' | 'permittedFeatures'> {
+function parseSettings(environmentText?: string): Pick<UpgradeContext, 'maxMessageBytes' | 'permittedFeatures'> {
   if (environmentText === undefined) return {}
   const environment = parseTerm(environmentText)
   const maxMessageSize = getProplistValue(environment, 'rabbit', 'max_message_size')
   const permits = getProplistValue(environment, 'rabbit', 'permit_deprecated_features')
+  const entries = permits instanceof TermMap ? permits.entries : []
+  const names = entries.flatMap(([name, isPermitted]) =>
+    name instanceof Atom && isPermitted === true ? [name.name] : [],
+  )
   return {
     maxMessageBytes: maxMessageSize === undefined ? undefined : Number(maxMessageSize),
-    permittedFeatures: new Set(
-      permits instanceof TermMap
-        ? permits.entries.flatMap(([name, isPermitted]) =>
-            name instanceof Atom && isPermitted === true ? [name.name] : [],
-          )
-        : [],
-    ),
+    permittedFeatures: new Set(names),
   }
 }

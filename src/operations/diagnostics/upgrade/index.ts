@@ -1,72 +1,51 @@
 import {type Finding, runRules} from '../finding.js'
-import {amqpAddressV1Rule, globalPrefetchOnMirrorsRule, globalPrefetchRule, smallFramesRule} from './clients.js'
-import {ignoredMirroringPoliciesRule, mirroringPoliciesRule} from './mirroring.js'
-import {
-  delayedMessagesRule,
-  earlyKhepriRule,
-  erlangFirstStepRule,
-  erlangLaterStepsRule,
-  featureFlagsRule,
-  khepriRule,
-  majorityRule,
-  noUpgradePathRule,
-  ramNodesRule,
-  thirdPartyPluginsRule,
-} from './nodes.js'
-import {inapplicablePoliciesRule, locatorPoliciesRule} from './policies.js'
-import {
-  celeryQueuesRule,
-  deliveryLimitRule,
-  mirroredQueuesRule,
-  outdatedArgumentsRule,
-  rejectedArgumentsRule,
-  transientQueuesRule,
-  unsynchronisedMirrorsRule,
-} from './queues.js'
+import * as clients from './clients.js'
+import * as mirroring from './mirroring.js'
+import * as nodes from './nodes.js'
+import * as policies from './policies.js'
+import * as queues from './queues.js'
 import {crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
-import {messageSizeRule, removedSettingsRule, skippedChecksRule, xDeathRule} from './unknown.js'
+import * as unknown from './unknown.js'
 
 /** The upgrade rules, most severe first. Add rules here for each new RabbitMQ version. */
 export const upgradeRules: readonly UpgradeRule[] = [
-  noUpgradePathRule,
-  earlyKhepriRule,
-  featureFlagsRule,
-  erlangFirstStepRule,
-  transientQueuesRule,
-  celeryQueuesRule,
-  mirroringPoliciesRule,
-  mirroredQueuesRule,
-  globalPrefetchOnMirrorsRule,
-  unsynchronisedMirrorsRule,
-  smallFramesRule,
-  delayedMessagesRule,
-  rejectedArgumentsRule,
-  ignoredMirroringPoliciesRule,
-  inapplicablePoliciesRule,
-  deliveryLimitRule,
-  globalPrefetchRule,
-  outdatedArgumentsRule,
-  locatorPoliciesRule,
-  ramNodesRule,
-  majorityRule,
-  khepriRule,
-  erlangLaterStepsRule,
-  messageSizeRule,
-  xDeathRule,
-  amqpAddressV1Rule,
-  removedSettingsRule,
-  thirdPartyPluginsRule,
-  skippedChecksRule,
+  nodes.noUpgradePathRule,
+  nodes.earlyKhepriRule,
+  nodes.featureFlagsRule,
+  nodes.erlangFirstStepRule,
+  queues.transientQueuesRule,
+  queues.celeryQueuesRule,
+  mirroring.mirroringPoliciesRule,
+  queues.mirroredQueuesRule,
+  clients.globalPrefetchOnMirrorsRule,
+  queues.unsynchronisedMirrorsRule,
+  clients.smallFramesRule,
+  nodes.delayedMessagesRule,
+  queues.rejectedArgumentsRule,
+  mirroring.ignoredMirroringPoliciesRule,
+  policies.inapplicablePoliciesRule,
+  queues.deliveryLimitRule,
+  clients.globalPrefetchRule,
+  queues.outdatedArgumentsRule,
+  policies.locatorPoliciesRule,
+  nodes.ramNodesRule,
+  nodes.majorityRule,
+  nodes.khepriRule,
+  nodes.erlangLaterStepsRule,
+  unknown.messageSizeRule,
+  unknown.xDeathRule,
+  clients.amqpAddressV1Rule,
+  unknown.removedSettingsRule,
+  nodes.thirdPartyPluginsRule,
+  unknown.skippedChecksRule,
 ]
 
 /**
  * Finds what blocks an upgrade, and what it breaks or changes. Returns an empty array if the cluster already runs the
  * target version.
  */
-export const runUpgradeRules = (upgrade: UpgradeContext): Finding[] =>
-  upgrade.path?.length === 0
-    ? []
-    : runRules(
-        upgradeRules.filter(({since}) => since === undefined || crossesVersion(upgrade, since)),
-        upgrade,
-      )
+export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
+  if (upgrade.path?.length === 0) return []
+  const rules = upgradeRules.filter(({since}) => since === undefined || crossesVersion(upgrade, since))
+  return runRules(rules, upgrade)
+}

@@ -3,10 +3,11 @@ import {type NamedPolicy, withoutMirroring} from '../../../client/api/policies.j
 import {retentionLimits} from '../../../client/api/retention.js'
 import {formatList, groupValues, selectPlural} from '../../../lib/text.js'
 import {ClusterView} from '../cluster.js'
-import type {Finding} from '../finding.js'
+import type {Finding, RuleFinding} from '../finding.js'
 import {formatSubjects} from '../text.js'
 import {listMirroredQueues} from './queues.js'
 import type {UpgradeContext, UpgradeRule} from './rule.js'
+import {clusterFinding} from './rule.js'
 
 const removeCommand = 'remove_classic_queue_mirroring_from_policies'
 
@@ -38,10 +39,7 @@ export const ignoredMirroringPoliciesRule: UpgradeRule = {
  */
 const isSingleNode = ({cluster}: UpgradeContext) => cluster.snapshot.nodes.length === 1
 
-function toMirroringFindings(
-  {cluster, usedDeprecatedFeatures}: UpgradeContext,
-  consequence: string,
-): ReturnType<UpgradeRule['find']> {
+function toMirroringFindings({cluster, usedDeprecatedFeatures}: UpgradeContext, consequence: string): RuleFinding[] {
   const groups = [
     ...groupMirroringPolicies('policy', cluster.snapshot.policies),
     ...groupMirroringPolicies('operator policy', cluster.snapshot.operatorPolicies),
@@ -49,7 +47,7 @@ function toMirroringFindings(
   if (groups.length === 0) {
     if (!usedDeprecatedFeatures?.includes('classic_queue_mirroring')) return []
     const message = `a policy that this user may not see has ha-mode, so ${consequence}: check again with the administrator tag`
-    return [{objects: [], message}]
+    return clusterFinding(message)
   }
   const advice = buildRemovalAdvice(cluster)
   return groups.map((objects) => ({

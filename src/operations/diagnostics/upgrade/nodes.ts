@@ -1,23 +1,18 @@
 import {isAtLeast} from '../../../client/api/versions.js'
-import {groupValues, selectPlural} from '../../../lib/text.js'
+import {selectPlural} from '../../../lib/text.js'
 import type {UpgradeRule} from './rule.js'
+import {clusterFinding, findingsByVhost} from './rule.js'
 import {minErlangVersion, oldestSeries, seriesOf} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {
   name: 'no-way',
   level: 'stops',
   source: 'https://www.rabbitmq.com/docs/upgrade#rabbitmq-version-upgradability',
-  find: ({from, to, path}) =>
-    path
-      ? []
-      : [
-          {
-            objects: [],
-            message: isAtLeast(from, to)
-              ? `RabbitMQ cannot go back from ${from} to ${to}`
-              : `rmqctl knows no way from ${from} to ${to}: upgrade to ${oldestSeries} first`,
-          },
-        ],
+  find({from, to, path}) {
+    if (path) return []
+    if (isAtLeast(from, to)) return clusterFinding(`RabbitMQ cannot go back from ${from} to ${to}`)
+    return clusterFinding(`rmqctl knows no way from ${from} to ${to}: upgrade to ${oldestSeries} first`)
+  },
 }
 
 /** Khepri was experimental in 3.13, and no later version can read its data. */
@@ -64,13 +59,10 @@ export const erlangFirstStepRule: UpgradeRule = {
   find({erlangVersion, path}) {
     const [nextVersion] = path ?? []
     if (nextVersion === undefined || !isErlangTooOld(erlangVersion, nextVersion)) return []
-    return [
-      {
-        objects: [],
-        message: `a node runs on Erlang ${erlangVersion}, and ${nextVersion} does not start with less than ${minErlangVersion(nextVersion)}: upgrade Erlang first, or together with RabbitMQ`,
-        command: ['diagnostics', 'erlang_version'],
-      },
-    ]
+    return clusterFinding(
+      `a node runs on Erlang ${erlangVersion}, and ${nextVersion} does not start with less than ${minErlangVersion(nextVersion)}: upgrade Erlang first, or together with RabbitMQ`,
+      {command: ['diagnostics', 'erlang_version']},
+    )
   },
 }
 
@@ -86,7 +78,7 @@ export const erlangLaterStepsRule: UpgradeRule = {
     )
     if (versionsNeedingErlang.length === 0) return []
     const steps = versionsNeedingErlang.map((version) => `${minErlangVersion(version)} for ${seriesOf(version)}`)
-    return [{objects: [], message: `Erlang has to be upgraded on the way too: ${steps.join(', ')}`}]
+    return clusterFinding(`Erlang has to be upgraded on the way too: ${steps.join(', ')}`)
   },
 }
 
@@ -95,17 +87,13 @@ export const majorityRule: UpgradeRule = {
   level: 'changes',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store, seen on 4.3.6',
-  find: ({cluster}) =>
-    cluster.snapshot.nodes.length === 2
-      ? [
-          {
-            objects: [],
-            message:
-              'from 4.3 on, nobody can create a queue in a cluster of two nodes while one of them is down: add a third node',
-            command: ['cluster_status'],
-          },
-        ]
-      : [],
+  find({cluster}) {
+    if (cluster.snapshot.nodes.length !== 2) return []
+    return clusterFinding(
+      'from 4.3 on, nobody can create a queue in a cluster of two nodes while one of them is down: add a third node',
+      {command: ['cluster_status']},
+    )
+  },
 }
 
 export const khepriRule: UpgradeRule = {
@@ -113,17 +101,13 @@ export const khepriRule: UpgradeRule = {
   level: 'changes',
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store/how-to-enable-khepri, seen on 4.3.6',
-  find: ({from, featureFlags = []}) =>
-    featureFlags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')
-      ? []
-      : [
-          {
-            objects: [],
-            message:
-              '4.3 moves all metadata to the store Khepri while it starts, unless you enable the feature flag khepri_db before, on 4.2',
-            ...(isAtLeast(from, '4.2') && {command: ['enable_feature_flag', 'khepri_db']}),
-          },
-        ],
+  find({from, featureFlags = []}) {
+    if (featureFlags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')) return []
+    return clusterFinding(
+      '4.3 moves all metadata to the store Khepri while it starts, unless you enable the feature flag khepri_db before, on 4.2',
+      isAtLeast(from, '4.2') ? {command: ['enable_feature_flag', 'khepri_db']} : {},
+    )
+  },
 }
 
 export const ramNodesRule: UpgradeRule = {
@@ -144,17 +128,14 @@ export const ramNodesRule: UpgradeRule = {
   },
 }
 
-const delayedExchangeType = 'x-delayed-message'
-
 export const delayedMessagesRule: UpgradeRule = {
   name: 'delayed-messages',
   level: 'breaks',
   since: '4.3',
   source: 'https://github.com/rabbitmq/rabbitmq-delayed-message-exchange',
   find({cluster}) {
-    const exchanges = cluster.snapshot.exchanges.filter(({type}) => type === delayedExchangeType)
-    return groupValues(exchanges, ({vhost}) => vhost).map((group) => ({
-      objects: group.map(({vhost, name}) => ({kind: 'exchange', vhost, name})),
+    const exchanges = cluster.snapshot.exchanges.filter(({type}) => type === 'x-delayed-message')
+    return findingsByVhost('exchange', exchanges, (group) => ({
       message: `${selectPlural(group, 'delays', 'delay')} messages with a plugin that does not exist for 4.3: use queues with a TTL and a dead-letter exchange`,
       command: ['list_bindings', '-p', group[0].vhost],
     }))

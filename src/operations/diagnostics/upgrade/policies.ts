@@ -1,34 +1,21 @@
 import {findUnsupportedSettings, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
-import type {NamedPolicy} from '../../../client/api/policies.js'
 import {formatList, groupValues, selectPlural} from '../../../lib/text.js'
-import type {Finding} from '../finding.js'
 import {listMirroredQueues} from './queues.js'
-import {crossesVersion, type UpgradeRule} from './rule.js'
-
-const toPolicyFindings = (
-  policies: readonly NamedPolicy[],
-  describe: (policies: readonly [NamedPolicy, ...NamedPolicy[]]) => Pick<Finding, 'message' | 'command'>,
-) =>
-  groupValues(policies, ({vhost}) => vhost).map((group) => ({
-    objects: group.map(({vhost, name}) => ({kind: 'policy', vhost, name}) as const),
-    ...describe(group),
-  }))
+import {crossesVersion, findingsByVhost, type UpgradeRule} from './rule.js'
 
 export const locatorPoliciesRule: UpgradeRule = {
   name: 'locator-policies',
   level: 'changes',
   since: '4.3',
   source: 'seen on 4.3.6',
-  find: ({cluster, permittedFeatures}) =>
-    permittedFeatures?.has('queue_master_locator')
-      ? []
-      : toPolicyFindings(
-          cluster.snapshot.policies.filter(({definition}) => 'queue-master-locator' in definition),
-          (policies) => ({
-            message: `${selectPlural(policies, 'has', 'have')} queue-master-locator: 4.3 keeps such policies, but does not let you set or import them. Use queue-leader-locator`,
-            command: ['list_policies', '-p', policies[0].vhost],
-          }),
-        ),
+  find({cluster, permittedFeatures}) {
+    if (permittedFeatures?.has('queue_master_locator')) return []
+    const affected = cluster.snapshot.policies.filter(({definition}) => 'queue-master-locator' in definition)
+    return findingsByVhost('policy', affected, (policies) => ({
+      message: `${selectPlural(policies, 'has', 'have')} queue-master-locator: 4.3 keeps such policies, but does not let you set or import them. Use queue-leader-locator`,
+      command: ['list_policies', '-p', policies[0].vhost],
+    }))
+  },
 }
 
 /**
@@ -54,31 +41,19 @@ export const inapplicablePoliciesRule: UpgradeRule = {
       const lostKeys = Object.keys(policy.definition).filter(
         (name) => !unsupportedKeys.includes(name) && !(name in nextDefinition),
       )
-      return lostKeys.length > 0 ? [{policy, type, isConverted, foreign: unsupportedKeys, lost: lostKeys}] : []
+      return lostKeys.length > 0 ? [{policy, type, isConverted, unsupportedKeys, lostKeys}] : []
     })
-    return groupValues(affected, ({policy, type, isConverted}) =>
+    const groups = groupValues(affected, ({policy, type, isConverted}) =>
       JSON.stringify([policy.vhost, policy.name, type, isConverted]),
-    ).map(
-      ([
-        {
-          policy: {vhost, name},
-          type,
-          isConverted,
-          foreign: unsupportedKeys,
-          lost: lostKeys,
-        },
-      ]) => ({
-        objects: [{kind: 'policy', vhost, name}],
-        ...(isConverted
-          ? {
-              message: `has no effect on quorum queues, because it has ${formatList(unsupportedKeys)}: convert_queues adds a policy with its ${formatList(lostKeys)}`,
-              command: ['convert_queues', '-p', vhost, '--dry-run'],
-            }
-          : {
-              message: `will have no effect on ${type} queues, because it has ${formatList(unsupportedKeys)}: set ${formatList(lostKeys)} in another policy`,
-              command: ['list_policies', '-p', vhost],
-            }),
-      }),
     )
+    return groups.map(([{policy, type, isConverted, unsupportedKeys, lostKeys}]) => ({
+      objects: [{kind: 'policy', vhost: policy.vhost, name: policy.name}],
+      message: isConverted
+        ? `has no effect on quorum queues, because it has ${formatList(unsupportedKeys)}: convert_queues adds a policy with its ${formatList(lostKeys)}`
+        : `will have no effect on ${type} queues, because it has ${formatList(unsupportedKeys)}: set ${formatList(lostKeys)} in another policy`,
+      command: isConverted
+        ? ['convert_queues', '-p', policy.vhost, '--dry-run']
+        : ['list_policies', '-p', policy.vhost],
+    }))
   },
 }

@@ -5,8 +5,10 @@ import {isAtLeast} from '../../../client/api/versions.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {formatList, groupValues, selectPlural} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
-import {type Finding, queueCommandArgs} from '../finding.js'
+import type {RuleFinding} from '../finding.js'
+import {queueCommandArgs} from '../finding.js'
 import type {UpgradeContext, UpgradeRule} from './rule.js'
+import {clusterFinding, findingsByVhost} from './rule.js'
 
 const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name)
 
@@ -16,10 +18,9 @@ const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || 
 export const toQueueFindings = (
   cluster: ClusterView,
   queues: readonly Queue[],
-  describe: (queues: readonly [Queue, ...Queue[]]) => Pick<Finding, 'message' | 'command'> & Partial<Finding>,
+  describe: (queues: readonly [Queue, ...Queue[]]) => Omit<RuleFinding, 'objects'>,
 ) =>
-  groupValues(queues.toSorted(compareQueues), ({vhost}) => vhost).map((group) => ({
-    objects: group.map(({vhost, name}) => ({kind: 'queue', vhost, name}) as const),
+  findingsByVhost('queue', queues.toSorted(compareQueues), (group) => ({
     clients: cluster.findConsumingApplications(group),
     ...describe(group),
   }))
@@ -57,25 +58,14 @@ export const transientQueuesRule: UpgradeRule = {
     const queues = listTransientQueues(upgrade)
     const advice =
       'declare them as durable or exclusive, or set deprecated_features.permit.transient_nonexcl_queues = true in rabbitmq.conf'
-    if (
-      queues.length === 0 &&
-      !upgrade.permittedFeatures?.has(transientFeature) &&
-      upgrade.usedDeprecatedFeatures?.includes(transientFeature)
-    )
-      return [
-        {
-          objects: [],
-          message: `some queues that this user may not see are ${transientProblem}: ${advice}`,
-        },
-      ]
-    return toQueueFindings(
-      upgrade.cluster,
-      queues.filter((queue) => !isCeleryQueue(queue)),
-      (group) => ({
-        message: `${selectPlural(group, 'is', 'are')} ${transientProblem}: ${advice}`,
-        command: queueCommandArgs('delete_queue', group[0], '--if-empty', '--if-unused'),
-      }),
-    )
+    const isInUse = upgrade.usedDeprecatedFeatures?.includes(transientFeature)
+    if (queues.length === 0 && isInUse && !upgrade.permittedFeatures?.has(transientFeature))
+      return clusterFinding(`some queues that this user may not see are ${transientProblem}: ${advice}`)
+    const otherQueues = queues.filter((queue) => !isCeleryQueue(queue))
+    return toQueueFindings(upgrade.cluster, otherQueues, (group) => ({
+      message: `${selectPlural(group, 'is', 'are')} ${transientProblem}: ${advice}`,
+      command: queueCommandArgs('delete_queue', group[0], '--if-empty', '--if-unused'),
+    }))
   },
 }
 
@@ -129,11 +119,8 @@ export const unsynchronisedMirrorsRule: UpgradeRule = {
  * 4.3 validates these arguments only when it creates a queue. For an existing queue, it only checks that they are
  * equivalent.
  */
-const listRejectedArgumentNames = (
-  {type, arguments: queueArguments}: Queue,
-  {permittedFeatures}: UpgradeContext,
-): string[] =>
-  listRejectedArguments(type, queueArguments, '4.3').filter(
+const listRejectedArgumentNames = ({type, arguments: args}: Queue, {permittedFeatures}: UpgradeContext): string[] =>
+  listRejectedArguments(type, args, '4.3').filter(
     (name) => name !== 'x-queue-master-locator' || !permittedFeatures?.has('queue_master_locator'),
   )
 
@@ -141,26 +128,19 @@ const listRejectedArgumentNames = (
 const isShortLived = ({durable, exclusive, auto_delete, arguments: queueArguments}: Queue) =>
   !durable || exclusive || auto_delete || 'x-expires' in queueArguments
 
-const findRejectedArguments = (
+function findRejectedArguments(
   upgrade: UpgradeContext,
   isSelected: (queue: Queue) => boolean,
   consequence: (queues: readonly Queue[]) => string,
-) =>
-  groupValues(
-    upgrade.cluster.snapshot.queues.filter(isSelected).flatMap((queue) => {
-      const names = listRejectedArgumentNames(queue, upgrade)
-      return names.length > 0 ? [{queue, names}] : []
-    }),
-    ({queue, names}) => JSON.stringify([queue.vhost, names]),
-  ).flatMap((group) =>
-    toQueueFindings(
-      upgrade.cluster,
-      group.map(({queue}) => queue),
-      (queues) => ({
-        message: `${selectPlural(queues, 'has', 'have')} ${formatList(group[0].names)}, and 4.3 creates no ${queues[0].type} queue with that: ${consequence(queues)}`,
-      }),
-    ),
+) {
+  const listNames = (queue: Queue) => listRejectedArgumentNames(queue, upgrade)
+  const affected = upgrade.cluster.snapshot.queues.filter((queue) => isSelected(queue) && listNames(queue).length > 0)
+  return groupValues(affected, (queue) => JSON.stringify([queue.vhost, listNames(queue)])).flatMap((group) =>
+    toQueueFindings(upgrade.cluster, group, (queues) => ({
+      message: `${selectPlural(queues, 'has', 'have')} ${formatList(listNames(queues[0]))}, and 4.3 creates no ${queues[0].type} queue with that: ${consequence(queues)}`,
+    })),
   )
+}
 
 const rejectedArgumentsSource = 'release notes of 4.3.0, seen on 4.3.6'
 
@@ -192,15 +172,12 @@ export const deliveryLimitRule: UpgradeRule = {
   level: 'changes',
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling, release notes of 4.0.1',
-  find: ({cluster}) =>
-    toQueueFindings(
-      cluster,
-      cluster.snapshot.queues.filter(
-        (queue) => queue.type === 'quorum' && cluster.retention(queue).get('delivery-limit') === undefined,
-      ),
-      (queues) => ({
-        message: `${selectPlural(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that comes back more often is dropped, or sent to the dead-letter exchange`,
-        command: ['list_policies', '-p', queues[0].vhost],
-      }),
-    ),
+  find({cluster}) {
+    const isUnlimited = (queue: Queue) =>
+      queue.type === 'quorum' && cluster.retention(queue).get('delivery-limit') === undefined
+    return toQueueFindings(cluster, cluster.snapshot.queues.filter(isUnlimited), (queues) => ({
+      message: `${selectPlural(queues, 'has', 'have')} no delivery limit, and from 4.0 on it is 20: a message that comes back more often is dropped, or sent to the dead-letter exchange`,
+      command: ['list_policies', '-p', queues[0].vhost],
+    }))
+  },
 }

@@ -1,8 +1,9 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {isAtLeast} from '../../../client/api/versions.js'
+import {groupValues} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
-import type {DiagnosticRule} from '../finding.js'
+import type {DiagnosticRule, FindingSubject, RuleFinding} from '../finding.js'
 
 /** The input of the upgrade rules. Optional fields are `undefined` if the information is not available. */
 export interface UpgradeContext {
@@ -40,3 +41,19 @@ export interface UpgradeRule extends DiagnosticRule<UpgradeContext> {
 /** Returns whether an upgrade starts below a version and ends at or above it. */
 export const crossesVersion = ({from, to}: Pick<UpgradeContext, 'from' | 'to'>, version: string): boolean =>
   !isAtLeast(from, version) && isAtLeast(to, version)
+
+/** Returns a single finding that is about the cluster instead of particular objects. */
+export const clusterFinding = (message: string, details: Pick<RuleFinding, 'clients' | 'command'> = {}) => [
+  {objects: [], message, ...details},
+]
+
+/** Groups objects of one kind by virtual host, and returns one finding per group. */
+export const findingsByVhost = <T extends {vhost: string; name: string}>(
+  kind: FindingSubject['kind'],
+  objects: readonly T[],
+  describe: (group: [T, ...T[]]) => Omit<RuleFinding, 'objects'>,
+): RuleFinding[] =>
+  groupValues(objects, ({vhost}) => vhost).map((group) => ({
+    objects: group.map(({vhost, name}) => ({kind, vhost, name})),
+    ...describe(group),
+  }))

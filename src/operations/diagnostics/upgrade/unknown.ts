@@ -1,5 +1,5 @@
 import {formatList} from '../../../lib/text.js'
-import {crossesVersion, type UpgradeRule} from './rule.js'
+import {clusterFinding, crossesVersion, type UpgradeRule} from './rule.js'
 
 const defaultMaxMessageBytes = 16 * 1024 ** 2
 
@@ -8,16 +8,12 @@ export const messageSizeRule: UpgradeRule = {
   level: 'unknown',
   since: '4.0',
   source: 'release notes of 4.0.1',
-  find: ({maxMessageBytes = Number.POSITIVE_INFINITY}) =>
-    maxMessageBytes <= defaultMaxMessageBytes
-      ? []
-      : [
-          {
-            objects: [],
-            message:
-              'whether messages are larger than 16 MiB: 4.0 refuses them, unless max_message_size in rabbitmq.conf allows more',
-          },
-        ],
+  find({maxMessageBytes = Number.POSITIVE_INFINITY}) {
+    if (maxMessageBytes <= defaultMaxMessageBytes) return []
+    return clusterFinding(
+      'whether messages are larger than 16 MiB: 4.0 refuses them, unless max_message_size in rabbitmq.conf allows more',
+    )
+  },
 }
 
 /** The `rabbitmq.conf` settings that prevent each version from booting. Taken from its schema files; seen on 4.0.5. */
@@ -43,12 +39,9 @@ export const removedSettingsRule: UpgradeRule = {
       crossesVersion(upgrade, version) ? names : [],
     )
     if (removed.length === 0) return []
-    return [
-      {
-        objects: [],
-        message: `whether rabbitmq.conf has settings with which a new node does not start: ${formatList(removed)}`,
-      },
-    ]
+    return clusterFinding(
+      `whether rabbitmq.conf has settings with which a new node does not start: ${formatList(removed)}`,
+    )
   },
 }
 
@@ -57,16 +50,13 @@ export const xDeathRule: UpgradeRule = {
   level: 'unknown',
   since: '4.0',
   source: 'release notes of 4.0.1',
-  find: ({cluster}) =>
-    cluster.snapshot.queues.some((queue) => cluster.retention(queue).get('dead-letter-exchange') !== undefined)
-      ? [
-          {
-            objects: [],
-            message:
-              'whether applications count retries with the header x-death of messages that they publish again: 4.0 begins at 1 each time',
-          },
-        ]
-      : [],
+  find({cluster}) {
+    if (cluster.snapshot.queues.every((queue) => cluster.retention(queue).get('dead-letter-exchange') === undefined))
+      return []
+    return clusterFinding(
+      'whether applications count retries with the header x-death of messages that they publish again: 4.0 begins at 1 each time',
+    )
+  },
 }
 
 export const skippedChecksRule: UpgradeRule = {
