@@ -5,14 +5,13 @@ import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {isPartialFailure, ToolError} from '../../lib/errors.js'
 import {assertDistinctClusters, assertMarkerMatches, writeMigrationMarker} from '../../operations/migrate/clusters.js'
-import {createLinks, listLinks, waitForLinks} from '../../operations/migrate/links.js'
+import {createLinks, ensureShovelUser, listLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
   findFloodReason,
   isExpiringDelayQueue,
   listQueuePairs,
   type QueuePair,
 } from '../../operations/migrate/queue_pairs.js'
-import {ensureShovelUser} from '../../operations/migrate/shovel_user.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Prepare a new cluster, and connect its queues with those of an old one'

@@ -79,21 +79,16 @@ export class OldCluster {
     const listeners = (await findListeners(this.client)) ?? []
     const {protocol, hostname} = new URL(this.client.url)
     const preferredProtocols = protocol === 'https:' ? ['amqp/ssl', 'amqp'] : ['amqp', 'amqp/ssl']
-    const listener = preferredProtocols.flatMap(
-      (name) => listeners.find((candidate) => candidate.protocol === name) ?? [],
-    )[0]
+    const [listener] = preferredProtocols.flatMap((name) =>
+      listeners.filter((candidate) => candidate.protocol === name),
+    )
     if (!listener) throw new ToolError(`${this.name} does not tell its AMQP port: add --from-amqp.`, 'unavailable')
     return `${listener.protocol === 'amqp' ? 'amqp' : 'amqps'}://${hostname}:${listener.port}`
   }
 }
 
-interface ClusterIdentity {
-  id: Json
-  nodes: nodes.ClusterNode[]
-}
-
 /** The cluster ID alone does not identify a cluster, because importing definitions copies it. */
-async function fetchClusterIdentity(client: HttpClient): Promise<ClusterIdentity> {
+async function fetchClusterIdentity(client: HttpClient) {
   const [globalParameters, members] = await Promise.all([
     parameters.listGlobal(client),
     nodes.list(client, ['name', 'os_pid', 'uptime']),
@@ -111,10 +106,10 @@ const uptimeToleranceMs = 60_000
  * @throws ToolError (64) if both are the same cluster
  */
 export async function assertDistinctClusters(oldCluster: OldCluster, newClient: HttpClient): Promise<void> {
-  const [oldIdentity, newIdentity] = (await Promise.all([oldCluster.client, newClient].map(fetchClusterIdentity))) as [
-    ClusterIdentity,
-    ClusterIdentity,
-  ]
+  const [oldIdentity, newIdentity] = await Promise.all([
+    fetchClusterIdentity(oldCluster.client),
+    fetchClusterIdentity(newClient),
+  ])
   const hasCommonNode = oldIdentity.nodes.some(({name, os_pid, uptime = 0}) =>
     newIdentity.nodes.some(
       (node) =>

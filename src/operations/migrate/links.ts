@@ -1,12 +1,15 @@
-import {createHash} from 'node:crypto'
+import {createHash, randomBytes} from 'node:crypto'
 import {ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as bulk from '../../client/api/bulk.js'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import * as exchanges from '../../client/api/exchanges.js'
 import * as parameters from '../../client/api/parameters.js'
+import * as permissions from '../../client/api/permissions.js'
 import * as shovels from '../../client/api/shovels.js'
 import {keyOf} from '../../client/api/snapshot.js'
+import * as users from '../../client/api/users.js'
 import type {HttpClient} from '../../client/http/client.js'
+import type {Credentials} from '../../client/http/options.js'
 import {isObject, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
@@ -18,6 +21,8 @@ import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delive
 
 /** The cluster on which a queue has its consumers, and to which its messages are moved. */
 export type HomeCluster = 'old' | 'new'
+
+export type ClusterClients = Record<HomeCluster, HttpClient>
 
 /**
  * A queue that exists on both clusters, with the shovel on the new cluster that moves its messages to its home cluster.
@@ -63,7 +68,7 @@ export async function listLinks(client: HttpClient): Promise<MigrationLink[]> {
  * gets the current address and credentials of the old cluster, and has any missing parts recreated.
  */
 export async function createLinks(
-  clusters: {old: HttpClient; new: HttpClient},
+  clusters: ClusterClients,
   queues: readonly ResourceRef[],
   buildUri: AmqpUriBuilder,
 ): Promise<void> {
@@ -155,12 +160,8 @@ export async function switchLinks(
         ? {'src-uri': sourceUri, 'dest-uri': destinationUri}
         : {'src-uri': destinationUri, 'dest-uri': sourceUri}
     const consumerSettings = isGentle ? {'src-consumer-args': {'x-priority': -5}} : {}
-    return {
-      vhost,
-      component: 'shovel',
-      name,
-      value: withForcedRestart({...otherSettings, ...consumerSettings, ...uris} as JsonObject),
-    }
+    const settings = {...otherSettings, ...consumerSettings, ...uris} as JsonObject
+    return {vhost, component: 'shovel', name, value: withForcedRestart(settings)}
   })
   await bulk.create(client, 'parameters', switchedShovels)
 }
@@ -192,7 +193,7 @@ const startTimeoutMs = 10_000
  *
  * @param vhost `undefined` for all virtual hosts
  */
-export async function removeLinks(clusters: {old: HttpClient; new: HttpClient}, vhost?: string): Promise<void> {
+export async function removeLinks(clusters: ClusterClients, vhost?: string): Promise<void> {
   const isSelected = (resource: {vhost: string}) => vhost === undefined || resource.vhost === vhost
   const isMigrationObject = (resource: ResourceRef) => resource.name.startsWith(migrationPrefix) && isSelected(resource)
   for (const link of (await listLinks(clusters.new)).filter(isSelected))
@@ -203,4 +204,25 @@ export async function removeLinks(clusters: {old: HttpClient; new: HttpClient}, 
       await ignoreNotFound(exchanges.remove(client, resource.vhost, resource.name))
     await deletionMarks.clear(client, isMigrationObject)
   }
+}
+
+/**
+ * Creates a dedicated shovel user on the old cluster, so that the shovel definitions contain no administrator's
+ * password. Idempotent: reuses the password of existing links.
+ *
+ * @returns the credentials of the user
+ */
+export async function ensureShovelUser(
+  oldClient: HttpClient,
+  username: string,
+  vhosts: Iterable<string>,
+  links: readonly MigrationLink[],
+): Promise<Credentials> {
+  const existingUri = links.map((link) => new URL(getOldClusterUri(link))).find((uri) => uri.username === username)
+  const password = existingUri?.password ?? randomBytes(24).toString('hex')
+  // Without the `impersonator` tag, the broker rejects messages whose `user_id` names another user.
+  await users.put(oldClient, username, {password}, 'impersonator')
+  for (const vhost of vhosts)
+    await permissions.set(oldClient, vhost, username, {configure: '^$', write: `^${migrationPrefix}`, read: '.*'})
+  return {username, password}
 }

@@ -7,8 +7,9 @@ import {keyOf} from '../../client/api/snapshot.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
 import {groupValues} from '../../lib/text.js'
+import type {ResourceRef} from '../messages/move/counts.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
-import type {MigrationLink} from './links.js'
+import type {ClusterClients, MigrationLink} from './links.js'
 
 /** A link with the message count of its queue on each cluster; `null` where the queue does not exist. */
 export interface LinkProgress extends MigrationLink {
@@ -18,7 +19,7 @@ export interface LinkProgress extends MigrationLink {
 
 /** Fetches the message counts of linked queues on both clusters. Those of quorum queues are up to 10 seconds old. */
 export async function fetchLinkProgress(
-  clusters: {old: HttpClient; new: HttpClient},
+  clusters: ClusterClients,
   links: readonly MigrationLink[],
 ): Promise<LinkProgress[]> {
   const progress: LinkProgress[] = []
@@ -62,7 +63,7 @@ export async function listConnectedApplications(client: HttpClient, vhost?: stri
 export async function listQueueUsage(
   client: HttpClient,
   vhost?: string,
-): Promise<{application: ClientApplication; queues: {vhost: string; name: string}[]}[]> {
+): Promise<{application: ClientApplication; queues: ResourceRef[]}[]> {
   const [applications, allConsumers] = await Promise.all([
     listConnectedApplications(client, vhost),
     consumers.listAll(client),

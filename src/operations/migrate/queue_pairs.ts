@@ -7,6 +7,7 @@ import type {HttpClient} from '../../client/http/client.js'
 import {fetchQueueLimits, findDeadLetterQueues, type QueueLimits} from '../messages/move/capacity.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {isRmqctlObject} from '../messages/move/temporary.js'
+import type {ClusterClients} from './links.js'
 
 /** A queue on one of the two clusters. */
 interface PairedQueue extends QueueLimits {
@@ -46,18 +47,9 @@ async function fetchPairedQueues(client: HttpClient, vhost: string): Promise<Map
       const messages = countOf(queue)
       const isUsed = messages !== 0 || consumerCounts.has(name)
       const outage = messages === 'unknown' ? describeOutage(queue) : undefined
-      return [
-        name,
-        {
-          ...limits,
-          type,
-          isUsed,
-          outage,
-          isDown: !isAvailable(queue),
-          hasConsumer: consumingClients.has(name),
-          deadLetterQueues,
-        },
-      ]
+      const isDown = !isAvailable(queue)
+      const hasConsumer = consumingClients.has(name)
+      return [name, {...limits, type, isUsed, outage, isDown, hasConsumer, deadLetterQueues}]
     }),
   )
 }
@@ -72,23 +64,15 @@ export interface QueuePair extends ResourceRef {
  * Lists the queues that exist on both clusters and can be linked. Excludes streams, whose messages are not moved, and
  * auto-delete, exclusive, `amq.*` and rmqctl's temporary queues.
  */
-export async function listQueuePairs(
-  clusters: {old: HttpClient; new: HttpClient},
-  vhost: string,
-): Promise<QueuePair[]> {
+export async function listQueuePairs(clusters: ClusterClients, vhost: string): Promise<QueuePair[]> {
   const [oldQueues, newQueues] = await Promise.all([
     fetchPairedQueues(clusters.old, vhost),
     fetchPairedQueues(clusters.new, vhost),
   ])
   return [...oldQueues].flatMap(([name, oldQueue]) => {
     const newQueue = newQueues.get(name)
-    if (
-      !newQueue ||
-      [oldQueue.type, newQueue.type].includes('stream') ||
-      name.startsWith('amq.') ||
-      isRmqctlObject(name)
-    )
-      return []
+    if (!newQueue || [oldQueue.type, newQueue.type].includes('stream')) return []
+    if (name.startsWith('amq.') || isRmqctlObject(name)) return []
     return [{vhost, name, old: oldQueue, new: newQueue}]
   })
 }

@@ -1,25 +1,18 @@
 import * as bindings from '../../client/api/bindings.js'
 import type {HttpClient} from '../../client/http/client.js'
+import type {ResourceRef} from '../messages/move/counts.js'
 import {isTemporary} from '../messages/move/temporary.js'
 
 /** A queue or an exchange as the source or destination of bindings. */
-export interface BindingEnd {
-  vhost: string
-  name: string
+export interface BindingEnd extends ResourceRef {
   kind: 'queue' | 'exchange'
-}
-
-/** An existing binding and its equivalent for another queue or exchange. */
-interface BindingCopy {
-  old: bindings.BindingIdentity
-  new: bindings.BindingIdentity
 }
 
 /**
  * Fetches the bindings of `from` and pairs each with the equivalent binding for `to`. Bindings from other temporary
  * exchanges are skipped.
  */
-export async function listBindingCopies(client: HttpClient, from: BindingEnd, to: string): Promise<BindingCopy[]> {
+export async function listBindingCopies(client: HttpClient, from: BindingEnd, to: string) {
   const liveBindings = (await bindings.listAttached(client, from)).filter(
     ({source}) => source === from.name || !isTemporary(source),
   )

@@ -23,9 +23,8 @@ const connectionLimitName = 'max-connections'
  */
 export async function assertCanRestartShovels(client: HttpClient, items: readonly ReplacementItem[]): Promise<void> {
   const caller = await session.whoami(client)
-  const [userShovel] = session.isAdministrator(caller)
-    ? []
-    : (await listShovelsUsingItems(client, items)).filter(isUserShovel)
+  if (session.isAdministrator(caller)) return
+  const userShovel = (await listShovelsUsingItems(client, items)).find(isUserShovel)
   if (userShovel)
     throw new ToolError(
       `the shovel '${userShovel.name}' uses a replaced queue, and only an administrator can be sure to start it again: '${caller.name}' is none.`,
@@ -33,10 +32,7 @@ export async function assertCanRestartShovels(client: HttpClient, items: readonl
     )
 }
 
-async function listShovelsUsingItems(
-  client: HttpClient,
-  items: readonly ReplacementItem[],
-): Promise<parameters.Parameter[]> {
+async function listShovelsUsingItems(client: HttpClient, items: readonly ReplacementItem[]) {
   const queueItems = items.filter(({kind}) => kind === 'queue')
   if (queueItems.length === 0) return []
   const queueRefs = queueItems.flatMap((item) => [item, {vhost: item.vhost, name: temporaryObjectName(item)}])
@@ -65,10 +61,8 @@ export async function blockClients(
 ): Promise<void> {
   const runningShovels = (await listShovelsUsingItems(client, journal.items)).filter(isUserShovel)
   // After an interrupted run, the stopped shovels exist only in the journal.
-  journal.shovels = [
-    ...journal.shovels.filter((shovel) => !runningShovels.some(isSameShovel(shovel))),
-    ...runningShovels,
-  ]
+  const stoppedShovels = journal.shovels.filter((shovel) => !runningShovels.some(isSameShovel(shovel)))
+  journal.shovels = [...stoppedShovels, ...runningShovels]
   const getLimit = await fetchConnectionLimits(client, journal)
   for (const blockedUser of journal.keptOut)
     if (blockedUser.limit === undefined || !isBlockingLimit(getLimit(blockedUser.user)))
@@ -89,9 +83,8 @@ export async function blockClients(
  */
 export async function unblockClients(client: HttpClient, journal: Journal): Promise<void> {
   const getLimit = await fetchConnectionLimits(client, journal)
-  for (const {user, limit: previousLimit = null} of journal.keptOut.filter((blockedUser) =>
-    isBlockingLimit(getLimit(blockedUser.user)),
-  ))
+  const blockedUsers = journal.keptOut.filter(({user}) => isBlockingLimit(getLimit(user)))
+  for (const {user, limit: previousLimit = null} of blockedUsers)
     await ignoreNotFound(
       previousLimit === null
         ? limits.clearForUser(client, user, connectionLimitName)
@@ -109,9 +102,7 @@ const isBlockingLimit = (value: Json): boolean => value !== null && Number(value
 /** Returns a function that looks up the connection limit of a user; `null` if there is none. */
 async function fetchConnectionLimits(client: HttpClient, {keptOut}: Journal): Promise<(user: string) => Json> {
   const allLimits = keptOut.length > 0 ? await limits.listForUsers(client) : []
-  const limitsByUser = new Map(
-    allLimits.map((userLimits) => [userLimits.user, userLimits.limits[connectionLimitName] ?? null]),
-  )
+  const limitsByUser = new Map(allLimits.map((entry) => [entry.user, entry.limits[connectionLimitName]]))
   return (user) => limitsByUser.get(user) ?? null
 }
 
@@ -125,9 +116,8 @@ export async function finishPendingMoves(client: HttpClient, items: readonly Rep
 
 async function finishMove(client: HttpClient, {vhost, name, value}: parameters.Parameter): Promise<void> {
   const source = {vhost, name: String((value as JsonObject)['src-queue'])}
-  const before = await fetchDepth(client, source).catch(() => undefined)
-  if (before)
-    await waitForShovel(client, {vhost, name}, {source, initialDepth: before, onProgress: () => {}}).catch(() => {})
+  const initialDepth = await fetchDepth(client, source).catch(() => undefined)
+  if (initialDepth) await waitForShovel(client, {vhost, name}, {source, initialDepth}).catch(() => {})
   await removeShovel(client, {vhost, name})
 }
 

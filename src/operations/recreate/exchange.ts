@@ -19,18 +19,17 @@ import {replaceOrRollBack} from './rollback.js'
  * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
  */
 export async function replaceExchange(client: HttpClient, item: ReplacementItem): Promise<void> {
-  const tempExchange = {...item, name: temporaryObjectName(item)}
   const find = () => exchanges.find(client, item.vhost, item.name)
   await replaceOrRollBack(item, {
-    rollBack: () => recreateAndRestore(client, item, tempExchange, item.from),
+    rollBack: () => recreateAndRestore(client, item, item.from),
     async isReplaced() {
       const exchange = await find()
       return exchange !== undefined && matchesDefinition(exchange, item.to)
     },
     async replace() {
       const exchange = await find()
-      if (exchange && !matchesDefinition(exchange, item.to)) await saveAndDelete(client, item, tempExchange)
-      await recreateAndRestore(client, item, tempExchange, item.to)
+      if (exchange && !matchesDefinition(exchange, item.to)) await saveAndDelete(client, item)
+      await recreateAndRestore(client, item, item.to)
     },
   })
 }
@@ -40,12 +39,13 @@ const matchesDefinition = (
   definition: ResourceDefinition,
 ) => toCanonicalJson({type, durable, auto_delete, internal, arguments: args}) === toCanonicalJson(definition)
 
-async function saveAndDelete(client: HttpClient, item: ReplacementItem, tempExchange: ReplacementItem): Promise<void> {
+const toTemporaryExchange = (item: ReplacementItem) => ({...item, name: temporaryObjectName(item)})
+
+async function saveAndDelete(client: HttpClient, item: ReplacementItem): Promise<void> {
+  const tempExchange = toTemporaryExchange(item)
   // The temporary exchange has the new type, so that the broker rejects an invalid binding before anything is deleted.
-  await exchanges.declare(client, item.vhost, tempExchange.name, {
-    ...(item.to as exchanges.ExchangeDeclaration),
-    auto_delete: false,
-  })
+  const declaration = {...(item.to as exchanges.ExchangeDeclaration), auto_delete: false}
+  await exchanges.declare(client, item.vhost, tempExchange.name, declaration)
   await copyBindings(client, item, tempExchange.name)
   await copyTopicPermissions(client, item, tempExchange.name)
   // Bindings may have been added in the meantime.
@@ -64,12 +64,8 @@ async function assertBindingsVisible(client: HttpClient, vhost: string): Promise
   if (unavailableQueue) throw new QueueUnavailable(unavailableQueue)
 }
 
-async function recreateAndRestore(
-  client: HttpClient,
-  item: ReplacementItem,
-  tempExchange: ReplacementItem,
-  definition: ResourceDefinition,
-): Promise<void> {
+async function recreateAndRestore(client: HttpClient, item: ReplacementItem, definition: ResourceDefinition) {
+  const tempExchange = toTemporaryExchange(item)
   const {vhost, name} = item
   if (!(await exchanges.find(client, vhost, tempExchange.name))) {
     if (!(await exchanges.find(client, vhost, name))) await importExchange(client, item, definition)

@@ -96,10 +96,7 @@ async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessages
   return leftoverError
 }
 
-async function executeReplacements(
-  run: ReplacementRun,
-  {signal, onItemDone = () => {}}: ReplaceOptions,
-): Promise<boolean> {
+async function executeReplacements(run: ReplacementRun, {signal, onItemDone = () => {}}: ReplaceOptions) {
   const {client} = run
   await blockClients(client, run.journal, run.saveJournal)
   // Exchanges may be bound to each other, so they are replaced sequentially.

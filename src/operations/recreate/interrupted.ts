@@ -68,12 +68,10 @@ export async function findInterrupted(client: HttpClient, snapshot: Snapshot, vh
   for (const {name, journal} of storedJournals)
     if ((vhost ?? journal.vhost) === journal.vhost && !(await mayBeActive(client, journal.vhost, name)))
       abandonedJournals.push(journal)
+  const leftovers = storedJournals.length === 0 ? await listLeftoverMessages(client, snapshot) : []
   return [
     ...runRules([interruptedReplacementRule], abandonedJournals),
-    ...runRules(
-      [leftoverMessagesRule],
-      storedJournals.length === 0 ? await listLeftoverMessages(client, snapshot) : [],
-    ),
+    ...runRules([leftoverMessagesRule], leftovers),
     ...runRules([interruptedDeletionRule], await listStaleDeletionMarks(client, vhost)),
   ]
 }

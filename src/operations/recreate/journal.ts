@@ -37,6 +37,9 @@ interface StoredJournal {
   journal: Journal
 }
 
+/** Finishes an interrupted run. */
+type Recover = (interruptedRun: ReplacementRun) => Promise<unknown>
+
 const purpose = 'replacing'
 const journalPrefix = `rmqctl-${purpose}-`
 
@@ -62,12 +65,7 @@ export class ReplacementRun {
    * @param recover called first, for each interrupted run
    * @throws ToolError (75) if another run is still active after a timeout
    */
-  static async start(
-    client: HttpClient,
-    io: Io,
-    journal: Journal,
-    recover: (interruptedRun: ReplacementRun) => Promise<unknown>,
-  ): Promise<ReplacementRun> {
+  static async start(client: HttpClient, io: Io, journal: Journal, recover: Recover): Promise<ReplacementRun> {
     await ReplacementRun.recoverInterrupted(client, io, recover)
     const name = generateTemporaryName(purpose)
     const run = new ReplacementRun(client, name, await acquireLease(client, journal.vhost, name), journal)
@@ -94,11 +92,7 @@ export class ReplacementRun {
    * @returns whether any journal was found
    * @throws ToolError (75) if a run is still active after a timeout
    */
-  static async recoverInterrupted(
-    client: HttpClient,
-    io: Io,
-    recover: (interruptedRun: ReplacementRun) => Promise<unknown>,
-  ): Promise<boolean> {
+  static async recoverInterrupted(client: HttpClient, io: Io, recover: Recover): Promise<boolean> {
     const storedJournals = await listJournals(client)
     for (const storedJournal of storedJournals)
       while (!(await ReplacementRun.#recoverOne(client, io, storedJournal, recover)));
@@ -106,12 +100,7 @@ export class ReplacementRun {
   }
 
   /** @returns true if the run is finished, false if another process is recovering it */
-  static async #recoverOne(
-    client: HttpClient,
-    io: Io,
-    {name, journal}: StoredJournal,
-    recover: (interruptedRun: ReplacementRun) => Promise<unknown>,
-  ): Promise<boolean> {
+  static async #recoverOne(client: HttpClient, io: Io, {name, journal}: StoredJournal, recover: Recover) {
     const {vhost} = await withoutMissingVhosts(client, journal)
     await waitForLeaseRelease(client, io, {vhost, name})
     const lease = await acquireLease(client, vhost, name).catch((error) => {
@@ -167,15 +156,9 @@ const findJournal = async (client: HttpClient, name: string) =>
 /** Drops the items and shovels of virtual hosts that have been deleted. */
 async function withoutMissingVhosts(client: HttpClient, journal: Journal): Promise<Journal> {
   const vhostNames = (await vhosts.list(client, ['name'])).map(({name}) => name)
-  const {vhost, shovels, keptOut} = journal
-  if (vhostNames.includes(vhost))
-    return {...journal, shovels: shovels.filter((shovel) => vhostNames.includes(shovel.vhost))}
-  return {
-    vhost: vhostNames[0] ?? vhost,
-    items: [],
-    shovels: shovels.filter((shovel) => vhostNames.includes(shovel.vhost)),
-    keptOut,
-  }
+  const shovels = journal.shovels.filter(({vhost}) => vhostNames.includes(vhost))
+  if (vhostNames.includes(journal.vhost)) return {...journal, shovels}
+  return {vhost: vhostNames[0] ?? journal.vhost, items: [], shovels, keptOut: journal.keptOut}
 }
 
 /**

@@ -105,13 +105,9 @@ export class Lease {
  */
 export async function waitForLeaseRelease(client: HttpClient, io: Io, {vhost, name}: ResourceRef): Promise<void> {
   const describe = () => 'Waiting for another rmqctl that replaces queues'
-  const isHeld = await io.withProgress({kind: 'work', describe}, () =>
-    poll(() => queues.exists(client, vhost, name), {
-      until: (exists) => !exists,
-      intervalMs: 500,
-      timeoutMs: 1.5 * leaseTtlMs,
-    }),
-  )
+  const options = {until: (exists: boolean) => !exists, intervalMs: 500, timeoutMs: 1.5 * leaseTtlMs}
+  const waitWhileHeld = () => poll(() => queues.exists(client, vhost, name), options)
+  const isHeld = await io.withProgress({kind: 'work', describe}, waitWhileHeld)
   if (isHeld)
     throw new ToolError('another rmqctl is replacing queues or exchanges: wait until it has finished.', 'temporary')
 }

@@ -45,14 +45,9 @@ export async function removeOrphanedQueue(
 }
 
 /** A queue that has lost quorum is also unresponsive and has no statistics, but it may contain messages. */
-async function assertMembersRunning(
-  client: HttpClient,
-  {vhost, name}: ResourceRef,
-  members: readonly string[] = [],
-): Promise<void> {
-  const states = (await vhosts.list(client, ['name', 'cluster_state'])).find(
-    (liveVhost) => liveVhost.name === vhost,
-  )?.cluster_state
+async function assertMembersRunning(client: HttpClient, {vhost, name}: ResourceRef, members: string[] = []) {
+  const liveVhosts = await vhosts.list(client, ['name', 'cluster_state'])
+  const states = liveVhosts.find((liveVhost) => liveVhost.name === vhost)?.cluster_state
   const downMembers = members.filter((member) => states?.[member] !== 'running')
   if (downMembers.length > 0)
     throw new ToolError(`the queue '${name}' cannot be checked while ${downMembers.join(', ')} is down.`, 'unavailable')

@@ -1,5 +1,5 @@
 import * as bindings from '../../client/api/bindings.js'
-import {AmqpError, ignoreNotFound, QueueNotFound} from '../../client/api/broker_errors.js'
+import {AmqpError, ignoreNotFound} from '../../client/api/broker_errors.js'
 import * as consumers from '../../client/api/consumers.js'
 import * as messages from '../../client/api/messages.js'
 import * as policies from '../../client/api/policies.js'
@@ -14,7 +14,8 @@ import {toCanonicalJson} from '../../lib/json.js'
 import {poll} from '../../lib/poll.js'
 import {shellQuote} from '../../lib/shell_quote.js'
 import {emptyVolume, fetchQueueLimits, findDropReason, type QueueLimits} from '../messages/move/capacity.js'
-import {fetchDepth, fetchFreshDepth, fetchMessageBytes, type ResourceRef} from '../messages/move/counts.js'
+import type {QueueDepth} from '../messages/move/counts.js'
+import {fetchDepth, fetchFreshDepth, fetchMessageBytes, findQueue, type ResourceRef} from '../messages/move/counts.js'
 import {TemporaryRoute, withRouteCleanup} from '../messages/move/route.js'
 import {moveChunk} from '../messages/move/shovel.js'
 import {listBindingCopies, moveBindings} from './bindings.js'
@@ -57,7 +58,7 @@ export async function replaceQueue(
 ): Promise<void> {
   const replacement = {client, item, tempQueue: {vhost: item.vhost, name: temporaryObjectName(item)}, ...options}
   const isReplaced = async () => {
-    const queue = await findQueue(client, item)
+    const queue = await findDefinition(client, item)
     return queue !== undefined && matchesDefinition(queue, item.to)
   }
   await replaceOrRollBack(item, {
@@ -70,7 +71,7 @@ export async function replaceQueue(
     },
     async replace() {
       await recoverPendingRequest(replacement)
-      const queue = await findQueue(client, item)
+      const queue = await findDefinition(client, item)
       if (queue && !matchesDefinition(queue, item.to) && !(await discardIfUnavailable(replacement)))
         await drainAndDelete(replacement, queue)
       if (!item.allowsLoss && !(await isReplaced())) await assertCapacity(replacement)
@@ -79,11 +80,8 @@ export async function replaceQueue(
   })
 }
 
-const findQueue = (client: HttpClient, {vhost, name}: ResourceRef): Promise<Queue | undefined> =>
-  queues.get(client, vhost, name, ['name', 'type', 'durable', 'auto_delete', 'arguments']).catch((error) => {
-    if (error instanceof QueueNotFound) return undefined
-    throw error
-  })
+const findDefinition = (client: HttpClient, queue: ResourceRef): Promise<Queue | undefined> =>
+  findQueue(client, queue, ['name', 'type', 'durable', 'auto_delete', 'arguments'])
 
 /** A definition without a queue type matches any type. */
 function matchesDefinition(queue: Queue, definition: ResourceDefinition): boolean {
@@ -110,12 +108,10 @@ async function discardIfUnavailable({client, item, saveJournal}: QueueReplacemen
 /** Moves the messages and bindings to the temporary queue, and deletes the queue once it is empty and unused. */
 async function drainAndDelete(replacement: QueueReplacement, queue: Queue): Promise<void> {
   const {client, item, tempQueue} = replacement
-  if (!(await findQueue(client, tempQueue)))
-    await createQueue(
-      replacement,
-      tempQueue.name,
-      await prepareTemporaryQueue(client, tempQueue, {...queue, vhost: item.vhost}),
-    )
+  if (!(await findDefinition(client, tempQueue))) {
+    const declaration = await prepareTemporaryQueue(client, tempQueue, {...queue, vhost: item.vhost})
+    await createQueue(replacement, tempQueue.name, declaration)
+  }
   const route = await TemporaryRoute.toQueue(client, item, tempQueue, `${tempQueue.name}-out`)
   await withRouteCleanup(route, async () => {
     await moveMessages(replacement, queue, route)
@@ -139,7 +135,8 @@ async function assertCapacity({client, item, tempQueue}: QueueReplacement): Prom
     return {name: item.name, type: String(args['x-queue-type'] ?? 'classic'), arguments: args}
   })
   const [before, after] = (await fetchQueueLimits(client, item.vhost, oldAndNewQueue)) as [QueueLimits, QueueLimits]
-  if (after.retention.listDroppingLimits(before.retention).length === 0 || !(await findQueue(client, tempQueue))) return
+  if (after.retention.listDroppingLimits(before.retention).length === 0 || !(await findDefinition(client, tempQueue)))
+    return
   const messages = await countReady(client, tempQueue)
   const reason =
     messages > 0 &&
@@ -154,9 +151,9 @@ async function assertCapacity({client, item, tempQueue}: QueueReplacement): Prom
 async function recreateAndRestore(replacement: QueueReplacement, definition: ResourceDefinition): Promise<void> {
   const {client, item, tempQueue} = replacement
   const {vhost, name} = item
-  if (!(await findQueue(client, item))) await createQueue(replacement, name, definition)
+  if (!(await findDefinition(client, item))) await createQueue(replacement, name, definition)
   for (const binding of item.bindings ?? []) await bindings.create(client, binding)
-  if (await findQueue(client, tempQueue)) {
+  if (await findDefinition(client, tempQueue)) {
     await assertAvailable(client, vhost, [name, tempQueue.name])
     const route = await TemporaryRoute.toQueue(client, tempQueue, item, `${tempQueue.name}-back`)
     await withRouteCleanup(route, async () => {
@@ -185,11 +182,7 @@ async function moveRemainingMessages(replacement: QueueReplacement, route: Tempo
   }
 }
 
-function createLeftoverError(
-  {vhost, name}: ResourceRef,
-  tempQueue: ResourceRef,
-  remainingCount: number,
-): LeftoverMessagesError {
+function createLeftoverError({vhost, name}: ResourceRef, tempQueue: ResourceRef, remainingCount: number) {
   const command = ['move_messages', '--vhost', shellQuote(vhost), tempQueue.name, shellQuote(name)].join(' ')
   return new LeftoverMessagesError(
     `'${name}' was replaced, but it takes no more messages: ${remainingCount} are still in '${tempQueue.name}'. Move them later with ${command}`,
@@ -209,17 +202,10 @@ async function moveMessages(
 ): Promise<boolean> {
   if (type === 'stream') return false
   const source = {vhost: item.vhost, name}
-  const before = await fetchDepth(client, source)
+  const initialDepth = await fetchDepth(client, source)
   // Quorum queues report their message counts with a delay of several seconds.
-  if (type === 'classic' && before.messages_ready === 0) return false
-  const result = await moveChunk(client, {
-    source,
-    route,
-    size: 'queue-length',
-    initialDepth: before,
-    onProgress: () => {},
-    signal,
-  })
+  if (type === 'classic' && initialDepth.messages_ready === 0) return false
+  const result = await moveChunk(client, {source, route, size: 'queue-length', initialDepth, signal})
   return result.wasDisrupted
 }
 
@@ -239,17 +225,11 @@ async function deleteIfUnused(replacement: QueueReplacement, type: string): Prom
   const {client, item} = replacement
   const {vhost, name} = item
   // The broker would also delete unacknowledged messages.
-  if (
-    type !== 'stream' &&
-    (await fetchFreshDepth(client, item, ({messages: messageCount}) => messageCount > 0)).messages > 0
-  )
-    return false
+  const hasMessages = (depth: QueueDepth) => depth.messages > 0
+  if (type !== 'stream' && hasMessages(await fetchFreshDepth(client, item, hasMessages))) return false
   try {
-    if (
-      type !== 'classic' &&
-      (await consumers.list(client, vhost, ['queue.name'])).some(({queue}) => queue.name === name)
-    )
-      return false
+    const liveConsumers = type === 'classic' ? [] : await consumers.list(client, vhost, ['queue.name'])
+    if (liveConsumers.some(({queue}) => queue.name === name)) return false
     if (type === 'quorum' && (await countReady(client, item)) > 0) return false
     await deleteEmptyQueue(replacement, name, type === 'classic' ? ['if-empty', 'if-unused'] : [])
     return true
@@ -260,11 +240,8 @@ async function deleteIfUnused(replacement: QueueReplacement, type: string): Prom
 }
 
 /** Declares a queue and waits until it can hold messages safely. */
-async function createQueue(
-  {client, item, saveJournal}: QueueReplacement,
-  name: string,
-  declaration: queues.QueueDeclaration,
-): Promise<void> {
+async function createQueue(replacement: QueueReplacement, name: string, declaration: queues.QueueDeclaration) {
+  const {client, item, saveJournal} = replacement
   item.pending = {action: 'create', queue: name}
   await saveJournal()
   await queues.declare(client, item.vhost, name, declaration)
@@ -281,11 +258,8 @@ async function recoverPendingRequest({client, item, saveJournal}: QueueReplaceme
 }
 
 /** Records in the journal that a queue is empty, then deletes it. */
-async function deleteEmptyQueue(
-  {client, item, saveJournal}: QueueReplacement,
-  name: string,
-  conditions: queues.DeleteCondition[],
-): Promise<void> {
+async function deleteEmptyQueue(replacement: QueueReplacement, name: string, conditions: queues.DeleteCondition[]) {
+  const {client, item, saveJournal} = replacement
   item.pending = {action: 'delete', queue: name}
   await saveJournal()
   await ignoreNotFound(queues.remove(client, item.vhost, name, conditions))
@@ -298,8 +272,6 @@ async function createInUseError(client: HttpClient, {vhost, name}: ResourceRef):
     queue.name === name ? [channel.name] : [],
   )
   const clientList = channelNames.length > 0 ? `: ${channelNames.slice(0, 5).join(', ')}` : ''
-  return new ToolError(
-    `'${name}' was not replaced, because clients still use it${clientList}. It is as before.`,
-    'unavailable',
-  )
+  const message = `'${name}' was not replaced, because clients still use it${clientList}. It is as before.`
+  return new ToolError(message, 'unavailable')
 }

@@ -3,14 +3,8 @@ import type {Queue} from '../../client/api/queue.js'
 import type * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {ToolError} from '../../lib/errors.js'
-import type {JsonObject} from '../../lib/json.js'
-import {
-  emptyVolume,
-  fetchQueueLimits,
-  findDropReason,
-  findLossReason,
-  type QueueLimits,
-} from '../messages/move/capacity.js'
+import type {Json} from '../../lib/json.js'
+import {emptyVolume, fetchLimits, findDropReason, findLossReason} from '../messages/move/capacity.js'
 import {fetchDepth, fetchMessageBytes, type ResourceRef} from '../messages/move/counts.js'
 
 /** The delivery limit of the temporary queue. */
@@ -42,19 +36,14 @@ export async function prepareTemporaryQueue(
     priority: 1_000_000_000,
     definition: {'delivery-limit': deliveryLimit},
   })
-  const [{retention: sourceRetention}] = (await fetchQueueLimits(client, vhost, [queue])) as [QueueLimits]
-  const deadLetterArgs = (['dead-letter-exchange', 'dead-letter-routing-key'] as const).flatMap((setting) => {
+  const {retention: sourceRetention} = await fetchLimits(client, vhost, queue)
+  const args: Record<string, Json> = {'x-queue-type': 'quorum', 'x-delivery-limit': deliveryLimit}
+  for (const setting of ['dead-letter-exchange', 'dead-letter-routing-key'] as const) {
     const value = sourceRetention.get(setting)
-    return value === undefined ? [] : [[`x-${setting}`, value]]
-  })
-  const args: JsonObject = {
-    'x-queue-type': 'quorum',
-    'x-delivery-limit': deliveryLimit,
-    ...Object.fromEntries(deadLetterArgs),
+    if (value !== undefined) args[`x-${setting}`] = value
   }
-  const [tempQueueLimits] = (await fetchQueueLimits(client, vhost, [{name, type: 'quorum', arguments: args}])) as [
-    QueueLimits,
-  ]
+
+  const tempQueueLimits = await fetchLimits(client, vhost, {name, type: 'quorum', arguments: args})
   // Even dead-lettered messages would not be moved back with the others.
   const reason =
     (await findDropReason(tempQueueLimits, incomingLoad, emptyVolume)) ??

@@ -9,7 +9,7 @@ import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import {TemporaryRoute} from '../move/route.js'
-import {CapacityCheck} from './capacity_check.js'
+import {type CapacityCheck, createCapacityCheck} from './capacity_check.js'
 
 /**
  * Publishes messages back to their original queues, with their routing keys. No other queue receives a copy: the
@@ -45,9 +45,9 @@ export class MessageRestorer {
   }
 
   async #assertCapacity(queue: string, message: messages.Message): Promise<void> {
-    const capacityCheck = this.#capacityChecks.get(queue) ?? CapacityCheck.open(this.client, this.vhost, queue)
+    const capacityCheck = this.#capacityChecks.get(queue) ?? createCapacityCheck(this.client, this.vhost, queue)
     this.#capacityChecks.set(queue, capacityCheck)
-    await (await capacityCheck).assertCapacity(message)
+    await (await capacityCheck)(message)
   }
 
   /** @returns whether the message was routed to a queue; `false` if the exchange does not exist */

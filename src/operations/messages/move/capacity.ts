@@ -7,9 +7,12 @@ import * as queues from '../../../client/api/queues.js'
 import {backlogLimits, Retention} from '../../../client/api/retention.js'
 import {Routing} from '../../../client/api/routing.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
+import {isAtLeast} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {formatDuration, formatSize} from '../../../lib/numbers.js'
 import {fetchFreshDepth} from './counts.js'
+
+type QueueDefinition = Pick<Queue, 'name' | 'type' | 'arguments'>
 
 /** A queue, which need not exist yet, with the limits that its arguments and policies set. */
 export interface QueueLimits {
@@ -25,7 +28,7 @@ export interface QueueLimits {
 export async function fetchQueueLimits(
   client: HttpClient,
   vhost: string,
-  queueDefinitions: readonly Pick<Queue, 'name' | 'type' | 'arguments'>[],
+  queueDefinitions: readonly QueueDefinition[],
 ): Promise<QueueLimits[]> {
   const [{rabbitmq_version: version}, userPolicies, operatorPolicies] = await Promise.all([
     overview.get(client),
@@ -38,6 +41,10 @@ export async function fetchQueueLimits(
     return {vhost, name: queue.name, retention: new Retention(queue, policy, version)}
   })
 }
+
+/** Like `fetchQueueLimits`, for one queue. */
+export const fetchLimits = async (client: HttpClient, vhost: string, queue: QueueDefinition) =>
+  (await fetchQueueLimits(client, vhost, [queue]))[0] as QueueLimits
 
 /** The number and size of the messages in a queue, or of those to be moved to it. */
 export interface MessageVolume {
@@ -92,15 +99,12 @@ export function findDeadLetterQueues({retention}: QueueLimits, routing: Routing)
 export async function assertDeadLettersArrive(
   client: HttpClient,
   vhost: string,
-  queue: Pick<Queue, 'name' | 'type' | 'arguments'>,
+  queue: QueueDefinition,
 ): Promise<void> {
   const unavailable = await listUnavailable(client, vhost)
   if (unavailable.length === 0) return
-  const [[limits], routing] = await Promise.all([
-    fetchQueueLimits(client, vhost, [queue]),
-    Routing.fetch(client, vhost),
-  ])
-  const receivers = findDeadLetterQueues(limits as QueueLimits, routing)
+  const [limits, routing] = await Promise.all([fetchLimits(client, vhost, queue), Routing.fetch(client, vhost)])
+  const receivers = findDeadLetterQueues(limits, routing)
   const unavailableReceiver = unavailable.find(({name}) => receivers.has(name))
   if (unavailableReceiver) throw new QueueUnavailable(unavailableReceiver)
 }
@@ -184,12 +188,8 @@ export async function findDropReason(
 }
 
 /** Returns whether the incoming and current messages together may exceed `max-length-bytes`. */
-export const mayExceedByteLimit = async (
-  retention: Retention,
-  incoming: MessageVolume,
-  current: MessageVolume,
-): Promise<boolean> =>
-  mayExceed(await sumBytesIfLimited(retention, incoming, current), retention.limit('max-length-bytes'))
+export const mayExceedByteLimit = async (retention: Retention, ...volumes: MessageVolume[]): Promise<boolean> =>
+  mayExceed(await sumBytesIfLimited(retention, ...volumes), retention.limit('max-length-bytes'))
 
 const mayExceed = (count: Count, limit: number): boolean =>
   count === 'unknown' ? Number.isFinite(limit) : count > limit
@@ -201,4 +201,19 @@ const mayExceed = (count: Count, limit: number): boolean =>
 async function sumBytesIfLimited(retention: Retention, ...volumes: MessageVolume[]): Promise<Count> {
   if (!Number.isFinite(retention.limit('max-length-bytes'))) return 'unknown'
   return sumOf(await Promise.all(volumes.filter(({messages}) => messages !== 0).map(({bytes}) => bytes())))
+}
+
+/**
+ * Returns whether a requeued message goes to the tail of the queue, so that the next get returns a different one. This
+ * applies to quorum queues without a delivery limit (seen on 3.13.7, and on 4.0.5 and 4.2.5 with a limit of -1; not on
+ * 3.10.8).
+ */
+export async function requeuesAtTail(
+  client: HttpClient,
+  queue: Pick<Queue, 'type' | 'arguments' | 'effective_policy_definition'>,
+): Promise<boolean> {
+  if (queue.type !== 'quorum') return false
+  const {rabbitmq_version: version} = await overview.get(client)
+  const retention = new Retention(queue, {definition: queue.effective_policy_definition ?? {}}, version)
+  return isAtLeast(version, '3.11') && !Number.isFinite(retention.limit('delivery-limit'))
 }

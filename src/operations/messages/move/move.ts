@@ -4,23 +4,12 @@ import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Io} from '../../../output/io.js'
-import {fetchDepth, type ResourceRef} from './counts.js'
-import {fetchRejectedCount} from './rejected_count.js'
-import type {TemporaryRoute} from './route.js'
+import {fetchDepth, fetchRejectedCount} from './counts.js'
 import {maxPrefetchCount, moveChunk, type ShovelOutcome} from './shovel.js'
-import type {MoveSource} from './source_destination.js'
+import type {MoveDestination, MoveSource} from './source_destination.js'
 
-export interface MoveOptions {
+export interface MoveOptions extends Omit<MoveDestination, 'name'> {
   source: MoveSource
-  route: TemporaryRoute
-  /** The destination queue, if there is exactly one. */
-  queue?: ResourceRef | undefined
-  /** The names of all queues that may receive messages, in the virtual host of the route. */
-  receivers: readonly string[]
-  /** Returns how many messages can be moved now without any queue rejecting one. */
-  fetchCapacity: () => Promise<number>
-  /** Whether messages may still return to the source, because they are rejected or unroutable. */
-  mayRequeue: boolean
   /** The number of messages to move. */
   total: number
   /** Ends the move after the messages in flight. */
@@ -104,11 +93,7 @@ export async function moveMessages(client: HttpClient, io: Io, options: MoveOpti
  * @param moved the number of messages moved before the last shovel started
  * @throws ToolError (3) if a receiver is unavailable
  */
-async function assertReceiversAvailable(
-  client: HttpClient,
-  {source, route, receivers}: MoveOptions,
-  moved: number,
-): Promise<void> {
+async function assertReceiversAvailable(client: HttpClient, {source, route, receivers}: MoveOptions, moved: number) {
   await assertAvailable(client, route.vhost, receivers).catch((error) => {
     if (!(error instanceof QueueUnavailable)) throw error
     const summary = moved > 0 ? `the move stopped after at least ${moved} messages` : 'the move stopped'

@@ -23,10 +23,8 @@ const fields = ['name', 'type', 'exclusive', 'arguments']
  *
  * @throws QueueUnavailable (69) if a queue that dead-letters to the source is unavailable
  */
-export async function fetchDeadLetterOrigins(
-  client: HttpClient,
-  {vhost, name: source}: ResourceRef,
-): Promise<DeadLetterOrigins> {
+export async function fetchDeadLetterOrigins(client: HttpClient, sourceQueue: ResourceRef): Promise<DeadLetterOrigins> {
+  const {vhost, name: source} = sourceQueue
   const [allQueues, routing, unavailable] = await Promise.all([
     queues.list(client, vhost, fields),
     Routing.fetch(client, vhost),

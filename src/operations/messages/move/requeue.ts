@@ -3,10 +3,9 @@ import {pluralize} from '../../../lib/text.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Io} from '../../../output/io.js'
 import {fetchDeadLetterPredicate, fetchMinCapacity} from './capacity.js'
-import {fetchDepth, type ResourceRef} from './counts.js'
+import {fetchDepth, fetchRejectedCount, type ResourceRef} from './counts.js'
 import {type MoveOptions, type MoveResult, moveMessages} from './move.js'
 import {fetchDeadLetterOrigins} from './origins.js'
-import {fetchRejectedCount} from './rejected_count.js'
 import {RequeueTopology} from './requeue_topology.js'
 import {withRouteCleanup} from './route.js'
 import type {MoveSource} from './source_destination.js'
@@ -43,14 +42,9 @@ export async function requeueDeadLetters(
     const retainsDeadLetters = await fetchDeadLetterPredicate(client, source.vhost)
     const lossyQueues = new Set(origins.queues.filter((queue) => !retainsDeadLetters(queue)))
     const fetchCapacity = () => fetchMinCapacity(client, origins.queues, lossyQueues)
-    const result = await moveMessages(client, io, {
-      ...options,
-      source,
-      route: topology.route,
-      receivers,
-      fetchCapacity,
-      mayRequeue: false,
-    })
+    const {route} = topology
+    const moveOptions = {...options, source, route, receivers, fetchCapacity, mayRequeue: false}
+    const result = await moveMessages(client, io, moveOptions)
     const countsByQueue = result.wasDisrupted ? undefined : await topology.fetchCounts(result.moved)
     const rejectingQueues = origins.queues.filter(({retention}) => !retention.dropsOldest)
     if (!countsByQueue || rejectingQueues.length === 0) return {result, given: countsByQueue}

@@ -53,10 +53,7 @@ export class RequeueTopology {
     return topology
   }
 
-  async #build(
-    {queues: originQueues, byFirstDeathQueue}: DeadLetterOrigins,
-    hasLastDeathHeaders: boolean,
-  ): Promise<void> {
+  async #build({queues: origins, byFirstDeathQueue}: DeadLetterOrigins, hasLastDeathHeaders: boolean): Promise<void> {
     const {route, source} = this
     await awaitAll([...this.#counters.values()].map((name) => this.#declareCounter(name)))
     const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
@@ -65,31 +62,20 @@ export class RequeueTopology {
       alternateExchange: fallbackExchange,
       ...(hasLastDeathHeaders && {suffix: 'first'}),
     })
-    await awaitAll(
-      [...byFirstDeathQueue].map(([name, target]) =>
-        this.#bindWithCounter(firstDeathExchange, target, matchHeader('x-first-death-queue', name)),
-      ),
-    )
+    await this.#bindByHeader(firstDeathExchange, 'x-first-death-queue', [...byFirstDeathQueue])
     if (!hasLastDeathHeaders) return
     const lastDeathExchange = await route.addExchange('headers', {alternateExchange: fallbackExchange, suffix: 'last'})
-    await awaitAll(
-      originQueues.map(({name}) =>
-        this.#bindWithCounter(lastDeathExchange, name, matchHeader('x-last-death-queue', name)),
-      ),
-    )
+    const byLastDeathQueue = origins.map(({name}): [string, string] => [name, name])
+    await this.#bindByHeader(lastDeathExchange, 'x-last-death-queue', byLastDeathQueue)
     const entryExchange = await route.addExchange('headers', {alternateExchange: firstDeathExchange})
+    const destination = {name: lastDeathExchange, type: 'exchange'} as const
     for (const reason of deathReasons)
-      await route.bind(
-        entryExchange,
-        {name: lastDeathExchange, type: 'exchange'},
-        '',
-        matchHeader('x-last-death-reason', reason),
-      )
+      await route.bind(entryExchange, destination, '', matchHeader('x-last-death-reason', reason))
   }
 
   /** The queue arguments override any catch-all policy, which would dead-letter the messages that the counter drops. */
   async #declareCounter(name: string): Promise<void> {
-    const queueArguments = {
+    const args = {
       'x-queue-type': 'classic',
       'x-expires': counterExpiryMs,
       'x-max-length': 1000,
@@ -97,19 +83,16 @@ export class RequeueTopology {
       'x-overflow': 'drop-head',
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
-    await queues.declare(this.client, this.source.vhost, name, {
-      durable: true,
-      auto_delete: false,
-      arguments: queueArguments,
-    })
+    await queues.declare(this.client, this.source.vhost, name, {durable: true, auto_delete: false, arguments: args})
   }
+
+  #bindByHeader = (exchange: string, header: string, routes: [value: string, queue: string][]) =>
+    awaitAll(routes.map(([value, queue]) => this.#bindWithCounter(exchange, queue, matchHeader(header, value))))
 
   async #bindWithCounter(exchange: string, queue: string, bindingArguments: JsonObject = {}): Promise<void> {
-    for (const name of [queue, this.#counterName(queue)])
+    for (const name of [queue, this.#counters.get(queue) as string])
       await this.route.bind(exchange, {name, type: 'queue'}, '', bindingArguments)
   }
-
-  #counterName = (queue: string): string => this.#counters.get(queue) as string
 
   /**
    * Returns the number of messages routed to each queue, including the source. Waits for the statistics to refresh.
@@ -130,11 +113,8 @@ export class RequeueTopology {
 
   async close(): Promise<void> {
     await this.route.close()
-    await awaitAll([...this.#counters.values()].map((name) => this.#deleteCounter(name)))
-  }
-
-  async #deleteCounter(name: string): Promise<void> {
-    await ignoreNotFound(queues.remove(this.client, this.source.vhost, name, []))
+    const remove = (name: string) => ignoreNotFound(queues.remove(this.client, this.source.vhost, name, []))
+    await awaitAll([...this.#counters.values()].map(remove))
   }
 }
 

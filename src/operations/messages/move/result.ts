@@ -30,10 +30,8 @@ export async function summarizeMove(client: HttpClient, report: MoveReport): Pro
   const {name, queue} = destination ?? {}
   const target = name === undefined ? '' : ` to '${name}'`
   if (wasDisrupted) {
-    const [sourceCount, destinationCount] = [
-      await fetchCountIfKnown(client, source),
-      queue && (await fetchCountIfKnown(client, queue)),
-    ]
+    const sourceCount = await fetchCountIfKnown(client, source)
+    const destinationCount = queue && (await fetchCountIfKnown(client, queue))
     const destinationText =
       destinationCount === undefined ? '' : ` and ${describeMessages(destinationCount)} in '${name}'`
     throw new ToolError(

@@ -56,7 +56,7 @@ export class TemporaryRoute {
   /** Deletes exchanges abandoned by killed runs, then calls `declare` to build the route. Rolls back if that fails. */
   async open(declare: () => Promise<unknown>): Promise<void> {
     const existing = await exchanges.list(this.client, this.vhost, ['name'])
-    for (const {name} of existing) if (isAbandoned(name, 'move')) await this.deleteExchange(name)
+    for (const {name} of existing) if (isAbandoned(name, 'move')) await this.#deleteExchange(name)
     if (this.source) this.#sourceNodes = await fetchSourceNodes(this.client, this.source)
     try {
       await declare()
@@ -83,23 +83,16 @@ export class TemporaryRoute {
     return name
   }
 
-  async bind(
-    source: string,
-    destination: BindingDestination,
-    routingKey = '',
-    bindingArguments: JsonObject = {},
-  ): Promise<void> {
+  async bind(source: string, destination: BindingDestination, routingKey = '', args: JsonObject = {}): Promise<void> {
     const {name, type} = destination
     // A queue named after the route is only a counter.
     const isReceiver = type === 'queue' && !name.startsWith(this.exchange)
     const needsGuard =
       isReceiver && (await mayBecomeUnroutable(this.client, {vhost: this.vhost, name}, this.#sourceNodes))
-    await this.#createBinding(
-      source,
-      needsGuard ? {name: await this.#ensureGuard(destination), type: 'exchange'} : destination,
-      routingKey,
-      bindingArguments,
-    )
+    const target: BindingDestination = needsGuard
+      ? {name: await this.#ensureGuard(destination), type: 'exchange'}
+      : destination
+    await this.#createBinding(source, target, routingKey, args)
   }
 
   /**
@@ -129,25 +122,18 @@ export class TemporaryRoute {
     return exchange
   }
 
-  #createBinding(
-    source: string,
-    {name, type}: BindingDestination,
-    routingKey = '',
-    bindingArguments: JsonObject = {},
-  ): Promise<void> {
+  #createBinding(source: string, {name, type}: BindingDestination, routingKey = '', args: JsonObject = {}) {
     const binding = {vhost: this.vhost, source, destination: name, destination_type: type}
-    return bindings.create(this.client, {...binding, routing_key: routingKey, arguments: bindingArguments})
+    return bindings.create(this.client, {...binding, routing_key: routingKey, arguments: args})
   }
 
   async close(): Promise<void> {
-    for (const name of this.#declaredExchanges.splice(0)) await this.deleteExchange(name)
+    for (const name of this.#declaredExchanges.splice(0)) await this.#deleteExchange(name)
     for (const name of this.#declaredQueues.splice(0))
       await ignoreNotFound(queues.remove(this.client, this.vhost, name, []))
   }
 
-  private async deleteExchange(name: string): Promise<void> {
-    await ignoreNotFound(exchanges.remove(this.client, this.vhost, name))
-  }
+  #deleteExchange = (name: string) => ignoreNotFound(exchanges.remove(this.client, this.vhost, name))
 }
 
 /** The broker is unavailable, and will resume the move when it recovers. */

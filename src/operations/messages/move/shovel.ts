@@ -27,7 +27,7 @@ export interface ChunkOptions {
   /** The message counts of the source before the shovel starts. */
   initialDepth: QueueDepth
   /** Called after each poll with the number of ready messages in the source. */
-  onProgress: (ready: number) => void
+  onProgress?: (ready: number) => void
   /** Ends the wait for a broker that does not respond. */
   signal?: AbortSignal | undefined
 }
@@ -94,10 +94,8 @@ export async function waitForShovel(
   const check = async (): Promise<ShovelOutcome | undefined> => {
     const isBrokerDown = downSince !== undefined
     const isCountDue = isBrokerDown || clock.now() - countedAt > countIntervalMs
-    const pollResult = await pollShovel(client, source, shovel, {
-      isBrokerDown,
-      ...(!isCountDue && {cachedDepth: lastDepth}),
-    })
+    const cachedDepth = isCountDue ? undefined : lastDepth
+    const pollResult = await pollShovel(client, source, shovel, {isBrokerDown, cachedDepth})
     if (pollResult === undefined) return outcome
     if (isCountDue) countedAt = clock.now()
     if (pollResult instanceof ToolError) {
@@ -109,7 +107,7 @@ export async function waitForShovel(
       if (downSince !== undefined || !isSameDepth(pollResult, lastDepth)) changedAt = clock.now()
       downSince = undefined
       lastDepth = pollResult
-      chunk.onProgress(pollResult.messages_ready)
+      chunk.onProgress?.(pollResult.messages_ready)
       // Messages that were unacknowledged before the shovel started belong to other consumers.
       const isIdle = pollResult.messages_unacknowledged <= initialDepth.messages_unacknowledged
       const unchangedMs = clock.now() - changedAt
@@ -153,7 +151,7 @@ async function pollShovel(
   client: HttpClient,
   source: ResourceRef,
   shovel: ResourceRef,
-  {isBrokerDown, cachedDepth}: {isBrokerDown: boolean; cachedDepth?: QueueDepth},
+  {isBrokerDown, cachedDepth}: {isBrokerDown: boolean; cachedDepth: QueueDepth | undefined},
 ): Promise<QueueDepth | ToolError | undefined> {
   try {
     const depth = cachedDepth ?? (await fetchDepth(client, source))
@@ -166,12 +164,7 @@ async function pollShovel(
 }
 
 /** @throws ToolError (69) if the source has ready messages that the shovel does not consume */
-async function removeIdleShovel(
-  client: HttpClient,
-  source: ResourceRef,
-  shovel: ResourceRef,
-  depth: QueueDepth,
-): Promise<void> {
+async function removeIdleShovel(client: HttpClient, source: ResourceRef, shovel: ResourceRef, depth: QueueDepth) {
   const reason = await fetchReasonSuffix(client, shovel)
   await removeShovel(client, shovel)
   if (depth.messages_ready > 0)

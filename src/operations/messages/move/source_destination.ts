@@ -8,14 +8,7 @@ import * as session from '../../../client/api/session.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
-import {
-  fetchMinCapacity,
-  fetchQueueLimits,
-  findLossReason,
-  hasLimits,
-  mayExceedByteLimit,
-  type QueueLimits,
-} from './capacity.js'
+import * as capacity from './capacity.js'
 import {fetchCountIfKnown, fetchMessageBytes, type ResourceRef} from './counts.js'
 import {fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
 import {TemporaryRoute} from './route.js'
@@ -73,7 +66,7 @@ export async function fetchMoveSource(client: HttpClient, queueRef: ResourceRef)
 
 /** Redeliveries are counted per queue, so this assumes the worst case: that all of them were of the same message. */
 async function fetchRemainingRequeues(client: HttpClient, vhost: string, queue: Queue): Promise<number> {
-  const [{retention}] = (await fetchQueueLimits(client, vhost, [queue])) as [QueueLimits]
+  const {retention} = await capacity.fetchLimits(client, vhost, queue)
   return retention.limit('delivery-limit') - (queue.message_stats?.redeliver ?? 0)
 }
 
@@ -81,9 +74,9 @@ async function fetchRemainingRequeues(client: HttpClient, vhost: string, queue: 
 export interface MoveDestination {
   name: string
   route: TemporaryRoute
-  /** `undefined` if the destination is an exchange. */
-  queue?: ResourceRef
-  /** The names of all queues that may receive messages. */
+  /** The destination queue, if there is exactly one. */
+  queue?: ResourceRef | undefined
+  /** The names of all queues that may receive messages, in the virtual host of the route. */
   receivers: readonly string[]
   /** Returns how many messages the destination can accept now. */
   fetchCapacity: () => Promise<number>
@@ -106,13 +99,13 @@ export async function openQueueDestination(
 ): Promise<MoveDestination> {
   const {vhost, name} = queueRef
   const queue = await fetchAvailableQueue(client, queueRef)
-  const [limits] = (await fetchQueueLimits(client, vhost, [queue])) as [QueueLimits]
+  const limits = await capacity.fetchLimits(client, vhost, queue)
   if (!isLossAllowed) await assertCapacity(client, limits, queue, source, total)
   return {
     name,
     queue: queueRef,
     receivers: [name],
-    fetchCapacity: () => fetchMinCapacity(client, [limits]),
+    fetchCapacity: () => capacity.fetchMinCapacity(client, [limits]),
     mayRequeue: !limits.retention.dropsOldest,
     route: await TemporaryRoute.toQueue(client, source, queueRef),
   }
@@ -124,22 +117,19 @@ export async function openQueueDestination(
  */
 async function assertCapacity(
   client: HttpClient,
-  limits: QueueLimits,
+  limits: capacity.QueueLimits,
   queue: Queue,
   source: MoveSource,
   total: number,
 ): Promise<void> {
-  if (!hasLimits(limits)) return
+  if (!capacity.hasLimits(limits)) return
   const messages = await fetchCountIfKnown(client, limits)
   const incoming = {messages: total, bytes: () => fetchMessageBytes(client, source)}
   const current = {messages, bytes: () => fetchMessageBytes(client, limits), isIdle: !queue.consumers}
-  const reason = await findLossReason(client, limits, incoming, current)
+  const reason = await capacity.findLossReason(client, limits, incoming, current)
   if (reason !== undefined) throw dataLossError(reason)
-  if (
-    source.type === 'quorum' &&
-    !limits.retention.dropsOldest &&
-    (await mayExceedByteLimit(limits.retention, incoming, current))
-  )
+  if (source.type !== 'quorum' || limits.retention.dropsOldest) return
+  if (await capacity.mayExceedByteLimit(limits.retention, incoming, current))
     throw dataLossError(
       `'${queue.name}' has no room for all messages, and the quorum queue '${source.name}' drops those that were refused too often`,
     )
@@ -164,12 +154,7 @@ export function assertRequeueIsSafe({name, mayDropOnRequeue}: MoveSource, {mayRe
  *
  * @throws ToolError (2) if one of the queues needs a guard
  */
-async function assertStaysRoutable(
-  client: HttpClient,
-  source: MoveSource,
-  vhost: string,
-  names: Iterable<string>,
-): Promise<void> {
+async function assertStaysRoutable(client: HttpClient, source: MoveSource, vhost: string, names: Iterable<string>) {
   const nodes = await fetchSourceNodes(client, source)
   for (const name of names)
     if (await ignoreNotFound(mayBecomeUnroutable(client, {vhost, name}, nodes)))
@@ -214,7 +199,7 @@ export async function openExchangeDestination(
   const receiverQueues = (
     await queues.list(client, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
   ).filter((queue) => receiverNames.has(queue.name))
-  const receiverLimits = await fetchQueueLimits(client, vhost, receiverQueues)
+  const receiverLimits = await capacity.fetchQueueLimits(client, vhost, receiverQueues)
   if (!isLossAllowed)
     await Promise.all(
       receiverLimits.map((limits, index) =>
@@ -222,13 +207,13 @@ export async function openExchangeDestination(
       ),
     )
   const route = new TemporaryRoute(client, source, vhost)
-  const mayReject = receiverLimits.some(({retention}) => !retention.dropsOldest)
+
   const destination = {
     name,
     route,
     receivers: [...receiverNames],
-    fetchCapacity: () => fetchMinCapacity(client, receiverLimits),
-    mayRequeue: mayReject,
+    fetchCapacity: () => capacity.fetchMinCapacity(client, receiverLimits),
+    mayRequeue: receiverLimits.some(({retention}) => !retention.dropsOldest),
   }
   const doDownstreamExchangesRouteAll = outgoingBindings.every(
     ({destination: target, destination_type: type}) => type === 'queue' || routing.routesEveryMessage(target),
@@ -253,13 +238,8 @@ export async function openExchangeDestination(
     const fallbackExchange = await route.addExchange('fanout', {suffix: 'rest'})
     await route.bind(fallbackExchange, {name: source.name, type: 'queue'})
     const exchangeCopy = await route.addExchange(exchange.type, {alternateExchange: fallbackExchange})
-    for (const {
-      destination: target,
-      destination_type: type,
-      routing_key: routingKey,
-      arguments: bindingArguments,
-    } of outgoingBindings)
-      await route.bind(exchangeCopy, {name: target, type}, routingKey, bindingArguments)
+    for (const {destination: target, destination_type: type, routing_key: key, arguments: args} of outgoingBindings)
+      await route.bind(exchangeCopy, {name: target, type}, key, args)
   })
   return {...destination, mayRequeue: true}
 }

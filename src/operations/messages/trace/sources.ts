@@ -33,11 +33,8 @@ export function toFirehoseSource({published, delivered}: TraceFilter): TraceSour
 }
 
 /** @throws ToolError (65) if the exchange or the queue that the filter names does not exist */
-export async function assertTraceTargetsExist(
-  client: HttpClient,
-  vhost: string,
-  {published, delivered}: TraceFilter,
-): Promise<void> {
+export async function assertTraceTargetsExist(client: HttpClient, vhost: string, filter: TraceFilter): Promise<void> {
+  const {published, delivered} = filter
   if (published && !(await exchanges.find(client, vhost, published))) throw exchangeNotFoundError(vhost, published)
   if (delivered && !(await queues.exists(client, vhost, delivered))) throw queues.notFoundError(vhost, delivered)
 }

@@ -33,15 +33,8 @@ export class TapQueue {
       'x-dead-letter-exchange': `${name}-nowhere`,
     }
     await queues.declare(client, vhost, name, {durable: true, auto_delete: false, arguments: queueArguments})
-    for (const key of keys)
-      await bindings.create(client, {
-        vhost,
-        source: exchange,
-        destination: name,
-        destination_type: 'queue',
-        routing_key: key,
-        arguments: {},
-      })
+    const binding = {vhost, source: exchange, destination: name, destination_type: 'queue'} as const
+    for (const key of keys) await bindings.create(client, {...binding, routing_key: key, arguments: {}})
   }
 
   /** Fetches and removes up to `count` messages. */

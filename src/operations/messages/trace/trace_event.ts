@@ -24,12 +24,8 @@ export interface TraceEvent {
  *
  * @see https://www.rabbitmq.com/docs/firehose
  */
-export function parseFirehoseMessage({
-  routing_key: key,
-  properties,
-  payload,
-  payload_encoding,
-}: ReceivedMessage): TraceEvent {
+export function parseFirehoseMessage(message: ReceivedMessage): TraceEvent {
+  const {routing_key: key, properties, payload, payload_encoding} = message
   const {headers = {}} = properties as {headers?: JsonObject}
   const isDelivery = key.startsWith('deliver.')
   const {exchange_name: exchange, routing_keys: keys, routed_queues: routedQueues, user, connection, node} = headers
@@ -49,37 +45,20 @@ export function parseFirehoseMessage({
 }
 
 /** Converts a message from a tap queue that is bound directly to the traced exchange to an event. */
-export const parseExchangeMessage = ({
-  exchange,
-  routing_key,
-  properties,
-  payload,
-  payload_encoding,
-}: ReceivedMessage): TraceEvent => ({
-  event: 'published',
-  exchange,
-  routing_key,
-  properties: Array.isArray(properties) ? {} : properties,
-  payload,
-  payload_encoding,
-})
+export function parseExchangeMessage(message: ReceivedMessage): TraceEvent {
+  const {exchange, routing_key, payload, payload_encoding} = message
+  const properties = Array.isArray(message.properties) ? {} : message.properties
+  return {event: 'published', exchange, routing_key, properties, payload, payload_encoding}
+}
 
 /** Formats an event as one line, such as `published  events  invoice.created  -> invoices, audit  {"id": 7}`. */
-export function formatTraceEvent({
-  event,
-  exchange,
-  routing_key: key,
-  queues,
-  payload,
-  payload_encoding: encoding,
-}: TraceEvent): string {
+export function formatTraceEvent(traceEvent: TraceEvent): string {
+  const {event, exchange, routing_key: key, queues, payload, payload_encoding: encoding} = traceEvent
   const names = queues?.join(', ')
   const route = names === undefined ? [] : [`${event === 'published' ? '->' : '<-'} ${names || 'no queue'}`]
   const payloadText =
     encoding === 'base64' ? `${Buffer.from(payload, 'base64').length} bytes` : escapeControlChars(payload)
-  return [event, exchange || '(default)', escapeControlChars(key), ...route.map(escapeControlChars), payloadText].join(
-    '  ',
-  )
+  return [event, exchange || '(default)', ...[key, ...route].map(escapeControlChars), payloadText].join('  ')
 }
 
 /** Returns text that contains control characters as a JSON string, and other text unchanged. */
