@@ -1,16 +1,16 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
-import {missingPassword, newUserErrorTexts} from '../cli/base/error_texts.js'
+import {missingPasswordError, newUserErrorTexts} from '../cli/base/error_texts.js'
 import {secret} from '../cli/parser/masking.js'
 import * as users from '../client/api/users.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {isBase64, readPassword} from '../output/prompt.js'
 
-const remarkOf = (tool: string) =>
+const formatHint = (tool: string) =>
   `Done. Don't forget to grant the user permissions to some virtual hosts! See '${tool} help set_permissions' to learn more.`
-const badHash = 'Could not Base64 decode provided password hash value'
+const invalidHashMessage = 'Could not Base64 decode provided password hash value'
 
 export default class AddUser extends ActionCommand<typeof AddUser> {
   static override summary = 'Create a user'
@@ -37,7 +37,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
     const {username, password} = this.args
     if (password === undefined) return
     if (username === '') throw UsageError.badArgument('user cannot be an empty string')
-    if (this.flags['pre-hashed-password'] && !isBase64(password)) throw UsageError.badArgument(badHash)
+    if (this.flags['pre-hashed-password'] && !isBase64(password)) throw UsageError.badArgument(invalidHashMessage)
   }
 
   protected override banner() {
@@ -46,18 +46,18 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
 
   protected override async perform() {
     await users.create(this.client, this.args.username, await this.password())
-    const remark = remarkOf(this.io.stdout.isInteractive ? 'rmqctl' : 'rabbitmqctl')
-    if (this.isObjectFormat) return termMap({message: remark, node: await this.nodeForResult(), status: 'ok'})
-    return this.isQuiet ? undefined : remark
+    const hint = formatHint(this.io.stdout.isInteractive ? 'rmqctl' : 'rabbitmqctl')
+    if (this.isObjectFormat) return termMap({message: hint, node: await this.nodeForResult(), status: 'ok'})
+    return this.isQuiet ? undefined : hint
   }
 
   private async password(): Promise<users.Password> {
     const isHashed = this.flags['pre-hashed-password']
     const prompt = isHashed ? 'Hashed and salted password: ' : 'Password: '
     const password = this.args.password ?? (await readPassword(this.context, prompt, this.isQuiet))
-    if (password === undefined) throw missingPassword('dataError')
+    if (password === undefined) throw missingPasswordError('dataError')
     if (!isHashed) return {password}
-    if (!isBase64(password)) throw new ToolError(badHash, 'dataError', {layout: 'block'})
+    if (!isBase64(password)) throw new ToolError(invalidHashMessage, 'dataError', {layout: 'block'})
     return {password_hash: password}
   }
 }

@@ -1,13 +1,13 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {missingPassword} from '../cli/base/error_texts.js'
+import {missingPasswordError} from '../cli/base/error_texts.js'
 import {secret} from '../cli/parser/masking.js'
 import * as users from '../client/api/users.js'
 import {ToolError} from '../lib/errors.js'
 import {readPassword} from '../output/prompt.js'
 
-/** The API does not say why it refuses a login; for a blank password the broker always gives this reason. */
-const blank =
+/** The API does not say why it rejects credentials; for a blank password the broker always gives this reason. */
+const blankPasswordReason =
   'attempted to log in with a blank password, which is prohibited by the internal authN backend. To use TLS/x509 certificate-based authentication, see the rabbitmq_auth_mechanism_ssl plugin and configure the client to use the EXTERNAL authentication mechanism. Alternatively change the password for the user to be non-blank.'
 
 export default class AuthenticateUser extends ActionCommand<typeof AuthenticateUser> {
@@ -32,9 +32,9 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
   protected override async perform() {
     const {username} = this.args
     const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
-    if (password === undefined) throw missingPassword('software')
+    if (password === undefined) throw missingPasswordError('software')
     if (await users.verifyPassword(this.client, username, password)) return 'Success'
-    const reason = password === '' ? blank : '- invalid credentials'
+    const reason = password === '' ? blankPasswordReason : '- invalid credentials'
     const text = `Error: failed to authenticate user "${username}"\nuser '${username}' ${reason}`
     throw new ToolError(text, 'dataError', {layout: 'block'})
   }

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {BaseCommand} from '../cli/base/base.js'
-import {globals, timeout} from '../cli/parser/flags.js'
-import {commandsOf} from '../cli/parser/manifest.js'
+import {globalFlags, timeout} from '../cli/parser/flags.js'
+import {listCommands} from '../cli/parser/manifest.js'
 import {compareBytes} from '../lib/byte_order.js'
 import {UsageError} from '../lib/errors.js'
 import {machineReadableFormatters} from '../output/formatters/index.js'
@@ -30,29 +30,29 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override effect = 'read' as const
 
   /** The topic, if the arguments name one, and the prefix. */
-  private get wanted(): {topic: string; prefix: string} {
+  private get query(): {topic: string; prefix: string} {
     const {tool, topic} = this.invocation
-    const words = this.args.prefix as unknown as string[]
-    const [first = '', second] = words
+    const args = this.args.prefix as unknown as string[]
+    const [first = '', second] = args
     const isTopic = topic === tool.topic && tool.subtopics.includes(first) && second !== undefined
-    if (words.length > (isTopic ? 2 : 1)) throw UsageError.tooManyArguments()
+    if (args.length > (isTopic ? 2 : 1)) throw UsageError.tooManyArguments()
     return isTopic ? {topic: first, prefix: second} : {topic, prefix: first}
   }
 
   protected override validate() {
-    void this.wanted
+    void this.query
   }
 
   protected override async work() {
     const {manifest, tool} = this.invocation
-    const {topic, prefix} = this.wanted
-    const commands = [...commandsOf(manifest, topic).keys()]
+    const {topic, prefix} = this.query
+    const commands = [...listCommands(manifest, topic).keys()]
     const names =
       prefix === '' || prefix.startsWith('-')
-        ? Object.keys(globals).map((name) => `--${name}`)
+        ? Object.keys(globalFlags).map((name) => `--${name}`)
         : [...commands, ...(topic === tool.topic ? tool.subtopics : [])]
-    const found = names.filter((name) => name.startsWith(prefix)).sort(compareBytes)
-    await this.printNames(commands.includes(prefix) ? [] : found)
+    const matches = names.filter((name) => name.startsWith(prefix)).sort(compareBytes)
+    await this.printNames(commands.includes(prefix) ? [] : matches)
   }
 
   private async printNames(names: string[]) {

@@ -1,18 +1,18 @@
 import * as Args from '@oclif/core/args'
 
 import {BaseCommand} from '../cli/base/base.js'
-import {isQuestion, repeatUntilPassed} from '../cli/base/repeat.js'
+import {isRepeatable, repeatUntilPassed} from '../cli/base/repeat.js'
 import {printHelp} from '../cli/help/index.js'
 import {findWrappedCommand} from '../cli/parser/find_command.js'
 import {loadCommand} from '../cli/parser/load.js'
-import {nameWithoutSecrets} from '../cli/parser/masking.js'
-import {readOptions} from '../cli/parser/read_options.js'
+import {redactCommandName} from '../cli/parser/masking.js'
+import {parseCommandFlags} from '../cli/parser/read_options.js'
 import {reportError} from '../cli/parser/report_error.js'
-import {readValues} from '../cli/parser/values.js'
+import {parseValues} from '../cli/parser/values.js'
 import {resolveSettings} from '../config/resolve.js'
 import {AlreadyReported, UsageError} from '../lib/errors.js'
 
-const defaultSeconds = 300
+const defaultTimeout = 300
 
 export default class Await extends BaseCommand<typeof Await> {
   static override isExtension = true
@@ -33,32 +33,32 @@ export default class Await extends BaseCommand<typeof Await> {
   }
   static override effect = 'read' as const
 
-  private obstacle = ''
+  private blocker = ''
 
   protected override progress() {
-    return this.obstacle && `Waiting: ${this.obstacle}`
+    return this.blocker && `Waiting: ${this.blocker}`
   }
 
   protected override async work() {
     const {context} = this
-    const found = await findWrappedCommand(context, this.invocation)
-    const {command, name} = found
-    if (!command) throw new UsageError(`there is no command '${nameWithoutSecrets(name, found.typed)}'`)
-    const Class = await loadCommand(found.manifest, command.id)
+    const wrapped = await findWrappedCommand(context, this.invocation)
+    const {command, name} = wrapped
+    if (!command) throw new UsageError(`there is no command '${redactCommandName(name, wrapped.rawArgv)}'`)
+    const Class = await loadCommand(wrapped.manifest, command.id)
     try {
-      const invocation = await readOptions(found, Class, context.env)
+      const invocation = await parseCommandFlags(wrapped, Class, context.env)
       if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
-      if (!isQuestion(command.id, Class)) throw new UsageError(`await repeats only checks and lists, not ${name}`)
+      if (!isRepeatable(command.id, Class)) throw new UsageError(`await repeats only checks and lists, not ${name}`)
       if (invocation.options.has('watch')) throw new UsageError('--watch has no end, so await cannot repeat it')
-      const {flags} = await readValues(invocation, Class)
-      const {timeout = defaultSeconds} = await resolveSettings(flags, this.context)
+      const {flags} = await parseValues(invocation, Class)
+      const {timeout = defaultTimeout} = await resolveSettings(flags, this.context)
       const {stdout, stderr} = await repeatUntilPassed(Class, {invocation, context}, timeout, (reason) => {
-        this.obstacle = reason
+        this.blocker = reason
       })
       this.io.print(stdout)
       if (stderr !== '') this.io.warn(stderr.trimEnd())
     } catch (error) {
-      throw new AlreadyReported(await reportError(context, error, found))
+      throw new AlreadyReported(await reportError(context, error, wrapped))
     }
   }
 }

@@ -16,7 +16,7 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
   static override flags = timeout
   static override defaultTimeout = 300
 
-  /** Like the original, reads only the digits at the start of the argument. */
+  /** Like rabbitmqctl, reads only the digits at the start of the argument. */
   private get count() {
     return Number.parseInt(/^[-+]?\d+/.exec(this.args.count)?.[0] ?? '', 10)
   }
@@ -30,16 +30,16 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
     return `Will wait for at least ${this.args.count} nodes to join the cluster of ${node}. Timeout: ${timeout} seconds.`
   }
 
-  protected override async findObstacle() {
+  protected override async findBlocker() {
     const running = (await nodes.list(this.client, ['name', 'running'])).filter((node) => node.running).length
     return running < this.count ? `${running} of ${this.count} nodes are running` : undefined
   }
 
-  protected override get complaint() {
+  protected override get timeoutMessage() {
     return `Error: timed out while waiting. Not enough nodes joined ${this.flags.node}'s cluster.`
   }
 
-  protected override async stillWaitingError() {
-    return new ToolError(this.complaint, 'software', {layout: 'block'})
+  protected override async createWaitError() {
+    return new ToolError(this.timeoutMessage, 'software', {layout: 'block'})
   }
 }

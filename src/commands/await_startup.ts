@@ -16,20 +16,20 @@ export default class AwaitStartup extends ActionCommand<typeof AwaitStartup> {
   static override defaultTimeout = 300
   static override effect = 'read' as const
 
-  /** The command waits for the API to answer, so an API that is down is no reason to use the node's own tool. */
+  /** The command waits for the API, so an unreachable API is no reason to use the node's CLI tool. */
   protected override get avoidsVia() {
     return true
   }
 
-  /** With `--timeout 0` it asks once. */
+  /** With `--timeout 0` it checks once. */
   protected override assertTimeLeft() {}
 
-  /** The broker may not answer yet, so `perform` looks for the node instead. */
+  /** The broker may not respond yet, so `perform` checks the node instead. */
   protected override async assertNode() {}
 
   protected override async perform() {
-    const missing = () => startup.findBlocker(this.client, this.flags.node)
-    if (this.flags.timeout !== 0) await waitFor(this.io, missing)
-    else if (await missing()) throw this.timeoutError()
+    const findBlocker = () => startup.findBlocker(this.client, this.flags.node)
+    if (this.flags.timeout !== 0) await waitFor(this.io, findBlocker)
+    else if (await findBlocker()) throw this.timeoutError()
   }
 }

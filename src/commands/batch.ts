@@ -1,9 +1,9 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import type {Job} from '../cli/runners/batch/jobs.js'
+import type {BatchJob} from '../cli/runners/batch/jobs.js'
 import {prepareJobs, readBatch} from '../cli/runners/batch/read.js'
-import {Printer, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
+import {BatchPrinter, summarizeFailures, toRow} from '../cli/runners/batch/results.js'
 import {runAll} from '../cli/runners/batch/schedule.js'
 import {exitCodes} from '../lib/errors.js'
 
@@ -35,7 +35,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
   static override limits = {maxSockets: 100}
   static override effect = 'write' as const
 
-  private jobs: Job[] = []
+  private jobs: BatchJob[] = []
 
   protected override async prepare() {
     await super.prepare()
@@ -63,7 +63,7 @@ export default class Batch extends ApiCommand<typeof Batch> {
     const {jobs, flags} = this
     const isText = flags.formatter === undefined
     const isBrief = isText && this.io.stdout.isInteractive
-    const printer = new Printer(jobs, this.io, isBrief)
+    const printer = new BatchPrinter(jobs, this.io, isBrief)
     const {shutdown, signal} = this.context
     const stopDeferring = shutdown.defer(() =>
       this.io.warn('Waiting for the running commands. Interrupt again to stop at once.'),

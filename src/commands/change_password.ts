@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../cli/base/action.js'
-import {missingPassword, userErrorTexts} from '../cli/base/error_texts.js'
+import {missingPasswordError, userErrorTexts} from '../cli/base/error_texts.js'
 import {secret} from '../cli/parser/masking.js'
 import * as users from '../client/api/users.js'
 import {readPassword} from '../output/prompt.js'
@@ -27,7 +27,7 @@ export default class ChangePassword extends ActionCommand<typeof ChangePassword>
 
   protected override async perform() {
     const password = this.args.password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
-    if (password === undefined) throw missingPassword('software')
+    if (password === undefined) throw missingPasswordError('software')
     await this.prefetchNode()
     await users.setPassword(this.client, this.args.username, {password})
   }

@@ -7,7 +7,7 @@ import {queueColumns} from '../cli/views/queues.js'
 import {ignoreNotFound} from '../client/api/broker_errors.js'
 import * as queues from '../client/api/queues.js'
 
-const limit = (summary: string) =>
+const limitFlag = (summary: string) =>
   Flags.string({multiple: true, multipleNonGreedy: true, helpValue: '<column=number>', summary})
 
 const fail = (message: string) => ({passed: false, message: `Error: ${message}`, object: {result: 'error', message}})
@@ -35,8 +35,8 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   }
   static override flags = {
     ...vhost,
-    min: limit('Column and the least number it may have; can be repeated'),
-    max: limit('Column and the greatest number it may have; can be repeated'),
+    min: limitFlag('Column and the least number it may have; can be repeated'),
+    max: limitFlag('Column and the greatest number it may have; can be repeated'),
     ...timeout,
   }
   static columns = queueColumns
@@ -54,19 +54,19 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   }
 
   /** A quorum queue reports its counts every five seconds. */
-  override get secondsToLast() {
+  override get stableSeconds() {
     return this.expected.conditions.some(({isNumeric}) => isNumeric) ? 6 : 0
   }
 
   protected override async probe() {
     const {vhost} = this.flags
     const name = this.args.queue
-    const members = [...new Set(['name', ...this.expected.requiredFields])]
-    const queue = await ignoreNotFound(queues.find(this.client, vhost, name, members))
+    const fields = [...new Set(['name', ...this.expected.requiredFields])]
+    const queue = await ignoreNotFound(queues.find(this.client, vhost, name, fields))
     if (!queue) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
-    const faults = this.expected.listViolations(queue)
-    return faults.length > 0
-      ? fail(`queue '${name}' in vhost '${vhost}': ${faults.join('; ')}.`)
+    const violations = this.expected.listViolations(queue)
+    return violations.length > 0
+      ? fail(`queue '${name}' in vhost '${vhost}': ${violations.join('; ')}.`)
       : {passed: true, message: `Queue '${name}' in vhost '${vhost}' is as expected.`}
   }
 }

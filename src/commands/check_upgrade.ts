@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {connectionWords} from '../cli/parser/connection_args.js'
+import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as overview from '../client/api/overview.js'
 import {ToolError, UsageError} from '../lib/errors.js'
@@ -29,8 +29,8 @@ import {
 import {fromJson} from '../output/columns.js'
 import type {Context} from '../output/context.js'
 
-/** The levels of what must be repaired before the upgrade. */
-const serious = new Set(['stops', 'breaks'])
+/** The levels of findings that must be fixed before the upgrade. */
+const blockingLevels = new Set(['stops', 'breaks'])
 
 export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   static override isExtension = true
@@ -81,40 +81,40 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
   protected override async work() {
     const {file} = this.flags
     const cluster = file ?? (await overview.getClusterName(this.client))
-    const facts = file === undefined ? await fetchPreUpgradeState(this.client) : await readFile(this.context, file)
-    const to = this.args.release ?? findNextVersion(facts.from) ?? facts.from
-    const upgrade = {...facts, to, path: findUpgradePath(facts.from, to)}
-    const findings = prependCommandFlags(runUpgradeRules(upgrade), connectionWords(this.invocation.options))
-    const repairs = findings.filter(({level}) => serious.has(level)).length
+    const state = file === undefined ? await fetchPreUpgradeState(this.client) : await readFile(this.context, file)
+    const to = this.args.release ?? findNextVersion(state.from) ?? state.from
+    const upgrade = {...state, to, path: findUpgradePath(state.from, to)}
+    const findings = prependCommandFlags(runUpgradeRules(upgrade), toConnectionArgs(this.invocation.options))
+    const blockerCount = findings.filter(({level}) => blockingLevels.has(level)).length
     const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
-    const end = repairs === 0 ? endOf(upgrade, findings) : ''
+    const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : ''
     await this.printResultAs({
-      text: `${headingOf(cluster, upgrade)}\n\n${text}${end}${this.adviceOnWholeWay(facts.from)}`,
+      text: `${formatHeading(cluster, upgrade)}\n\n${text}${conclusion}${this.formatFullPathAdvice(state.from)}`,
       object: fromJson({
         cluster,
-        from: facts.from,
+        from: state.from,
         to,
         path: upgrade.path ?? null,
         findings: findings.map(findingToJson),
       }),
-      rows: findings.map((finding) => Object.entries(rowOf(finding))),
+      rows: findings.map((finding) => Object.entries(toFindingRow(finding))),
     })
-    if (repairs > 0)
+    if (blockerCount > 0)
       throw new ToolError(
-        `${repairs === 1 ? 'One thing' : `${repairs} things`} must be repaired before the upgrade.`,
+        `${blockerCount === 1 ? 'One thing' : `${blockerCount} things`} must be repaired before the upgrade.`,
         'unavailable',
         {layout: 'bare'},
       )
   }
 
-  /** How to check the whole way, if this was only the first release on it. */
-  private adviceOnWholeWay(from: string): string {
+  /** How to check the whole upgrade path, if only its first version was checked. */
+  private formatFullPathAdvice(from: string): string {
     const newest = String(knownSeries.at(-1))
-    const isWhole = this.args.release !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
-    if (isWhole) return ''
+    const isFullPath = this.args.release !== undefined || (findUpgradePath(from, newest) ?? []).length < 2
+    if (isFullPath) return ''
     const {file} = this.flags
-    const words = [...connectionWords(this.invocation.options), 'check_upgrade', newest]
-    return `For the whole way: ${formatCommand(file === undefined ? words : [...words, '--file', file])}\n`
+    const argv = [...toConnectionArgs(this.invocation.options), 'check_upgrade', newest]
+    return `For the whole way: ${formatCommand(file === undefined ? argv : [...argv, '--file', file])}\n`
   }
 }
 
@@ -130,21 +130,23 @@ async function readFile(context: Context, file: string): Promise<PreUpgradeState
 }
 
 /** Such as `prod · RabbitMQ 4.0.5 → 4.3 · by way of 4.2`. */
-function headingOf(cluster: string, {from, to, path}: UpgradeContext): string {
+function formatHeading(cluster: string, {from, to, path}: UpgradeContext): string {
   const between = path?.slice(0, -1) ?? []
-  const way = path?.length === 0 ? from : `${from} → ${to}`
-  return [cluster, `RabbitMQ ${way}`, ...(between.length > 0 ? [`by way of ${formatList(between)}`] : [])].join(' · ')
+  const versions = path?.length === 0 ? from : `${from} → ${to}`
+  return [cluster, `RabbitMQ ${versions}`, ...(between.length > 0 ? [`by way of ${formatList(between)}`] : [])].join(
+    ' · ',
+  )
 }
 
-function endOf({path}: UpgradeContext, findings: readonly Finding[]): string {
+function formatConclusion({path}: UpgradeContext, findings: readonly Finding[]): string {
   if (path?.length === 0) return 'There is nothing to upgrade.\n'
-  const isUnsure = findings.some(({level}) => level === 'unknown')
-  return isUnsure
+  const hasUnknown = findings.some(({level}) => level === 'unknown')
+  return hasUnknown
     ? 'Find out what is unknown. Nothing else has to be repaired before the upgrade.\n'
     : 'Nothing has to be repaired before the upgrade.\n'
 }
 
-const rowOf = (finding: Finding): Record<'level' | 'rule' | 'detail' | 'next', string> => ({
+const toFindingRow = (finding: Finding): Record<'level' | 'rule' | 'detail' | 'next', string> => ({
   level: finding.level,
   rule: finding.rule,
   detail: formatFindingSentence(finding),

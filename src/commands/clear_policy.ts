@@ -14,8 +14,8 @@ export default class ClearPolicy extends RemovalCommand<typeof ClearPolicy, List
   static override args = {name: Args.string({required: true, description: 'Name of the policy to delete'})}
   static override flags = vhost
   static override columns = policyColumns
-  static override shownColumns = ['name', 'pattern', 'definition']
-  static override words = {one: 'policy', many: 'policies', verb: 'delete', done: 'deleted'}
+  static override defaultColumns = ['name', 'pattern', 'definition']
+  static override wording = {one: 'policy', many: 'policies', verb: 'delete', done: 'deleted'}
 
   protected readonly targets = {
     list: async () => stringifyDefinitions(await policies.listInVhost(this.client, 'policies', this.flags.vhost)),

@@ -52,17 +52,17 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     const {global, node = '', vhost, limit} = this.flags
     await this.preferVia('may not list connections opened in the last few seconds')
     const names = await connections.listOpen(this.client, global ? {node} : {vhost})
-    const chosen = global || limit === 0 ? names : names.slice(0, limit)
+    const selected = global || limit === 0 ? names : names.slice(0, limit)
     await connections.closeAll(
       this.client,
-      chosen,
+      selected,
       await prepareCloseReason(this.client, this.args.explanation),
       this.flags['per-connection-delay'],
     )
-    // The note is no reason to fail after the connections were closed.
+    // A failed request for the note must not fail the command after the connections were closed.
     const user = await session.whoami(this.client).catch(() => undefined)
     if (user && !session.canMonitor(user))
       this.io.warn(`Note: user '${user.name}' can close only its own connections; all others stay open.`)
-    return this.withNode(`Closed ${chosen.length} connections`)
+    return this.withNode(`Closed ${selected.length} connections`)
   }
 }

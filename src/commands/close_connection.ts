@@ -11,13 +11,13 @@ import {ToolError} from '../lib/errors.js'
 /**
  * Such as `<rabbit@mq1.1700000000.812.0>`: what rabbitmqctl prints, and the name of the broker's internal connections.
  */
-const pid = /^<.*>$/s
+const pidPattern = /^<.*>$/s
 
-/** Whether a name has both ends of the connection, or is a process id. */
-const isWhole = /->|^</
+/** Matches a name that has both ends of the connection, or a process id. */
+const fullNamePattern = /->|^</
 
 /** What a shell leaves of `10.0.0.5:50123->10.0.0.1:5672` without quotes. */
-const cutOff = /(?<=:\d+)-$/
+const truncationPattern = /(?<=:\d+)-$/
 
 export default class CloseConnection extends RemovalCommand<typeof CloseConnection, connections.Connection> {
   static override summary = 'Close a connection'
@@ -41,7 +41,7 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   }
   static override errorTexts: ErrorTexts = {
     ConnectionNotFound: (name) => ({
-      text: pid.test(name)
+      text: pidPattern.test(name)
         ? `there is no connection '${name}', and the management API does not accept process ids: use the pid that list_connections of rmqctl prints.`
         : `there is no connection '${name}': run list_connections name to see all connections.`,
       exit: 'dataError',
@@ -49,13 +49,13 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
   }
 
   static override columns = amqpConnectionColumns
-  static override shownColumns = ['name', 'user', 'user_provided_name']
-  static override words = {one: 'connection', many: 'connections', verb: 'close', done: 'closed'}
+  static override defaultColumns = ['name', 'user', 'user_provided_name']
+  static override wording = {one: 'connection', many: 'connections', verb: 'close', done: 'closed'}
 
   private reason: Promise<connections.CloseReason> | undefined
 
   protected readonly targets = {
-    list: (members: string[]) => connections.list(this.client, ['node', ...members]),
+    list: (fields: string[]) => connections.list(this.client, ['node', ...fields]),
     remove: async ({name, isShared}: connections.Connection) => {
       if (isShared) throw new ToolError('a connection to another node has the same name', 'dataError')
       this.reason ??= prepareCloseReason(this.client, this.args.explanation)
@@ -74,23 +74,23 @@ export default class CloseConnection extends RemovalCommand<typeof CloseConnecti
       await connections.close(this.client, decodeConnectionName(name), reason)
     } catch (error) {
       if (!(error instanceof ConnectionNotFound)) throw error
-      if (pid.test(name)) await this.preferVia('does not accept process ids')
-      const found = isWhole.test(name) ? undefined : await this.findByClient()
-      if (found === undefined) throw error
-      await connections.close(this.client, found, reason)
+      if (pidPattern.test(name)) await this.preferVia('does not accept process ids')
+      const resolvedName = fullNamePattern.test(name) ? undefined : await this.findByClient()
+      if (resolvedName === undefined) throw error
+      await connections.close(this.client, resolvedName, reason)
     }
   }
 
   /** @throws ToolError (65) if the client has several connections */
   private async findByClient(): Promise<string | undefined> {
-    const client = this.args.name.replace(cutOff, '')
+    const client = this.args.name.replace(truncationPattern, '')
     const [first, ...others] = await connections.findByClient(this.client, client)
     if (others.length > 0)
       throw new ToolError(
         `'${client}' has ${others.length + 1} connections: close them one by one, such as '${first}'.`,
         'dataError',
       )
-    if (first !== undefined && cutOff.test(this.args.name))
+    if (first !== undefined && truncationPattern.test(this.args.name))
       this.io.warn(
         'Note: your shell took the > in the name for a redirection, and made a file. Put the name in quotes.',
       )

@@ -1,6 +1,6 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {describeGaps, printReport} from '../cli/base/description.js'
-import {timeout, watching} from '../cli/parser/flags.js'
+import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {ClusterReport} from '../cli/views/cluster_status.js'
 import * as cluster from '../client/api/cluster.js'
 
@@ -15,7 +15,7 @@ export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
   static override limitation =
     'the Erlang version is shown only for the node that answers, and so is the maintenance status up to 3.x'
   static override access = 'the monitoring tag; on 3.10 the administrator tag to see feature flags'
-  static override flags = {...timeout, ...watching}
+  static override flags = {...timeout, ...watchFlag}
   static override defaultTimeout = 60
   static override effect = 'read' as const
   static override actsOnNode = true

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 
 import {BaseCommand} from '../cli/base/base.js'
 import {completionScripts, type Shell} from '../cli/completion/scripts.js'
-import {toolNamed} from '../cli/parser/tools.js'
+import {identifyTool} from '../cli/parser/tools.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class Completion extends BaseCommand<typeof Completion> {
@@ -30,7 +30,7 @@ export default class Completion extends BaseCommand<typeof Completion> {
     if (!Object.hasOwn(completionScripts, shell))
       throw new UsageError(`unknown shell '${shell}', use one of ${Object.keys(completionScripts).join(', ')}`)
     const {for: link = 'rmqctl'} = this.flags
-    if (toolNamed(link).name !== link)
+    if (identifyTool(link).name !== link)
       throw new UsageError(`'${link}' is none of the names that a link to rmqctl can have, such as rabbitmqctl`)
   }
 

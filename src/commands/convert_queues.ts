@@ -63,15 +63,15 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
 
   private async compare() {
     const {client, flags, names} = this
-    const chosen = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
+    const vhostNames = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
     const {definitions, notes} = await planQuorumConversion(client, {
-      vhosts: chosen,
+      vhosts: vhostNames,
       names,
       isMatch: parseMatchFlag(flags.match),
       ignoresClients: flags['ignore-clients'],
     })
-    const wanted = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
-    return Comparison.fromDesiredState(client, {...wanted, notes})
+    const desired = await toDesiredState('the plan', definitions, {context: this.context, defaultVhost: flags.vhost})
+    return Comparison.fromDesiredState(client, {...desired, notes})
   }
 
   protected override banner() {

@@ -36,7 +36,7 @@ export default class DeclareExchange extends ActionCommand<typeof DeclareExchang
 
   protected override async perform() {
     const {vhost, type, transient, 'auto-delete': autoDelete, internal, argument} = this.flags
-    const wanted = exchange.normalize({
+    const desired = exchange.normalize({
       vhost,
       name: this.args.exchange,
       type,
@@ -45,7 +45,7 @@ export default class DeclareExchange extends ActionCommand<typeof DeclareExchang
       internal,
       arguments: await parsePairs('argument', argument),
     })
-    return (await declare(this.client, exchange, wanted))
+    return (await declare(this.client, exchange, desired))
       ? 'The exchange was created'
       : 'The exchange was already there'
   }

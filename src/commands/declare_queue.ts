@@ -37,7 +37,7 @@ export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
 
   protected override async perform() {
     const {vhost, type, transient, 'auto-delete': autoDelete, argument} = this.flags
-    const wanted = queue.normalize({
+    const desired = queue.normalize({
       vhost,
       name: this.args.queue,
       ...(type !== undefined && {type}),
@@ -45,6 +45,6 @@ export default class DeclareQueue extends ActionCommand<typeof DeclareQueue> {
       auto_delete: autoDelete,
       arguments: await parsePairs('argument', argument),
     })
-    return (await declare(this.client, queue, wanted)) ? 'The queue was created' : 'The queue was already there'
+    return (await declare(this.client, queue, desired)) ? 'The queue was created' : 'The queue was already there'
   }
 }

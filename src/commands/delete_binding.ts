@@ -24,34 +24,34 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
   }
 
   protected override async perform() {
-    const wanted = await parseBinding(this.args, this.flags)
+    const binding = await parseBinding(this.args, this.flags)
     const {'routing-key': key, argument} = this.flags
-    await bindings.assertSourceAndDestinationExist(this.client, wanted)
-    const all = await bindings.listBetween(this.client, wanted)
-    const found = all.filter(
+    await bindings.assertSourceAndDestinationExist(this.client, binding)
+    const all = await bindings.listBetween(this.client, binding)
+    const matches = all.filter(
       (each) =>
         (key === undefined || each.routing_key === key) &&
-        (argument === undefined || bindings.hasSameArguments(each, wanted)),
+        (argument === undefined || bindings.hasSameArguments(each, binding)),
     )
-    const [first, ...others] = found
+    const [first, ...others] = matches
     if (!first)
       throw new ToolError(`there is no such binding of ${describeBinding(this.args, this.flags)}.`, 'dataError')
     if (others.length > 0) {
-      const lines = found.map(
+      const lines = matches.map(
         (each) => `--routing-key ${JSON.stringify(each.routing_key)} with arguments ${JSON.stringify(each.arguments)}`,
       )
       throw new ToolError(
-        `${found.length} bindings match, and none was deleted. Choose one:\n${lines.join('\n')}`,
+        `${matches.length} bindings match, and none was deleted. Choose one:\n${lines.join('\n')}`,
         'usage',
       )
     }
-    await bindings.remove(this.client, {...wanted, ...first})
-    // 3.10.8 does nothing, and answers 204, if the exchange was imported without `auto_delete`.
-    // A failed check is no reason to report the deletion as failed.
-    const left = this.recording ? [] : await bindings.listBetween(this.client, wanted).catch(() => [])
-    if (left.some((each) => bindings.isSame(each, first)))
+    await bindings.remove(this.client, {...binding, ...first})
+    // 3.10.8 responds with 204 but keeps the binding if the exchange was imported without `auto_delete`. A failed check
+    // is no reason to report the deletion as failed.
+    const remaining = this.recording ? [] : await bindings.listBetween(this.client, binding).catch(() => [])
+    if (remaining.some((each) => bindings.isSame(each, first)))
       throw new ToolError(
-        `the broker says that the binding is deleted, but still has it: delete the exchange '${wanted.source}' and declare it again.`,
+        `the broker says that the binding is deleted, but still has it: delete the exchange '${binding.source}' and declare it again.`,
         'unavailable',
       )
   }

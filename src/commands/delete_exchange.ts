@@ -24,8 +24,8 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
     ...timeout,
   }
   static override columns = exchangeColumns
-  static override shownColumns = ['name', 'type']
-  static override words = {one: 'exchange', many: 'exchanges', verb: 'delete', done: 'deleted'}
+  static override defaultColumns = ['name', 'type']
+  static override wording = {one: 'exchange', many: 'exchanges', verb: 'delete', done: 'deleted'}
 
   protected override banner() {
     return `Deleting exchange '${this.args.exchange}' in vhost '${this.flags.vhost}' ...`
@@ -34,7 +34,7 @@ export default class DeleteExchange extends RemovalCommand<typeof DeleteExchange
   protected get targets() {
     const {client, flags} = this
     return {
-      list: (members: string[]) => exchanges.list(client, flags.vhost, members),
+      list: (fields: string[]) => exchanges.list(client, flags.vhost, fields),
       remove: ({name}: exchanges.Exchange) => exchanges.remove(client, flags.vhost, name, flags['if-unused']),
     }
   }

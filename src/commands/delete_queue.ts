@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {LeftAlone} from '../cli/base/bulk_delete.js'
-import {countedQueues, lossFlags} from '../cli/base/counted_queues.js'
+import {RemovalSkipped} from '../cli/base/bulk_delete.js'
+import {createQueueTargets, lossFlags} from '../cli/base/counted_queues.js'
 import {toDeletionError} from '../cli/base/error_texts.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
@@ -12,7 +12,7 @@ import {QueueUnavailable} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
 import {HttpError, UsageError} from '../lib/errors.js'
 
-const wordings = {'if-empty': 'if queue is empty', 'if-unused': 'if queue is unused'}
+const conditionLabels = {'if-empty': 'if queue is empty', 'if-unused': 'if queue is unused'}
 
 export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queues.Queue> {
   static override summary = 'Delete a queue'
@@ -37,10 +37,10 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     }),
   }
   static override columns = queueColumns
-  static override shownColumns = ['name', 'messages']
-  static override words = {one: 'queue', many: 'queues', verb: 'delete', done: 'deleted'}
+  static override defaultColumns = ['name', 'messages']
+  static override wording = {one: 'queue', many: 'queues', verb: 'delete', done: 'deleted'}
 
-  protected override ownConditions() {
+  protected override impliedConditions() {
     return this.conditions.map((condition) => ({'if-empty': 'messages=0', 'if-unused': 'consumers=0'})[condition])
   }
 
@@ -50,7 +50,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
   }
 
   protected override banner() {
-    const conditions = this.conditions.map((condition) => wordings[condition]).join(' and ')
+    const conditions = this.conditions.map((condition) => conditionLabels[condition]).join(' and ')
     return `Deleting queue '${this.args.queue_name}' on vhost '${this.flags.vhost}' ${conditions && `${conditions} `}...`
   }
 
@@ -72,7 +72,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     const remove = (conditions: queues.DeleteCondition[]) =>
       queues.remove(this.client, this.flags.vhost, this.args.queue_name, conditions)
     await remove(this.conditions).catch((error) => {
-      // Only our own refusals are overridden. That of the broker, for a quorum queue, stands.
+      // Only the refusals of rmqctl are overridden, not that of the broker for a quorum queue.
       const isUnchecked =
         error instanceof QueueUnavailable || (error instanceof AmqpError && error.subject.endsWith('by streams'))
       if (!isUnchecked || !this.isLossAllowed) throw error
@@ -86,14 +86,14 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
 
   protected get targets() {
     const {client, flags, selection} = this
-    const isWanted = (columns: RegExp) =>
+    const requiresZeroIn = (columns: RegExp) =>
       selection?.conditions.some((condition) => columns.test(condition.column) && requiresZero(condition))
     const checks: queues.DeleteCondition[] = [
-      ...(isWanted(/^messages(_ready)?$/) ? ['if-empty' as const] : []),
-      ...(isWanted(/^consumers$/) ? ['if-unused' as const] : []),
+      ...(requiresZeroIn(/^messages(_ready)?$/) ? ['if-empty' as const] : []),
+      ...(requiresZeroIn(/^consumers$/) ? ['if-unused' as const] : []),
     ]
     return {
-      ...countedQueues(client, flags, selection),
+      ...createQueueTargets(client, flags, selection),
       async remove(queue: queues.Queue) {
         try {
           await queues.remove(client, flags.vhost, queue.name, queues.hasStaleCounts(queue) ? [] : checks)
@@ -101,7 +101,9 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
           // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
           if (error instanceof QueueNotFound) throw await queues.explainNotFound(client, flags.vhost, queue.name)
           if (!(error instanceof AmqpError) || error.code !== 'precondition_failed') throw error
-          throw new LeftAlone(error.subject.endsWith('in use') ? 'it has a consumer by now' : 'it has messages by now')
+          throw new RemovalSkipped(
+            error.subject.endsWith('in use') ? 'it has a consumer by now' : 'it has messages by now',
+          )
         }
       },
     }

@@ -18,17 +18,17 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
   static override errorTexts = userErrorTexts
 
   static override columns = userColumns
-  static override shownColumns = ['user', 'tags']
-  static override words = {one: 'user', many: 'users', verb: 'delete', done: 'deleted'}
+  static override defaultColumns = ['user', 'tags']
+  static override wording = {one: 'user', many: 'users', verb: 'delete', done: 'deleted'}
 
   private caller = ''
 
   protected readonly targets = {
-    list: async (members: string[]) => {
+    list: async (fields: string[]) => {
       this.caller = (await session.whoami(this.client)).name
-      return users.list(this.client, members)
+      return users.list(this.client, fields)
     },
-    isSpared: ({name}: users.User) => name === this.caller,
+    isProtected: ({name}: users.User) => name === this.caller,
     remove: ({name}: users.User) => users.remove(this.client, name),
   }
 
@@ -42,8 +42,8 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
     try {
       await users.remove(this.client, this.args.username)
     } catch (error) {
-      const isFine = error instanceof UserNotFound && (await overview.getMajorVersion(this.client)) >= 4
-      if (!isFine) throw error
+      const isIgnored = error instanceof UserNotFound && (await overview.getMajorVersion(this.client)) >= 4
+      if (!isIgnored) throw error
     }
   }
 }

@@ -16,12 +16,12 @@ export default class DeleteVhost extends RemovalCommand<typeof DeleteVhost, vhos
   static override args = {vhost: Args.string({required: true, description: 'Virtual host to delete'})}
 
   static override columns = vhostColumns
-  static override shownColumns = ['name', 'description']
-  static override words = {one: 'virtual host', many: 'virtual hosts', verb: 'delete', done: 'deleted'}
+  static override defaultColumns = ['name', 'description']
+  static override wording = {one: 'virtual host', many: 'virtual hosts', verb: 'delete', done: 'deleted'}
 
   protected readonly targets = {
-    list: (members: string[]) => vhosts.list(this.client, members),
-    isSpared: ({name}: vhosts.Vhost) => name === '/',
+    list: (fields: string[]) => vhosts.list(this.client, fields),
+    isProtected: ({name}: vhosts.Vhost) => name === '/',
     describeLoss: async (items: readonly vhosts.Vhost[]) => {
       const names = new Set(items.map(({name}) => name))
       const lost = (await queues.listAll(this.client)).filter(({vhost}) => names.has(vhost))

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import {ApiCommand} from '../cli/base/api.js'
-import {connectionWords} from '../cli/parser/connection_args.js'
+import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {getDetails} from '../client/api/queue_details.js'
 import {takeSnapshot} from '../client/api/snapshot.js'
@@ -31,11 +31,11 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
     const details = await getDetails(this.client, vhost, this.args.queue)
     const snapshot = await takeSnapshot(this.client, vhost)
     const description = describeQueue(snapshot, details)
-    const options = connectionWords(this.invocation.options)
-    const found = {...description, findings: prependCommandFlags(description.findings, options)}
-    const object = queueDescriptionToJson(found)
+    const connectionArgs = toConnectionArgs(this.invocation.options)
+    const report = {...description, findings: prependCommandFlags(description.findings, connectionArgs)}
+    const object = queueDescriptionToJson(report)
     await this.printResultAs({
-      text: formatQueueDescription(found, {...createFindingStyle(this.io.stdout, true), bold: bold(this.io.stdout)}),
+      text: formatQueueDescription(report, {...createFindingStyle(this.io.stdout, true), bold: bold(this.io.stdout)}),
       object: fromJson(object),
       rows: [Object.entries(object).map(([name, value]) => [name, fromJson(value)])],
     })

@@ -62,24 +62,24 @@ export default class Diff extends ApiCommand<typeof Diff> {
     return to === undefined ? super.resolveSettings() : resolveCluster(to, this.flags, this.context)
   }
 
-  /** Of two brokers, it also shows what only the second one has. */
+  /** With --from, objects that exist only on the target cluster are shown too. */
   private async compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this
     const options = {context: this.context, vhost: explicitVhost, defaultVhost: flags.vhost, overrides: flags.override}
     if (flags.from === undefined) return Comparison.fromFiles(client, this.files, options, toScopeOptions(flags))
-    const other = connect(this.io, await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context), {
+    const source = connect(this.io, await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context), {
       idleMs: 0,
     })
     try {
-      const wanted = await toDesiredState(
-        other.url,
-        toExport('', await fetchUserDefinedItems(other, explicitVhost)),
+      const desired = await toDesiredState(
+        source.url,
+        toExport('', await fetchUserDefinedItems(source, explicitVhost)),
         options,
       )
-      const reach = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
-      return await Comparison.fromDesiredState(client, wanted, reach, new ItemFilter(flags.only))
+      const scope = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
+      return await Comparison.fromDesiredState(client, desired, scope, new ItemFilter(flags.only))
     } finally {
-      await other.close()
+      await source.close()
     }
   }
 
@@ -92,10 +92,10 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const comparison = await this.compare()
     const {changes, isPrunable} = comparison.plan
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
-    const [left] = await listUnfinishedItems(client)
-    if (left)
+    const [unfinished] = await listUnfinishedItems(client)
+    if (unfinished)
       this.io.warn(
-        `Note: a run that replaced '${left.name}' was interrupted. Nothing is lost: the next apply finishes it first.`,
+        `Note: a run that replaced '${unfinished.name}' was interrupted. Nothing is lost: the next apply finishes it first.`,
       )
     await this.printResultAs(
       renderPlan(

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../cli/base/config.js'
-import {connectionWords} from '../cli/parser/connection_args.js'
+import {toConnectionArgs} from '../cli/parser/connection_args.js'
 import {hasInaccessibleVhosts, takeSnapshot} from '../client/api/snapshot.js'
 import {addLinks} from '../client/api/snapshot_links.js'
 import {checkFilePermissions} from '../config/check.js'
@@ -60,9 +60,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
 
   protected override async work() {
     const settings = await resolveSettings(this.flags, this.context)
-    const checks = await this.examineAll(settings)
+    const checks = await this.checkConnectivity(settings)
     const failures = checks.filter(({verdict}) => verdict === 'failed')
-    const {findings, hidden} = failures.length === 0 ? await this.examineCluster(settings) : {findings: [], hidden: []}
+    const {findings, hidden} = failures.length === 0 ? await this.checkCluster(settings) : {findings: [], hidden: []}
     await this.printResultAs({
       text: describeChecks(this.io.stdout, checks, this.flags.verbose) + this.describe(findings, failures.length === 0),
       object: fromJson({
@@ -70,7 +70,7 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
         findings: findings.map(findingToJson),
         hidden,
       }),
-      rows: [...checks.map(({isAccessDenied: _, ...row}) => row), ...findings.map(rowOf)].map((row) =>
+      rows: [...checks.map(({isAccessDenied: _, ...row}) => row), ...findings.map(toFindingRow)].map((row) =>
         Object.entries(row),
       ),
     })
@@ -84,47 +84,47 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       throw new ToolError(findings.length === 1 ? 'One problem.' : `${findings.length} problems.`, 'unavailable')
   }
 
-  private async examineAll(settings: Settings): Promise<Check[]> {
-    const ofFile = await checkFilePermissions(await this.profiles({mayBeMissing: true}))
-    const checks: Check[] = ofFile.map(({message}) => ({endpoint: '', ...messageToResult('config', message)}))
+  private async checkConnectivity(settings: Settings): Promise<Check[]> {
+    const fileFindings = await checkFilePermissions(await this.profiles({mayBeMissing: true}))
+    const checks: Check[] = fileFindings.map(({message}) => ({endpoint: '', ...messageToResult('config', message)}))
     for (const target of settings.targets) {
-      const verdicts = await checkEndpoint(this.io, target, settings)
+      const results = await checkEndpoint(this.io, target, settings)
       const endpoint = `${target.url.origin}${target.url.pathname.replace(/\/$/, '')}`
-      checks.push(...verdicts.map((verdict) => ({endpoint, ...verdict})))
+      checks.push(...results.map((result) => ({endpoint, ...result})))
     }
     return checks
   }
 
-  /** Only --vhost chooses a virtual host here. That of a profile is for commands that need one. */
-  private async examineCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
+  /** Only --vhost selects a virtual host here. That of a profile is for commands that require one. */
+  private async checkCluster(settings: Settings): Promise<{findings: Finding[]; hidden: string[]}> {
     const client = connect(this.io, settings)
     try {
       const {vhost} = this.flags
-      const now = await addLinks(client, await takeSnapshot(client, vhost), vhost)
-      const findings = runRules(healthRules, new ClusterView(now))
+      const snapshot = await addLinks(client, await takeSnapshot(client, vhost), vhost)
+      const findings = runRules(healthRules, new ClusterView(snapshot))
       // Another rmqctl may be moving messages at this moment.
-      const lasting = findings.filter(({objects}) => !objects.every(({name}) => mayBeInUse(name)))
-      const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, now))
-      // What an interrupted run has left may be the cause of the rest.
+      const persistent = findings.filter(({objects}) => !objects.every(({name}) => mayBeInUse(name)))
+      const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))
+      // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
       return {
         findings: prependCommandFlags(
-          [...(await findInterrupted(client, now, vhost)), ...lasting],
-          connectionWords(this.invocation.options),
+          [...(await findInterrupted(client, snapshot, vhost)), ...persistent],
+          toConnectionArgs(this.invocation.options),
         ),
-        hidden: [...now.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
+        hidden: [...snapshot.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
       }
     } finally {
       await client.close()
     }
   }
 
-  private describe(findings: readonly Finding[], isExamined: boolean): string {
-    if (findings.length === 0) return isExamined ? 'No problems found.\n' : ''
+  private describe(findings: readonly Finding[], isClusterChecked: boolean): string {
+    if (findings.length === 0) return isClusterChecked ? 'No problems found.\n' : ''
     return formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
   }
 }
 
-const rowOf = (finding: Finding): Record<keyof Omit<Check, 'isAccessDenied'>, string> => ({
+const toFindingRow = (finding: Finding): Record<keyof Omit<Check, 'isAccessDenied'>, string> => ({
   endpoint: '',
   check: finding.rule,
   verdict: finding.level,
@@ -132,16 +132,16 @@ const rowOf = (finding: Finding): Record<keyof Omit<Check, 'isAccessDenied'>, st
   next: String(findingToJson(finding).command ?? ''),
 })
 
-/** For people: a line for each check, below the endpoint that it is about. */
+/** Formats a line for each check, grouped by endpoint. */
 function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string {
   const color = stdout.hasColor ? colorizeCell : (text: string) => text
-  const shown = checks.filter(({verdict}) => showsAll || verdict !== 'ok')
-  const groups = [...new Set(shown.map(({endpoint}) => endpoint))].map((endpoint) => {
-    const lines = shown
+  const visible = checks.filter(({verdict}) => showsAll || verdict !== 'ok')
+  const groups = [...new Set(visible.map(({endpoint}) => endpoint))].map((endpoint) => {
+    const lines = visible
       .filter((check) => check.endpoint === endpoint)
       .map(({check, verdict, detail, next}) => {
-        const meaning = escapeLineForTerminal([detail, next].filter(Boolean).join(': '))
-        return [`${verdict.padEnd(7)}  ${check}`, meaning] as const
+        const description = escapeLineForTerminal([detail, next].filter(Boolean).join(': '))
+        return [`${verdict.padEnd(7)}  ${check}`, description] as const
       })
     const text = formatDescriptionList(lines, getWrapWidth(stdout))
     return `${endpoint || 'Configuration file'}\n${text.replace(/^ {2}(\w+)/gm, (_, verdict) => `  ${color(verdict, 'verdict')}`)}\n`

@@ -49,10 +49,10 @@ export default class Dump extends ApiCommand<typeof Dump> {
 
   protected override async work() {
     const {file = '-'} = this.args
-    const only = this.explicitVhost
-    if (only !== undefined && !(await vhosts.exists(this.client, only))) throw new VhostNotFound(only)
+    const vhostName = this.explicitVhost
+    if (vhostName !== undefined && !(await vhosts.exists(this.client, vhostName))) throw new VhostNotFound(vhostName)
     const isJson = this.formatterName === 'json' || /\.json$/i.test(file)
-    const {definitions, omitted} = await dump(this.client, only)
+    const {definitions, omitted} = await dump(this.client, vhostName)
     const text = await serializeDefinitions(definitions, isJson)
     if (file === '-') this.io.print(text)
     else if (!this.recording) await writeDefinitionsText(this.context, file, text)

@@ -37,7 +37,7 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
   protected override async perform() {
     const {feature_flag: name} = this.args
     const hasOptedIn = this.flags['opt-in'] || this.flags.experimental
-    if (name === 'all' && hasOptedIn) throw optInToAll()
+    if (name === 'all' && hasOptedIn) throw createOptInError()
     try {
       await (name === 'all' ? this.enableAll() : features.enableFlag(this.client, name, hasOptedIn))
     } catch (error) {
@@ -65,9 +65,9 @@ function ignoreToolError(error: unknown): undefined {
   if (!(error instanceof ToolError)) throw error
 }
 
-const optInToAll = () =>
+const createOptInError = () =>
   new ToolError(
-    // "if to enable" is a typo of the original.
+    // "if to enable" is a typo in rabbitmqctl.
     '`--opt-in` (aliased as `--experimental`) flag is not allowed when enabling all feature flags.\nUse --opt-in with a specific feature flag name if to enable an opt-in flag',
     'usage',
     {layout: 'block'},

@@ -3,11 +3,11 @@ import {BaseCommand} from '../cli/base/base.js'
 import {printHelp} from '../cli/help/index.js'
 import {findWrappedCommand} from '../cli/parser/find_command.js'
 import {loadCommand} from '../cli/parser/load.js'
-import {nameWithoutSecrets} from '../cli/parser/masking.js'
-import {readOptions} from '../cli/parser/read_options.js'
+import {redactCommandName} from '../cli/parser/masking.js'
+import {parseCommandFlags} from '../cli/parser/read_options.js'
 import {reportError} from '../cli/parser/report_error.js'
 import {dryRunNote, isDryRunByVariable} from '../cli/parser/variables.js'
-import {explanation} from '../cli/runners/explain/explanation.js'
+import {formatExplanation} from '../cli/runners/explain/explanation.js'
 import {recordCommand} from '../cli/runners/explain/record.js'
 import {AlreadyReported, ToolError} from '../lib/errors.js'
 
@@ -28,20 +28,20 @@ export default class Explain extends BaseCommand<typeof Explain> {
 
   protected override async work() {
     const {context} = this
-    const found = await findWrappedCommand(context, this.invocation)
-    const {command, name} = found
-    if (!command) throw new ToolError(`there is no command '${nameWithoutSecrets(name, found.typed)}'.`, 'usage')
+    const wrapped = await findWrappedCommand(context, this.invocation)
+    const {command, name} = wrapped
+    if (!command) throw new ToolError(`there is no command '${redactCommandName(name, wrapped.rawArgv)}'.`, 'usage')
     try {
-      const Class = await loadCommand(found.manifest, command.id)
-      const invocation = await readOptions(found, Class, context.env)
+      const Class = await loadCommand(wrapped.manifest, command.id)
+      const invocation = await parseCommandFlags(wrapped, Class, context.env)
       if (isDryRunByVariable(Class, context.env)) this.io.warn(dryRunNote)
       if (invocation.options.get('help') === true) return await printHelp(this.io, invocation)
       const {error, ...recording} = await recordCommand(Class, {invocation, context})
       if (recording.recorder.requests.length > 0 || recording.call || !error)
-        this.io.log(explanation(name, command.entry, recording))
+        this.io.log(formatExplanation(name, command.entry, recording))
       if (error) throw error
     } catch (error) {
-      throw new AlreadyReported(await reportError(context, error, found))
+      throw new AlreadyReported(await reportError(context, error, wrapped))
     }
   }
 }

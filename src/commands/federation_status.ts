@@ -25,7 +25,7 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
   static override effect = 'read' as const
   static override actsOnNode = true
 
-  /** People get a list. */
+  /** A terminal shows a table. */
   override get formatterName(): FormatterName {
     return this.flags.formatter === undefined && this.io.stdout.isInteractive ? 'aligned' : super.formatterName
   }

@@ -45,7 +45,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   static override defaultFormatter = 'table' as const
   static override effect = 'write' as const
 
-  private printed = 0
+  private printedCount = 0
 
   protected override validate() {
     const {remove, reject, truncate} = this.flags
@@ -56,41 +56,42 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   protected override progress() {
-    return this.printed > 0 ? `${this.printed} of ${this.flags.count} messages printed` : ''
+    return this.printedCount > 0 ? `${this.printedCount} of ${this.flags.count} messages printed` : ''
   }
 
   protected override async work() {
     const {vhost, count, remove, reject, truncate} = this.flags
     const name = this.args.queue
-    const members = ['type', 'arguments', 'effective_policy_definition']
-    const queue = await queues.get(this.client, vhost, name, members).catch(async (error) => {
+    const fields = ['type', 'arguments', 'effective_policy_definition']
+    const queue = await queues.get(this.client, vhost, name, fields).catch(async (error) => {
       throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(this.client, vhost, name) : error
     })
     if (queue.type === 'stream')
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
     if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, {...queue, name})
-    const fate = remove ? 'remove' : reject ? 'reject' : 'keep'
-    if (fate !== 'keep' && !this.recording) return this.take(queue, fate)
-    const found = await messages.get(this.client, {vhost, name}, {count, ackMode: fate, truncate})
-    await this.show(found)
-    const left = fate === 'keep' ? await countRemainingRequeues(this.client, queue, found) : undefined
-    if (left !== undefined && left < 6)
+    const ackMode = remove ? 'remove' : reject ? 'reject' : 'keep'
+    if (ackMode !== 'keep' && !this.recording) return this.drain(queue, ackMode)
+    const received = await messages.get(this.client, {vhost, name}, {count, ackMode, truncate})
+    await this.printMessages(received)
+    const remainingRequeues =
+      ackMode === 'keep' ? await countRemainingRequeues(this.client, queue, received) : undefined
+    if (remainingRequeues !== undefined && remainingRequeues < 6)
       this.io.warn(
-        `Warning: each look counts as a delivery. After ${left} more the broker drops a message of '${name}'.`,
+        `Warning: each look counts as a delivery. After ${remainingRequeues} more the broker drops a message of '${name}'.`,
       )
   }
 
-  /** `take` says what was taken. */
+  /** `drain` reports what was removed. */
   protected override reportInterruption() {}
 
-  private async show(found: readonly messages.ReceivedMessage[]): Promise<void> {
-    const separator = this.printed === 0 ? '' : '\n'
-    if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), concatPayloads(found)]))
-    else if (this.isText && found.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
-    else if (this.isText) this.io.print(separator + found.map(formatMessage).join('\n'))
-    else if (this.isObjectFormat) await this.printValue(fromJson(found))
-    else await this.printRows(found.map(toMessageRow))
-    this.printed += found.length
+  private async printMessages(received: readonly messages.ReceivedMessage[]): Promise<void> {
+    const separator = this.printedCount === 0 ? '' : '\n'
+    if (this.flags.raw) this.io.printBytes(Buffer.concat([Buffer.from(separator), concatPayloads(received)]))
+    else if (this.isText && received.length === 0) this.io.print(`No messages are ready in '${this.args.queue}'.\n`)
+    else if (this.isText) this.io.print(separator + received.map(formatMessage).join('\n'))
+    else if (this.isObjectFormat) await this.printValue(fromJson(received))
+    else await this.printRows(received.map(toMessageRow))
+    this.printedCount += received.length
     // Column names are printed once.
     this.flags = {...this.flags, 'table-headers': false}
   }
@@ -100,16 +101,16 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   }
 
   /** Removes messages, each of them after it was printed. */
-  private async take(queue: queues.Queue, fate: 'remove' | 'reject'): Promise<void> {
+  private async drain(queue: queues.Queue, ackMode: 'remove' | 'reject'): Promise<void> {
     const {vhost, count, raw, 'allow-data-loss': isLossy} = this.flags
     const format = raw || this.isText ? 'text' : this.formatterName
     await backUpMessages(this.client, this.context, {
-      ...{vhost, name: this.args.queue, count, ackMode: fate},
+      ...{vhost, name: this.args.queue, count, ackMode},
       isChunked: ['text', 'table', 'json_stream'].includes(format),
-      isBackup: fate === 'remove' && format.startsWith('json') && !isLossy,
+      isBackup: ackMode === 'remove' && format.startsWith('json') && !isLossy,
       isOrderUnsafe: !isLossy && (await requeuesAtTail(this.client, queue)),
-      print: (found) => this.show(found),
+      print: (received) => this.printMessages(received),
     })
-    if (this.printed === 0 && (this.isObjectFormat || this.isText)) await this.show([])
+    if (this.printedCount === 0 && (this.isObjectFormat || this.isText)) await this.printMessages([])
   }
 }

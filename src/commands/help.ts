@@ -2,8 +2,8 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
 import {loadHelpPages, printHelp} from '../cli/help/index.js'
-import {commandsOf, lookUp} from '../cli/parser/manifest.js'
-import {describeUnknown} from '../cli/parser/usage_errors.js'
+import {listCommands, lookUpCommand} from '../cli/parser/manifest.js'
+import {describeUnknownCommand} from '../cli/parser/usage_errors.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {findClosestMatch} from '../lib/suggestion.js'
 
@@ -17,26 +17,26 @@ export default class Help extends BaseCommand<typeof Help> {
   static override flags = {'list-commands': Flags.boolean({summary: 'Print only the list of commands'})}
   static override effect = 'read' as const
 
-  private get wanted() {
+  private get lookup() {
     const {manifest, tool, topic} = this.invocation
-    const words = this.args.command ?? []
-    return lookUp(manifest, topic === tool.topic ? tool : {...tool, topic, subtopics: []}, words)
+    const args = this.args.command ?? []
+    return lookUpCommand(manifest, topic === tool.topic ? tool : {...tool, topic, subtopics: []}, args)
   }
 
-  /** The page about the options is no command, and only rmqctl has it. */
-  private get isAboutOptions() {
+  /** `help options` names a page, not a command, and only rmqctl has it. */
+  private get isOptionsPage() {
     const {tool, topic} = this.invocation
     return !tool.isCompatibilityMode && topic === tool.topic && this.args.command?.join(' ') === 'options'
   }
 
   protected override validate() {
-    if (this.wanted.rest.length > 0) throw UsageError.tooManyArguments()
+    if (this.lookup.rest.length > 0) throw UsageError.tooManyArguments()
   }
 
   protected override async work() {
     const {manifest, tool} = this.invocation
-    const {topic, name, command} = this.wanted
-    if (this.isAboutOptions)
+    const {topic, name, command} = this.lookup
+    if (this.isOptionsPage)
       return this.io.print(`${(await import('../cli/help/rmqctl_pages.js')).formatGlobalFlagsPage(this.io.stdout)}\n`)
     if (command) return printHelp(this.io, {tool, command})
     const pages = await loadHelpPages(tool)
@@ -45,12 +45,20 @@ export default class Help extends BaseCommand<typeof Help> {
       return this.io.print(`${page({...this.invocation, topic}, this.io.stdout)}\n`)
     }
     if (!tool.isCompatibilityMode)
-      throw new ToolError(await describeUnknown({manifest, tool, topic, args: [], typed: []}, name, name), 'usage', {
-        layout: 'bare',
-      })
-    const near = findClosestMatch(name, commandsOf(manifest, topic).keys())
-    throw new ToolError(`\nCommand '${name}' not found.${near ? ` \nDid you mean '${near}'? \n` : ''}`, 'usage', {
-      layout: 'block',
-    })
+      throw new ToolError(
+        await describeUnknownCommand({manifest, tool, topic, args: [], rawArgv: []}, name, name),
+        'usage',
+        {
+          layout: 'bare',
+        },
+      )
+    const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())
+    throw new ToolError(
+      `\nCommand '${name}' not found.${suggestion ? ` \nDid you mean '${suggestion}'? \n` : ''}`,
+      'usage',
+      {
+        layout: 'block',
+      },
+    )
   }
 }

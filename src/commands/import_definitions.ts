@@ -55,36 +55,38 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
     return `Importing definitions in JSON from ${path === undefined ? 'standard input' : `a file at "${path}"`} ...`
   }
 
-  /** The broker does not say how far it is. */
+  /** The broker does not report its progress. */
   protected override progress() {
     return this.size > 0 ? `Importing ${this.size} definitions` : ''
   }
 
   protected override async work() {
-    const wanted = this.chosen(await parseDefinitions(await readDefinitionsText(this.io, this.args.file_path)))
-    this.size = Object.values(wanted).flat().length
-    const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, wanted))
+    const selected = this.selectDefinitions(
+      await parseDefinitions(await readDefinitionsText(this.io, this.args.file_path)),
+    )
+    this.size = Object.values(selected).flat().length
+    const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, selected))
     // The import may change the caller's password, so what the output needs is requested before it.
     await this.prefetchNode()
-    const sentence = isUnchanged || this.isObjectFormat || this.isQuiet ? undefined : await this.sentence()
+    const message = isUnchanged || this.isObjectFormat || this.isQuiet ? undefined : await this.formatSuccessMessage()
     if (isUnchanged)
       this.io.warn('Note: nothing was imported, because the broker already has all of these definitions.')
-    else await definitions.importAll(this.client, wanted)
+    else await definitions.importAll(this.client, selected)
     if (this.isObjectFormat)
       this.io.print((await this.formatValue(termMap({node: await this.node(), result: 'ok'}))).trimEnd())
-    else if (sentence) await this.printValue(sentence)
+    else if (message) await this.printValue(message)
   }
 
-  private chosen(all: JsonObject): JsonObject {
+  private selectDefinitions(all: JsonObject): JsonObject {
     const {explicitVhost: name} = this
     if (name === undefined) return all
-    const own = definitions.selectVhost(all, name)
-    if (Object.values(own).some((items) => items.length > 0)) return own
+    const inVhost = definitions.selectVhost(all, name)
+    if (Object.values(inVhost).some((items) => items.length > 0)) return inVhost
     throw new ToolError(`The file has no definitions for virtual host '${name}'.`, 'dataError')
   }
 
-  /** The original's words, although over HTTP the import has already finished. */
-  private async sentence() {
+  /** The message of rabbitmqctl, although over HTTP the import has already finished. */
+  private async formatSuccessMessage() {
     const advice = (await overview.getMajorVersion(this.client)) < 4 ? '' : ' Watch target node logs for completion.'
     return `Successfully started definition import. This process is asynchronous and can take some time.${advice}`
   }

@@ -7,14 +7,14 @@ import {type Columns, fields, fromAtoms, unavailable} from '../output/columns.js
 
 type Connection = connections.Connection
 
-const described = [
+const commonColumns = [
   'auth_mechanism host frame_max timeout user state recv_oct recv_cnt send_oct send_cnt ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash peer_cert_issuer peer_cert_subject peer_cert_validity node',
 ].flatMap((line) => line.split(' '))
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: ['pid', ...described], defaults: ['pid']},
-  current: {all: ['conn_name', ...described], defaults: ['conn_name', 'user']},
+  legacy: {all: ['pid', ...commonColumns], defaults: ['pid']},
+  current: {all: ['conn_name', ...commonColumns], defaults: ['conn_name', 'user']},
 }
 
 export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10Connections, Connection> {
@@ -36,7 +36,7 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
     ...fields<Connection>()('auth_mechanism', 'timeout', 'container_id'),
     ...fields<Connection>()('peer_cert_issuer', 'peer_cert_subject', 'peer_cert_validity'),
     ...fields<Connection>(fromAtoms)('state'),
-    // In AMQP 1.0, `host` is the host name that the client asked for, not the address it connected to.
+    // In AMQP 1.0, `host` is the host name that the client requested, not the address it connected to.
     ...unavailable({host: 'conn_name'}),
   } satisfies Columns<Connection>
   static override isStreamed = true
@@ -45,12 +45,12 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
     return 'Listing AMQP 1.0 connections ...'
   }
 
-  protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
+  protected override chooseColumns(requested?: string[]) {
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
   }
 
-  protected override items(needs: string[]) {
-    return connections.listAmqp10(this.client, needs)
+  protected override items(requiredFields: string[]) {
+    return connections.listAmqp10(this.client, requiredFields)
   }
 
   protected override sortKey({name}: Connection) {

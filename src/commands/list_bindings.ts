@@ -33,7 +33,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
     return `Listing bindings for vhost ${this.flags.vhost}...`
   }
 
-  protected override items(needs: string[]) {
-    return bindings.list(this.client, this.flags.vhost, needs)
+  protected override items(requiredFields: string[]) {
+    return bindings.list(this.client, this.flags.vhost, requiredFields)
   }
 }

@@ -48,16 +48,22 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     ...unavailable({pid: 'name'}),
   } satisfies Columns<Channel>
   static override defaultColumns = ['pid', 'user', 'consumer_count', 'messages_unacknowledged']
-  static override columnsForPeople = ['name', 'user_provided_name', 'user', 'consumer_count', 'messages_unacknowledged']
+  static override interactiveColumns = [
+    'name',
+    'user_provided_name',
+    'user',
+    'consumer_count',
+    'messages_unacknowledged',
+  ]
 
   protected override banner() {
     return 'Listing channels ...'
   }
 
-  protected override async items(needs: string[]) {
-    if (!needs.includes('user_provided_name')) return channels.list(this.client, needs)
-    const found = await channels.list(this.client, [...needs, 'connection_details.name'])
-    return withClientNames(this.client, found, ({connection_details: connection}) => connection?.name)
+  protected override async items(requiredFields: string[]) {
+    if (!requiredFields.includes('user_provided_name')) return channels.list(this.client, requiredFields)
+    const items = await channels.list(this.client, [...requiredFields, 'connection_details.name'])
+    return withClientNames(this.client, items, ({connection_details: connection}) => connection?.name)
   }
 
   protected override sortKey({name}: Channel) {

@@ -28,8 +28,8 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
     return 'Listing connections ...'
   }
 
-  protected override items(needs: string[]) {
-    return connections.list(this.client, needs)
+  protected override items(requiredFields: string[]) {
+    return connections.list(this.client, requiredFields)
   }
 
   protected override sortKey({name}: Connection) {

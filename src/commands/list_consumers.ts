@@ -22,7 +22,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override columns = consumerColumns
   static override defaultColumns =
     'queue_name channel_pid consumer_tag ack_required prefetch_count active arguments'.split(' ')
-  static override columnsForPeople = 'queue_name consumer_tag active client_address user_provided_name'.split(' ')
+  static override interactiveColumns = 'queue_name consumer_tag active client_address user_provided_name'.split(' ')
   static override key = ['queue.name', 'consumer_tag', 'channel_details.name']
 
   private readonly byQueue = new Map<string, Row[]>()
@@ -31,13 +31,17 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     return `Listing consumers in vhost ${this.flags.vhost} ...`
   }
 
-  protected override async items(needs: string[]) {
-    if (!needs.includes('user_provided_name')) return consumers.list(this.client, this.flags.vhost, needs)
-    const found = await consumers.list(this.client, this.flags.vhost, [...needs, 'channel_details.connection_name'])
-    return withClientNames(this.client, found, ({channel_details: {connection_name: name}}) => name)
+  protected override async items(requiredFields: string[]) {
+    if (!requiredFields.includes('user_provided_name'))
+      return consumers.list(this.client, this.flags.vhost, requiredFields)
+    const items = await consumers.list(this.client, this.flags.vhost, [
+      ...requiredFields,
+      'channel_details.connection_name',
+    ])
+    return withClientNames(this.client, items, ({channel_details: {connection_name: name}}) => name)
   }
 
-  /** The original always prints the columns in this order, whatever order is asked for. */
+  /** rabbitmqctl always prints the columns in this order, whatever order is requested. */
   protected override row(names: readonly string[], item: Consumer) {
     const row = super.row(
       Object.keys(consumerColumns).filter((name) => names.includes(name)),
@@ -49,7 +53,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     return row
   }
 
-  /** The original streams one list of consumers per queue, which is visible with the erlang and string formatters. */
+  /** rabbitmqctl streams one list of consumers per queue, which is visible with the erlang and string formatters. */
   override async printRows(rows: Iterable<Row>) {
     const all = [...rows]
     const terms = [...this.byQueue.values()].map((group) => group.map(rowToTerm))

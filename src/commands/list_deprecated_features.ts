@@ -30,9 +30,9 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
     return features.listDeprecated(this.client, this.flags.used ? 'used' : 'all')
   }
 
-  /** Releases before 4.1 do not report the state: the column is left out unless it is asked for. */
+  /** Versions before 4.1 do not report the state: the column is omitted unless it is requested. */
   protected override row(names: readonly string[], feature: Feature) {
-    const isAsked = this.args.column !== undefined && this.args.column.length > 0
-    return super.row(isAsked ? names : names.filter((name) => name in feature), feature)
+    const hasExplicitColumns = this.args.column !== undefined && this.args.column.length > 0
+    return super.row(hasExplicitColumns ? names : names.filter((name) => name in feature), feature)
   }
 }

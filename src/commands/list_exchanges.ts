@@ -22,7 +22,7 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges, Exc
     return `Listing exchanges for vhost ${this.flags.vhost} ...`
   }
 
-  protected override items(needs: string[]) {
-    return exchanges.list(this.client, this.flags.vhost, needs)
+  protected override items(requiredFields: string[]) {
+    return exchanges.list(this.client, this.flags.vhost, requiredFields)
   }
 }

@@ -6,14 +6,14 @@ import {toNaturalSortKey} from '../lib/byte_order.js'
 
 type Connection = connections.Connection
 
-const old = [
+const legacyColumns = [
   'host port peer_host peer_port protocol channels channel_max frame_max client_properties ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash conn_name connection_state connection consumer_tags unacked_pubs awaiting_ack',
   'awaiting_seqno message_id client_id clean_sess will_msg exchange ssl_login_name retainer_pid user vhost',
 ].flatMap((line) => line.split(' '))
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: old, defaults: ['client_id', 'conn_name']},
+  legacy: {all: legacyColumns, defaults: ['client_id', 'conn_name']},
   current: nativeMqttColumnSet,
 }
 
@@ -36,12 +36,12 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
     return 'Listing MQTT connections ...'
   }
 
-  protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
+  protected override chooseColumns(requested?: string[]) {
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
   }
 
-  protected override items(needs: string[]) {
-    return connections.listByProtocol(this.client, /^MQTT /, needs)
+  protected override items(requiredFields: string[]) {
+    return connections.listByProtocol(this.client, /^MQTT /, requiredFields)
   }
 
   protected override sortKey({name}: Connection) {

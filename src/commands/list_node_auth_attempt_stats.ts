@@ -23,7 +23,7 @@ export default class ListNodeAuthAttemptStats extends ApiCommand<typeof ListNode
   static override actsOnNode = true
 
   protected override banner() {
-    // The original has this line feed too.
+    // rabbitmqctl has this newline too.
     return `Listing authentication\n attempts for node "${this.flags.node}" ...`
   }
 

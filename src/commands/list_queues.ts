@@ -32,19 +32,19 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     return `Timeout: ${this.flags.timeout?.toFixed(1)} seconds ...\nListing queues for vhost ${this.flags.vhost} ...`
   }
 
-  protected override async items(needs: string[]) {
-    return queues.withLeaders(this.client, await this.chosen(needs), needs)
+  protected override async items(requiredFields: string[]) {
+    return queues.withLeaders(this.client, await this.listFiltered(requiredFields), requiredFields)
   }
 
-  private async chosen(needs: string[]) {
+  private async listFiltered(requiredFields: string[]) {
     const {online, offline, local, vhost} = this.flags
     if (local) {
       const node = await this.node()
-      const all = await queues.list(this.client, vhost, [...needs, 'node', 'leader'])
+      const all = await queues.list(this.client, vhost, [...requiredFields, 'node', 'leader'])
       return all.filter((queue) => (queue.leader ?? queue.node) === node)
     }
-    if (online === offline) return queues.list(this.client, vhost, needs)
-    const all = await queues.list(this.client, vhost, [...needs, 'state'])
+    if (online === offline) return queues.list(this.client, vhost, requiredFields)
+    const all = await queues.list(this.client, vhost, [...requiredFields, 'state'])
     return all.filter((queue) => (queue.state === 'down') === !online)
   }
 }

@@ -44,12 +44,12 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
     return 'Listing STOMP connections ...'
   }
 
-  protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
+  protected override chooseColumns(requested?: string[]) {
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
   }
 
-  protected override items(needs: string[]) {
-    return connections.listByProtocol(this.client, /^STOMP /, needs)
+  protected override items(requiredFields: string[]) {
+    return connections.listByProtocol(this.client, /^STOMP /, requiredFields)
   }
 
   protected override sortKey({name}: Connection) {

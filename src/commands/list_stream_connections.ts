@@ -43,8 +43,8 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   } satisfies Columns<Item>
   static override isStreamed = true
 
-  protected override async chooseColumns(asked?: string[]) {
-    const names = await choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
+  protected override async chooseColumns(requested?: string[]) {
+    const names = await choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
     if (!this.flags.verbose || !(await isBrokerAtLeast(this.client, '4.3.1'))) return names
     return names.toSpliced(names.indexOf('peer_cert_subject') + 1, 0, 'peer_cert_serial_number')
   }
@@ -53,9 +53,9 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
     return 'Listing stream connections ...'
   }
 
-  protected override async items(needs: string[]) {
-    const connections = await streams.listConnections(this.client, needs)
-    if (!needs.includes('subscriptions')) return connections
+  protected override async items(requiredFields: string[]) {
+    const connections = await streams.listConnections(this.client, requiredFields)
+    if (!requiredFields.includes('subscriptions')) return connections
     const counts = await streams.countSubscriptions(this.client)
     return connections.map((connection) => ({...connection, subscriptions: counts.get(connection.name) ?? 0}))
   }

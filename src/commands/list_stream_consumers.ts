@@ -10,12 +10,12 @@ import type {FormatterName} from '../output/formatters/index.js'
 
 type Consumer = streams.StreamConsumer
 
-const both = ['subscription_id', 'stream', 'messages_consumed', 'offset', 'offset_lag', 'credits']
-const old = ['connection_pid', ...both, 'properties']
-const current = [...both, 'active', 'activity_status', 'properties']
+const commonColumns = ['subscription_id', 'stream', 'messages_consumed', 'offset', 'offset_lag', 'credits']
+const legacyColumns = ['connection_pid', ...commonColumns, 'properties']
+const current = [...commonColumns, 'active', 'activity_status', 'properties']
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: old, defaults: old},
+  legacy: {all: legacyColumns, defaults: legacyColumns},
   current: {all: ['connection_pid', 'node', ...current], defaults: current},
 }
 
@@ -44,12 +44,12 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
     return 'Listing stream consumers ...'
   }
 
-  protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
+  protected override chooseColumns(requested?: string[]) {
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
   }
 
-  protected override items(needs: string[]) {
-    return streams.listConsumers(this.client, this.flags.vhost, needs)
+  protected override items(requiredFields: string[]) {
+    return streams.listConsumers(this.client, this.flags.vhost, requiredFields)
   }
 
   protected override sortKey(item: Consumer) {

@@ -11,10 +11,10 @@ import type {FormatterName} from '../output/formatters/index.js'
 type Publisher = streams.StreamPublisher
 
 const all = ['publisher_id', 'stream', 'reference', 'messages_published', 'messages_confirmed', 'messages_errored']
-const old = ['connection_pid', ...all]
+const legacyColumns = ['connection_pid', ...all]
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: old, defaults: old},
+  legacy: {all: legacyColumns, defaults: legacyColumns},
   current: {all: ['connection_pid', 'node', ...all], defaults: all},
 }
 
@@ -44,12 +44,12 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
     return 'Listing stream publishers ...'
   }
 
-  protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
+  protected override chooseColumns(requested?: string[]) {
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
   }
 
-  protected override items(needs: string[]) {
-    return streams.listPublishers(this.client, this.flags.vhost, needs)
+  protected override items(requiredFields: string[]) {
+    return streams.listPublishers(this.client, this.flags.vhost, requiredFields)
   }
 
   protected override sortKey(item: Publisher) {

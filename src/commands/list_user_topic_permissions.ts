@@ -20,7 +20,7 @@ export default class ListUserTopicPermissions extends ListCommand<typeof ListUse
   static override args = {username: Args.string({required: true, description: 'User whose permissions to list'})}
   static override flags = {
     ...timeout,
-    // Unlike in all other lists, the original prints no column names here unless asked.
+    // Unlike in all other lists, rabbitmqctl prints no column names here by default.
     'table-headers': Flags.boolean({allowNo: true, default: false, summary: 'Print the column names'}),
   }
   static override columns = fields<Grant>()('vhost', 'exchange', 'write', 'read') satisfies Columns<Grant>

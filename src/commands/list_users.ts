@@ -22,7 +22,7 @@ export default class ListUsers extends ListCommand<typeof ListUsers, User> {
     return 'Listing users ...'
   }
 
-  protected override items(needs: string[]) {
-    return users.list(this.client, needs)
+  protected override items(requiredFields: string[]) {
+    return users.list(this.client, requiredFields)
   }
 }

@@ -30,8 +30,8 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
 
   protected override async work() {
     if (this.flags.global) return super.work()
-    const own = await limits.getForVhost(this.client, this.flags.vhost)
-    await this.printValue(own ? await this.withNode(await stringify(own)) : [])
+    const vhostLimits = await limits.getForVhost(this.client, this.flags.vhost)
+    await this.printValue(vhostLimits ? await this.withNode(await stringify(vhostLimits)) : [])
   }
 
   protected override async items() {

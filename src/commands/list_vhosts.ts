@@ -22,11 +22,11 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts, Vhost> {
     return 'Listing vhosts ...'
   }
 
-  protected override items(needs: string[]) {
-    return vhosts.list(this.client, needs)
+  protected override items(requiredFields: string[]) {
+    return vhosts.list(this.client, requiredFields)
   }
 
-  /** Like the original, leaves out columns without a value, in the header too. */
+  /** Like rabbitmqctl, omits columns without a value, in the header too. */
   protected override row(names: readonly string[], vhost: Vhost) {
     return super.row(names, vhost).filter(([, value]) => value !== null)
   }

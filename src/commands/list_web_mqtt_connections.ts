@@ -26,12 +26,12 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
     return 'Listing Web MQTT connections ...'
   }
 
-  protected override chooseColumns(asked?: string[]) {
-    return choosePluginColumns(this.client, columnSets, this.flags.verbose, asked)
+  protected override chooseColumns(requested?: string[]) {
+    return choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
   }
 
-  protected override items(needs: string[]) {
-    return connections.listByProtocol(this.client, /^Web MQTT /, needs)
+  protected override items(requiredFields: string[]) {
+    return connections.listByProtocol(this.client, /^Web MQTT /, requiredFields)
   }
 
   protected override sortKey({name}: Connection) {

@@ -55,7 +55,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   protected override async perform() {
     const {
       vhost,
-      count: wanted = Number.POSITIVE_INFINITY,
+      count: maxCount = Number.POSITIVE_INFINITY,
       'to-exchange': toExchange,
       'to-vhost': toVhost = vhost,
     } = this.flags
@@ -65,16 +65,16 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
       throw new UsageError('the source and the destination are the same queue')
     const source = await fetchMoveSource(this.client, {vhost, name})
     const ready = await fetchMovableCount(this.client, source)
-    const total = Math.min(ready, wanted)
+    const total = Math.min(ready, maxCount)
     if (source.mayDropOnRequeue && total < ready && !isLossAllowed)
       throw new ToolError(
         `nothing was moved: messages of '${name}' have been delivered so often that the broker may drop those behind the first ${total}. Move all, without --count, or add --allow-data-loss.`,
         'differs',
       )
-    const place = {vhost: toVhost, name: to}
+    const destinationRef = {vhost: toVhost, name: to}
     return withCancellation(this.context, this.settings, async (client, cancellation) => {
       const open = toExchange ? openExchangeDestination : openQueueDestination
-      const destination = await open(client, place, source, total, isLossAllowed)
+      const destination = await open(client, destinationRef, source, total, isLossAllowed)
       const result = await withRouteCleanup(destination.route, async () => {
         if (!isLossAllowed) assertRequeueIsSafe(source, destination)
         return moveMessages(client, this.io, {source, ...destination, total, signal: cancellation.signal})

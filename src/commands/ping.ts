@@ -23,7 +23,7 @@ export default class Ping extends ApiCommand<typeof Ping> {
     this.flags.node ??= await this.node()
   }
 
-  /** The banner comes first, so `work` looks for the node instead. */
+  /** The banner comes first, so `work` checks the node instead. */
   protected override async assertNode() {}
 
   protected override banner() {
@@ -38,9 +38,9 @@ export default class Ping extends ApiCommand<typeof Ping> {
 
   override async catch(error: Error) {
     if (!isTransient(error)) throw error
-    const why = error instanceof NodeNotRunning ? '' : `\n${error.message}`
+    const detail = error instanceof NodeNotRunning ? '' : `\n${error.message}`
     const target = this.flags.node ?? this.client.url
-    const text = `Failed to connect and authenticate to ${target} in ${this.timeoutMs} ms${why}`
+    const text = `Failed to connect and authenticate to ${target} in ${this.timeoutMs} ms${detail}`
     throw new ToolError(text, 'unavailable', {layout: 'block', cause: error})
   }
 

@@ -53,8 +53,8 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     ...timeout,
   }
 
-  private published = 0
-  /** Of --from, where the last message stands that was published. */
+  private publishedCount = 0
+  /** With --from, the line number of the last published message. */
   private line: number | undefined
 
   protected override validate() {
@@ -69,47 +69,47 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   }
 
   protected override progress() {
-    return this.published > 0 ? `${this.published} messages published` : ''
+    return this.publishedCount > 0 ? `${this.publishedCount} messages published` : ''
   }
 
   /** Such as `12 messages were published, up to line 24`. */
-  private get done(): string {
-    const were = `${pluralize(this.published, 'message')} ${this.published === 1 ? 'was' : 'were'} published`
-    return this.line === undefined ? were : `${were}, up to line ${this.line}`
+  private get summary(): string {
+    const text = `${pluralize(this.publishedCount, 'message')} ${this.publishedCount === 1 ? 'was' : 'were'} published`
+    return this.line === undefined ? text : `${text}, up to line ${this.line}`
   }
 
-  /** `perform` says more than a number of changes. */
+  /** `perform` reports more than a number of changes. */
   protected override reportInterruption() {}
 
   protected override async perform() {
     const {vhost} = this.flags
-    const restoration = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
-    const release = this.context.shutdown.addHook(() => {
-      const doubt = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
-      this.io.error(`Interrupted: ${this.done}.${doubt}`)
-      return restoration.close()
+    const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
+    const removeHook = this.context.shutdown.addHook(() => {
+      const caveat = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
+      this.io.error(`Interrupted: ${this.summary}.${caveat}`)
+      return restorer.close()
     })
     let unrouted = 0
     try {
       for await (const {queue, line, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
-        if (queue !== undefined) await restoration.publish(queue, message)
+        if (queue !== undefined) await restorer.publish(queue, message)
         else if (!(await messages.publish(this.client, vhost, message))) unrouted++
-        this.published++
+        this.publishedCount++
         this.line = line
       }
     } catch (error) {
-      if (this.published === 0 || !(error instanceof ToolError)) throw error
-      throw new ToolError(`${this.done}, then: ${error.message}`, 'partial', {cause: error})
+      if (this.publishedCount === 0 || !(error instanceof ToolError)) throw error
+      throw new ToolError(`${this.summary}, then: ${error.message}`, 'partial', {cause: error})
     } finally {
-      await restoration.close()
-      release()
+      await restorer.close()
+      removeHook()
     }
-    const {published} = this
-    if (unrouted === 0) return published === 1 ? 'Message published' : `${published} messages published`
-    const which = published === 1 ? 'the message' : `${unrouted} of ${published} messages`
+    const {publishedCount} = this
+    if (unrouted === 0) return publishedCount === 1 ? 'Message published' : `${publishedCount} messages published`
+    const subject = publishedCount === 1 ? 'the message' : `${unrouted} of ${publishedCount} messages`
     throw new ToolError(
-      `no queue took ${which}: look with list_bindings where the exchange sends this routing key.`,
-      unrouted === published ? 'unavailable' : 'partial',
+      `no queue took ${subject}: look with list_bindings where the exchange sends this routing key.`,
+      unrouted === publishedCount ? 'unavailable' : 'partial',
     )
   }
 }

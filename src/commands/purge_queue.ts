@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {countedQueues, lossFlags} from '../cli/base/counted_queues.js'
+import {createQueueTargets, lossFlags} from '../cli/base/counted_queues.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
@@ -21,8 +21,8 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   static override flags = {...vhost, ...timeout}
   static override extensionFlags = lossFlags
   static override columns = queueColumns
-  static override shownColumns = ['name', 'messages']
-  static override words = {one: 'queue', many: 'queues', verb: 'purge', done: 'purged'}
+  static override defaultColumns = ['name', 'messages']
+  static override wording = {one: 'queue', many: 'queues', verb: 'purge', done: 'purged'}
   static override errorTexts = {
     QueueNotFound: () => ({text: 'not_found', exit: 'unavailable' as const}),
   }
@@ -34,7 +34,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   protected get targets() {
     const {client, flags, selection} = this
     return {
-      ...countedQueues(client, flags, selection),
+      ...createQueueTargets(client, flags, selection),
       async remove(queue: queues.Queue) {
         const {name, type} = queue
         // The broker would not respond until a killed node is back (4.0.5, 4.2.5).

@@ -1,5 +1,11 @@
 import {ApiCommand} from '../cli/base/api.js'
-import {findAvailable, type Part, partsOfNode, partsOfVhost, without} from '../cli/base/report_parts.js'
+import {
+  filterAvailableParts,
+  formatOmissionWarning,
+  listNodeParts,
+  listVhostParts,
+  type ReportPart,
+} from '../cli/base/report_parts.js'
 import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
@@ -18,7 +24,7 @@ export default class Report extends ApiCommand<typeof Report> {
   static override effect = 'read' as const
   static override actsOnNode = true
 
-  private failed = 0
+  private failedCount = 0
 
   protected override validate() {
     if (this.flags.formatter !== undefined) throw new UsageError('"Only report formatter is supported"')
@@ -30,31 +36,31 @@ export default class Report extends ApiCommand<typeof Report> {
 
   protected override async work() {
     await this.preferVia('does not show the command-line arguments and environment variables of the node')
-    const {rabbitmq_version: release} = await overview.get(this.client)
-    // The parts need not look for the node again.
+    const {rabbitmq_version: version} = await overview.get(this.client)
+    // The parts need not check the node again.
     const {node} = this.flags
     if (node) this.connection.confirmNode(node)
     const names = (await vhosts.list(this.client, ['name'])).map(({name}) => name).sort(compareBytes)
     const {manifest} = this.invocation
-    const ofNode = findAvailable(this.io, partsOfNode(release), manifest)
-    const ofVhost = findAvailable(this.io, partsOfVhost(release), manifest)
-    for (const part of ofNode) await this.include(part)
-    for (const vhost of names) for (const part of ofVhost) await this.include(part, vhost)
-    if (this.failed > 0)
-      throw new ToolError(`The report is incomplete. Number of parts that failed: ${this.failed}.`, 'partial')
+    const nodeParts = filterAvailableParts(this.io, listNodeParts(version), manifest)
+    const vhostParts = filterAvailableParts(this.io, listVhostParts(version), manifest)
+    for (const part of nodeParts) await this.runPart(part)
+    for (const vhost of names) for (const part of vhostParts) await this.runPart(part, vhost)
+    if (this.failedCount > 0)
+      throw new ToolError(`The report is incomplete. Number of parts that failed: ${this.failedCount}.`, 'partial')
   }
 
-  /** The report goes on when a part fails. */
-  private async include(part: Part, vhost?: string) {
+  /** The report continues when a part fails. */
+  private async runPart(part: ReportPart, vhost?: string) {
     const {quiet, silent} = this.flags
-    const words = [...(vhost === undefined ? [] : ['-p', vhost]), ...(quiet ? ['-q'] : []), ...(silent ? ['-s'] : [])]
+    const argv = [...(vhost === undefined ? [] : ['-p', vhost]), ...(quiet ? ['-q'] : []), ...(silent ? ['-s'] : [])]
     this.io.print('\n')
     try {
-      await this.config.runCommand(part.id, [...words, ...(part.columns ?? [])])
+      await this.config.runCommand(part.id, [...argv, ...(part.columns ?? [])])
     } catch (error) {
-      const text = without(part, (error as Error).message, vhost)
+      const text = formatOmissionWarning(part, (error as Error).message, vhost)
       if (error instanceof MissingFromApi) return this.io.warn(text)
-      this.failed++
+      this.failedCount++
       this.io.error(text)
     }
   }

@@ -18,10 +18,10 @@ export default class SetChannelInterceptorPriorities extends ViaCommand<typeof S
 
   protected override validate() {
     super.validate()
-    const words = this.args.pair
-    if (words.length % 2 === 1)
+    const args = this.args.pair
+    if (args.length % 2 === 1)
       throw UsageError.badArgument('Interceptors and priorities must be provided as <interceptor> <priority> pairs')
-    const wrong = words.find((word, at) => at % 2 === 1 && !/^[-+]?\d+$/.test(word))
-    if (wrong !== undefined) throw UsageError.badArgument(`Priority "${wrong}" is not a valid integer`)
+    const invalid = args.find((arg, index) => index % 2 === 1 && !/^[-+]?\d+$/.test(arg))
+    if (invalid !== undefined) throw UsageError.badArgument(`Priority "${invalid}" is not a valid integer`)
   }
 }

@@ -18,7 +18,7 @@ export default class SetLogLevel extends ViaCommand<typeof SetLogLevel> {
   protected override validate() {
     super.validate()
     const {log_level: level} = this.args
-    const words = `level ${level} is not supported. Try one of ${levels.join(', ')}`
-    if (!levels.includes(level)) throw new ToolError(words, 'unavailable', {layout: 'block'})
+    const message = `level ${level} is not supported. Try one of ${levels.join(', ')}`
+    if (!levels.includes(level)) throw new ToolError(message, 'unavailable', {layout: 'block'})
   }
 }

@@ -19,7 +19,7 @@ export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {
     VhostNotFound: (vhost: string) => ({
       text: `Virtual host "${vhost}" does not exist`,
       exit: 'dataError' as const,
-      // "does not exists" is a typo of the original.
+      // "does not exists" is a typo in rabbitmqctl.
       json: `Virtual host "${vhost}" does not exists`,
     }),
   }

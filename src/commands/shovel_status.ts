@@ -27,18 +27,18 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
 
   protected override async work() {
     const all = await shovels.list(this.client)
-    // Up to 3.x the original lists only the shovels of the node itself.
-    const isOld = all.length > 0 && (await overview.getMajorVersion(this.client)) < 4
-    const own = isOld ? all.filter(({node}) => node === this.flags.node) : all
-    await this.noteHidden()
+    // Up to 3.x rabbitmqctl lists only the shovels of the node itself.
+    const isNodeLocal = all.length > 0 && (await overview.getMajorVersion(this.client)) < 4
+    const listed = isNodeLocal ? all.filter(({node}) => node === this.flags.node) : all
+    await this.warnOfHiddenShovels()
     const {explicitVhost} = this
-    const links = own
+    const links = listed
       .filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
       .sort((a, b) => compareBytes(getSortKey(a), getSortKey(b)))
     await this.printRows(toLinkRows(links.map(toShovelRecord), this.formatterName))
   }
 
-  private async noteHidden() {
+  private async warnOfHiddenShovels() {
     const user = await session.whoami(this.client)
     if (!session.isAdministrator(user)) return this.io.warn(formatPermissionNote(user.name, 'shovels'))
     const hidden = await shovels.listInaccessibleVhosts(this.client)

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {describeGaps, printReport} from '../cli/base/description.js'
-import {timeout, watching} from '../cli/parser/flags.js'
+import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {StatusReport} from '../cli/views/status.js'
 import {isUnit} from '../cli/views/units.js'
 import * as overview from '../client/api/overview.js'
@@ -25,21 +25,21 @@ export default class Status extends ApiCommand<typeof Status> {
       summary: 'Unit of sizes: bytes, mb, mib, gb, gib, tb or tib (default: gb)',
     }),
     ...timeout,
-    ...watching,
+    ...watchFlag,
   }
   static override defaultTimeout = 60
   static override effect = 'read' as const
   static override actsOnNode = true
 
   protected override validate() {
-    if (!isUnit(this.flags.unit)) throw this.unknownUnit('bytes, mb, mib, gb, gib, tb, tib')
+    if (!isUnit(this.flags.unit)) throw this.createUnitError('bytes, mb, mib, gb, gib, tb, tib')
   }
 
-  /** Up to 3.x the original names fewer units in this error; without a broker the newest text is used. */
+  /** Up to 3.x rabbitmqctl names fewer units in this error; without a broker the newest text is used. */
   override async catch(error: Error) {
     const isUnknown = error instanceof UsageError && !this.recording && this.flags && !isUnit(this.flags.unit)
-    const release = isUnknown ? await this.release().catch(() => undefined) : undefined
-    return super.catch(release && release < 4 ? this.unknownUnit('bytes, mb, gb') : error)
+    const majorVersion = isUnknown ? await this.fetchMajorVersion().catch(() => undefined) : undefined
+    return super.catch(majorVersion && majorVersion < 4 ? this.createUnitError('bytes, mb, gb') : error)
   }
 
   protected override banner() {
@@ -52,13 +52,13 @@ export default class Status extends ApiCommand<typeof Status> {
     await printReport(this.io, report, this.formatterName, (term) => this.printValue(term))
   }
 
-  private async release() {
+  private async fetchMajorVersion() {
     await this.route()
     await this.prepare()
     return overview.getMajorVersion(this.client)
   }
 
-  private unknownUnit(known: string) {
+  private createUnitError(known: string) {
     return new UsageError(`"unit '${this.flags.unit}' is not supported. Please use one of: ${known}"`)
   }
 }

@@ -10,9 +10,9 @@ import {clock} from '../lib/clock.js'
 import {getScreenSize} from '../output/screen/frame.js'
 import {renderLine} from '../output/screen/lines.js'
 
-/** How much is printed where there is no screen. */
-const paper = {columns: 120, rows: 20 + reservedRows + 1}
-const paperQueues = 20
+/** The size of a frame that is printed without a screen. */
+const frameSize = {columns: 120, rows: 20 + reservedRows + 1}
+const frameQueueCount = 20
 
 export default class Top extends ApiCommand<typeof Top> {
   static override isExtension = true
@@ -35,32 +35,32 @@ export default class Top extends ApiCommand<typeof Top> {
   static override effect = 'read' as const
 
   protected override async work() {
-    const choice = createViewState(this.explicitVhost)
+    const view = createViewState(this.explicitVhost)
     const {formatter, count} = this.flags
     if (!this.io.stdout.canRedraw || !this.io.stdin.isTTY || formatter !== undefined || count !== undefined)
-      return this.printFrames(choice)
+      return this.printFrames(view)
     const {stdin: input, stdout: output} = process
-    const first = await this.look(choice, getScreenSize(output).rows - reservedRows)
+    const first = await this.refresh(view, getScreenSize(output).rows - reservedRows)
     const options = {context: this.context, input, output}
-    await new TopApp(first, choice, {...options, fetchSnapshot: (next, rows) => this.look(next, rows)}).run()
+    await new TopApp(first, view, {...options, fetchSnapshot: (next, rows) => this.refresh(next, rows)}).run()
   }
 
-  /** Each refresh has the time of --timeout for itself. */
-  private look(choice: TopViewState, rows: number): Promise<TopSnapshot> {
-    return fetchSnapshot(this.connection.withNewDeadline(this.io), choice, rows)
+  /** Each refresh has the full --timeout. */
+  private refresh(view: TopViewState, rows: number): Promise<TopSnapshot> {
+    return fetchSnapshot(this.connection.withNewDeadline(this.io), view, rows)
   }
 
-  private async printFrames(choice: TopViewState) {
+  private async printFrames(view: TopViewState) {
     const count = this.flags.count ?? 1
     for (let printed = 1; ; printed++) {
-      const snapshot = await this.look(choice, paperQueues)
-      await this.printFrame(snapshot, choice)
+      const snapshot = await this.refresh(view, frameQueueCount)
+      await this.printFrame(snapshot, view)
       if (printed === count) return
-      await clock.sleep(getRefreshInterval(snapshot, choice) * 1000)
+      await clock.sleep(getRefreshInterval(snapshot, view) * 1000)
     }
   }
 
-  private async printFrame(snapshot: TopSnapshot, choice: TopViewState) {
+  private async printFrame(snapshot: TopSnapshot, view: TopViewState) {
     if (this.flags.formatter !== undefined) {
       return this.printRows(
         snapshot.queues.map((queue) => [
@@ -75,10 +75,10 @@ export default class Top extends ApiCommand<typeof Top> {
         ]),
       )
     }
-    const pace = {seconds: getRefreshInterval(snapshot, choice)}
-    const lines = drawScreen(snapshot, {...choice, cursor: -1}, pace, {...paper, isAscii: this.io.options.isAscii})
-    // The last line is about keys.
-    const texts = lines.slice(0, -1).map((line) => renderLine(line, paper.columns, false).trimEnd())
+    const pace = {seconds: getRefreshInterval(snapshot, view)}
+    const lines = drawScreen(snapshot, {...view, cursor: -1}, pace, {...frameSize, isAscii: this.io.options.isAscii})
+    // The last line lists the keys.
+    const texts = lines.slice(0, -1).map((line) => renderLine(line, frameSize.columns, false).trimEnd())
     this.io.print(`${texts.join('\n').trimEnd()}\n`)
   }
 }

@@ -22,8 +22,9 @@ import {
 
 const pollMs = 250
 
-/** Whether a message is not delivered to another rmqctl that follows messages. */
-const isForeign = ({event, queues = []}: TraceEvent) => event === 'published' || !queues[0]?.startsWith(tapPrefix)
+/** Excludes deliveries to another `trace_tail`. */
+const isApplicationEvent = ({event, queues = []}: TraceEvent) =>
+  event === 'published' || !queues[0]?.startsWith(tapPrefix)
 
 export default class TraceTail extends ApiCommand<typeof TraceTail> {
   static override isExtension = true
@@ -79,8 +80,8 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     if (exchange === undefined) await assertTraceTargetsExist(this.client, vhost, this.flags)
     const source =
       exchange === undefined ? toFirehoseSource(this.flags) : await resolveExchangeSource(this.client, vhost, exchange)
-    const {timeout, ...endless} = this.settings
-    const client = connect(this.io, endless)
+    const {timeout, ...settingsWithoutTimeout} = this.settings
+    const client = connect(this.io, settingsWithoutTimeout)
     const prefix = exchange === undefined ? await ensureTracing(client, vhost, enable) : tapPrefix
     const tap = new TapQueue(client, vhost, prefix)
     const controller = new AbortController()
@@ -100,7 +101,7 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
       // The queue is gone because the command was interrupted.
       if (!closing) throw error
     } finally {
-      // An interruption has to wait for the end of tracing.
+      // An interruption has to wait until tracing is disabled.
       await close().finally(async () => {
         stopWatching()
         await client.close()
@@ -112,18 +113,18 @@ export default class TraceTail extends ApiCommand<typeof TraceTail> {
     const {count = Number.POSITIVE_INFINITY, exchange, formatter = 'string'} = this.flags
     const read = exchange === undefined ? parseFirehoseMessage : parseExchangeMessage
     const deadline = clock.now() + timeout * 1000
-    for (let left = count; left > 0 && !signal.aborted; ) {
-      const found = await tap.fetchMessages(Math.min(left, 100))
+    for (let remaining = count; remaining > 0 && !signal.aborted; ) {
+      const messages = await tap.fetchMessages(Math.min(remaining, 100))
       if (this.recording) return
-      const passing = found.map(read).filter(isForeign)
-      for (const message of passing)
+      const events = messages.map(read).filter(isApplicationEvent)
+      for (const message of events)
         this.io.log(formatter.toLowerCase() === 'string' ? formatTraceEvent(message) : `${await stringify(message)}`)
-      left -= passing.length
-      if (found.length === 0 && clock.now() > deadline) {
-        if (left === Number.POSITIVE_INFINITY) return
-        throw new ToolError(`only ${count - left} of ${count} messages passed in ${timeout} seconds.`, 'temporary')
+      remaining -= events.length
+      if (messages.length === 0 && clock.now() > deadline) {
+        if (remaining === Number.POSITIVE_INFINITY) return
+        throw new ToolError(`only ${count - remaining} of ${count} messages passed in ${timeout} seconds.`, 'temporary')
       }
-      if (found.length === 0) await clock.sleep(pollMs)
+      if (messages.length === 0) await clock.sleep(pollMs)
     }
   }
 }

@@ -32,8 +32,8 @@ export default class UpdateVhostMetadata extends ActionCommand<typeof UpdateVhos
 
   protected override validate() {
     const {description, tags, 'default-queue-type': type, 'protected-from-deletion': isProtected} = this.flags
-    const given = [description, tags, type, isProtected]
-    if (given.every((each) => each === undefined)) throw UsageError.notEnoughArguments()
+    const values = [description, tags, type, isProtected]
+    if (values.every((each) => each === undefined)) throw UsageError.notEnoughArguments()
     assertQueueType(type)
   }
 

@@ -20,15 +20,15 @@ export default class Validate extends BaseCommand<typeof Validate> {
   static override access = 'no broker'
 
   protected override async work() {
-    const wanted = await loadDesiredState(this.args.file as unknown as string[], {
+    const desired = await loadDesiredState(this.args.file as unknown as string[], {
       context: this.context,
       vhost: this.flags.vhost,
       defaultVhost: '/',
       overrides: this.flags.override,
       isValidationOnly: true,
     })
-    const {present, absent, notes} = wanted
-    for (const each of [...notes, ...(await describeMissingDependencies(wanted))]) this.io.warn(`Note: ${each}.`)
+    const {present, absent, notes} = desired
+    for (const each of [...notes, ...(await describeMissingDependencies(desired))]) this.io.warn(`Note: ${each}.`)
     await this.printValue(`The files are valid: ${pluralize(present.size + absent.size, 'object')}.`)
   }
 }

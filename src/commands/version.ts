@@ -14,7 +14,7 @@ export default class Version extends ApiCommand<typeof Version> {
 
   protected override async work() {
     const {rabbitmq_version: version, node} = await overview.get(this.client)
-    await this.printVersions({...this.own, version}, node)
+    await this.printVersions({...this.clientVersion, version}, node)
   }
 
   /** If the broker cannot be reached, rmqctl still prints its own version. */
@@ -22,7 +22,7 @@ export default class Version extends ApiCommand<typeof Version> {
     const isUsage = error instanceof UsageError || !(error instanceof ToolError)
     if (isUsage || !this.avoidsVia) return super.catch(error)
     this.io.warn(`Note: the version of the broker is unknown: ${error.message}`)
-    await this.printVersions(this.own)
+    await this.printVersions(this.clientVersion)
   }
 
   protected override get avoidsVia() {
@@ -34,7 +34,7 @@ export default class Version extends ApiCommand<typeof Version> {
     return this.avoidsVia ? 'http' : route
   }
 
-  private get own(): {rmqctl?: string} {
+  private get clientVersion(): {rmqctl?: string} {
     return this.avoidsVia ? {rmqctl: this.invocation.manifest.version} : {}
   }
 

@@ -1,6 +1,6 @@
 import {TestRunner} from 'vitest'
 
-import {toolNamed} from '../../src/cli/parser/tools.js'
+import {identifyTool} from '../../src/cli/parser/tools.js'
 
 declare module 'vitest' {
   interface TaskMeta {
@@ -68,7 +68,7 @@ const traceLinePattern = /^[A-Z]+ https?:\/\/\S+ \S+ \d+ ms\n/gm
  */
 export function assertQuietSuccess<O extends {exitCode: number; stderr: string}>(program: string, outcome: O): O {
   const message = outcome.stderr.replace(traceLinePattern, '')
-  if (outcome.exitCode === 0 && message !== '' && toolNamed(program).isCompatibilityMode)
+  if (outcome.exitCode === 0 && message !== '' && identifyTool(program).isCompatibilityMode)
     throw new Error(`${program} succeeds and says on stderr: ${message}`)
   return outcome
 }

@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 
 import {describe, inject} from 'vitest'
 
-import type {Entry, Manifest} from '../../src/cli/parser/manifest.js'
+import type {Manifest, ManifestEntry} from '../../src/cli/parser/manifest.js'
 import {type BrokerVersion, matchesVersion} from '../helpers/broker/versions.js'
 import {compareOutcomes, type ParityCase, stripUsage} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
@@ -21,10 +21,10 @@ const catalogue: Original[] = read('test/data/catalogue.json')
 const {commands}: Manifest = read('oclif.manifest.json')
 
 /** Finds the manifest entry of a command, which may belong to another tool. */
-function entryOf({name, tools}: Original): Entry {
+function entryOf({name, tools}: Original): ManifestEntry {
   const topics = tools.map((tool) => tool.split('-')[1])
-  const isIt = ({id}: Entry) => id === name || topics.some((topic) => id === `${topic}:${name}`)
-  return Object.values(commands).find(isIt) as Entry
+  const isIt = ({id}: ManifestEntry) => id === name || topics.some((topic) => id === `${topic}:${name}`)
+  return Object.values(commands).find(isIt) as ManifestEntry
 }
 
 /** These commands have the usage line of the newest release, which differs from older ones. */

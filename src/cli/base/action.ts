@@ -4,7 +4,7 @@ import type {Term} from '../../lib/erlang/term.js'
 import type {Effect} from '../parser/load.js'
 import {ApiCommand} from './api.js'
 
-/** A command that changes something. After its banner it prints nothing, unless `perform` returns a result. */
+/** A command that makes a change. After its banner it prints no output, unless `perform` returns a result. */
 export abstract class ActionCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'write'
 

@@ -7,7 +7,7 @@ import type {ConnectionLimits} from '../../client/http/endpoint.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
-import {connection as connectionFlags} from '../parser/flags.js'
+import {connectionFlags} from '../parser/flags.js'
 import {BaseCommand, type CommandFlags, type NestedConfig, type Route} from './base.js'
 import {Connection} from './connection.js'
 import type {ErrorTexts} from './error_texts.js'
@@ -22,11 +22,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   static writesFile = false
   /** Whether it acts on one node. `flags.node` then names it for the banner, also without -n. */
   static actsOnNode = false
-  /** Whether it acts in all virtual hosts, so that --vhost would be misleading. */
+  /** Whether it acts on all virtual hosts, so that --vhost would be misleading. */
   static isForAllVhosts = false
   /** In seconds, for commands that time out by default in rabbitmqctl. */
   static defaultTimeout?: number
-  /** For commands that need longer than usual, or more sockets. */
+  /** For commands that need longer timeouts or more sockets than the defaults. */
   static limits: Partial<ConnectionLimits> = {}
   static errorTexts: ErrorTexts = {}
 
@@ -58,8 +58,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     return this.connection.settings
   }
 
-  protected override get inheritance() {
-    return {...super.inheritance, parent: this.connection}
+  protected override get inheritedConfig() {
+    return {...super.inheritedConfig, parent: this.connection}
   }
 
   /** Whether none of RabbitMQ's CLI tools can run this command line. */
@@ -103,8 +103,8 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     this.connection.open(this.io, timeout, this.statics.limits)
     if (!this.connection.isShared) this.reportInterruption()
     this.assertTimeLeft()
-    if (!this.isDryRun) await this.fallback?.expectAnswer(this.client)
-    // A node of another cluster is refused before anything is read or changed.
+    if (!this.isDryRun) await this.fallback?.assertApiResponds(this.client)
+    // A node of another cluster is rejected before anything is read or changed.
     if (node && !node.isVerified && !this.isDryRun) {
       await this.assertNode(node.name)
       this.connection.confirmNode(node.name, node.source)
@@ -206,7 +206,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
   }
 
   /**
-   * Hands the whole command to the node's CLI tool, if --via reaches it. Otherwise the command goes on.
+   * Hands the whole command to the node's CLI tool, if --via reaches it. Otherwise the command continues.
    *
    * @param limitation what the management API lacks, such as `cannot force a deletion`
    * @throws MissingFromApi, which `run` catches
@@ -216,7 +216,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     if (await this.fallback?.plan(reason, this.client)) throw new MissingFromApi(reason)
   }
 
-  /** Like `preferVia`, with a warning if the command goes on. @param outcome such as `; printed empty` */
+  /** Like `preferVia`, with a warning if the command continues. @param outcome such as `; printed empty` */
   protected async warnOfLimitation(limitation: string, outcome = ''): Promise<void> {
     await this.preferVia(limitation)
     this.warn(`the management API ${limitation}${outcome}.`)
@@ -269,7 +269,7 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
     }
   }
 
-  /** A result as rabbitmqctl prints it: JSON and YAML have the node beside it. */
+  /** Wraps a result as rabbitmqctl does: JSON and YAML include the node. */
   protected async withNode(value: Term): Promise<Term> {
     return this.isObjectFormat ? termMap({node: await this.nodeForResult(), result: 'ok', value}) : value
   }

@@ -11,15 +11,15 @@ import type {AlignedListOptions, FormatOptions} from '../../output/formatters/fo
 import {type FormatterName, loadFormatter, machineReadableFormatters} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
 import {foldText} from '../../output/terminal.js'
-import {built} from '../parser/built.js'
-import {globals, meaningless, tableSwitches} from '../parser/flags.js'
+import {builtRegistry} from '../parser/built.js'
+import {globalFlags, ignoredFlags, tableFlags} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
 import {type CommandClass, type CommandConfig, createCommand, type Effect} from '../parser/load.js'
-import {readValues} from '../parser/values.js'
+import {parseValues} from '../parser/values.js'
 import type {ViaCall} from '../via/call.js'
 import type {Connection} from './connection.js'
 
-const baseFlags = {...globals, ...tableSwitches}
+const baseFlags = {...globalFlags, ...tableFlags}
 
 export type CommandFlags<T extends typeof Command> = InferredFlags<typeof baseFlags & T['flags']>
 
@@ -50,7 +50,7 @@ interface Result {
   rows: Row[]
 }
 
-/** Makes the compiler refuse the members of an oclif type that rmqctl does not implement. */
+/** Makes the compiler reject the members of an oclif type that rmqctl does not implement. */
 type Only<T, Known extends keyof T> = T & {readonly [Other in Exclude<keyof T, Known>]: never}
 
 type Values = Record<string, unknown>
@@ -76,7 +76,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   static access?: string
   /** The meanings of exit codes that are particular to this command, for its help. */
   static exits: Partial<Record<ExitName, string>> = {}
-  /** Whether only rmqctl has the command, and none of RabbitMQ's CLI tools. */
+  /** Whether the command exists only in rmqctl, not in RabbitMQ's CLI tools. */
   static isExtension = false
   /** Why the management API cannot do it, as a clause; `undefined` if it can. */
   static viaReason?: string
@@ -154,7 +154,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   override async init(): Promise<void> {
     this.warnIfCommandDeprecated()
     this.warnIfFlagDeprecated(Object.fromEntries(this.invocation.options))
-    const {args, flags} = await readValues(this.invocation, this.ctor)
+    const {args, flags} = await parseValues(this.invocation, this.ctor)
     this.args = args as typeof this.args
     this.flags = flags as typeof this.flags
     this.commandLineFlags = this.flags
@@ -168,15 +168,15 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     })
     if (this.recording) this.recording.route = route
     if (route === 'via') return this.runVia()
-    for (const name of Object.keys(meaningless))
+    for (const name of Object.keys(ignoredFlags))
       if (this.invocation.options.has(name) && !this.ctor.flags?.[name])
         this.warn(`--${name} means nothing over HTTP and is ignored.`)
     this.validate()
     if (this.recording && route === 'local') return
     await this.prepare()
     const banner = this.fullBanner()
-    const isForPrograms = machineReadableFormatters.has(this.flags.formatter?.toLowerCase() ?? '')
-    if (banner !== undefined && !this.isQuiet && !isForPrograms) this.printBanner(banner)
+    const isMachineReadable = machineReadableFormatters.has(this.flags.formatter?.toLowerCase() ?? '')
+    if (banner !== undefined && !this.isQuiet && !isMachineReadable) this.printBanner(banner)
     if (this.isDryRun) return this.preview()
     await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
   }
@@ -192,7 +192,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   /** Fetches what the banner and the work need. */
   protected async prepare(): Promise<void> {}
 
-  /** The line that says what is about to happen. */
+  /** The line that announces the operation. */
   protected banner(): string | undefined {
     return undefined
   }
@@ -217,7 +217,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return this.work()
   }
 
-  /** Says how far the work is, such as `3 of 7 lines done`. A terminal shows it if the work takes long. */
+  /** Describes the progress, such as `3 of 7 lines done`. A terminal shows it if the work takes long. */
   protected progress(): string {
     return ''
   }
@@ -238,9 +238,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
    */
   protected async planVia(reason = this.statics.viaReason): Promise<ViaCall> {
     const {planViaCall} = await import('../via/call.js')
-    const secretAt = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
+    const secretIndex = Object.values(this.ctor.args).findIndex((arg) => 'secret' in arg)
     const {context, invocation, commandLineFlags: flags, recording} = this
-    const call = await planViaCall(context, {invocation, flags, secretIndex: secretAt, reason})
+    const call = await planViaCall(context, {invocation, flags, secretIndex, reason})
     if (recording) recording.call = call
     return call
   }
@@ -306,7 +306,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   }
 
   /** What a command that this one runs inherits. */
-  protected get inheritance(): Pick<NestedConfig, 'recording' | 'parent'> {
+  protected get inheritedConfig(): Pick<NestedConfig, 'recording' | 'parent'> {
     return {recording: this.recording}
   }
 
@@ -315,7 +315,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     const {parseNested} = await import('../parser/prepare.js')
     const {context} = this
     const {Class, invocation} = await parseNested(context, this.invocation.manifest.registry, {id, argv})
-    await createCommand(Class, {invocation, context, ...this.inheritance}).start()
+    await createCommand(Class, {invocation, context, ...this.inheritedConfig}).start()
   }
 
   static override run = runClass
@@ -337,7 +337,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     const {manifest, command} = this.invocation
     const nested = argv && (await parseNested(this.context, manifest.registry, {id: command?.id ?? '', argv, Class}))
     const invocation = nested?.invocation ?? this.invocation
-    return {...(await readValues(invocation, Class)), argv: [...invocation.args]} as never
+    return {...(await parseValues(invocation, Class)), argv: [...invocation.args]} as never
   }
 
   override log(message = '', ...values: unknown[]): void {
@@ -358,7 +358,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     return input
   }
 
-  /** Without `exit`, the exit code is 69. With `exit: false`, the command goes on. */
+  /** Without `exit`, the exit code is 69. With `exit: false`, the command continues. */
   override error(input: Error | string, options: {exit: false}): void
   override error(input: Error | string, options?: {exit?: number}): never
   override error(input: Error | string, {exit = exitCodes.unavailable}: {exit?: number | false} = {}): void {
@@ -388,8 +388,8 @@ async function runClass(this: unknown, argv: string[] = process.argv.slice(2)): 
   const {findId, parseNested} = await import('../parser/prepare.js')
   const Class = this as CommandClass
   const context = createContext()
-  const id = Class.id ?? (await findId(built, Class))
-  const {invocation} = await parseNested(context, built, {id, argv, Class})
+  const id = Class.id ?? (await findId(builtRegistry, Class))
+  const {invocation} = await parseNested(context, builtRegistry, {id, argv, Class})
   return (await createCommand(Class, {invocation, context}).start()) as never
 }
 

@@ -3,90 +3,99 @@ import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
 
-/** What there is at one moment. */
-export interface Look<R> {
+/** The objects at one point in time. */
+export interface SelectionSnapshot<R> {
   /** The names of all objects. */
   names: ReadonlySet<string>
-  /** The objects that are to be removed, by their names. */
+  /** The objects to remove, by name. */
   selected: ReadonlyMap<string, R>
-  /** How many match, but must be removed by name. */
-  spared: number
+  /** How many match but can be removed only by name. */
+  protectedCount: number
 }
 
-/** What has become of an object. */
-export interface Fate {
+export interface RemovalOutcome {
   name: string
   result: 'done' | 'skipped' | 'failed'
-  /** Why it is still there. */
+  /** Why the object was not removed. */
   reason?: string
   /** Set if it failed. */
   error?: ToolError
 }
 
-/** Thrown by a removal that the broker declined, since a condition is no longer met. */
-export class LeftAlone extends Error {}
+/** Thrown by a removal that the broker declined because a condition no longer holds. */
+export class RemovalSkipped extends Error {}
 
-interface Steps<R> {
-  /** Looks again. */
-  look(): Promise<Look<R>>
-  /** @throws LeftAlone */
+interface RemovalSteps<R> {
+  takeSnapshot(): Promise<SelectionSnapshot<R>>
+  /** @throws RemovalSkipped */
   remove(item: R): Promise<unknown>
-  findObjection(item: R): string | undefined
+  findBlocker(item: R): string | undefined
 }
-
-/** How old a look may be, in milliseconds. On a large broker, it may be as old as it took: else most of the time went into looking. */
-const freshMs = 500
 
 /**
- * Removes the selected objects, and looks again every half a second. One that no longer matches is left alone. One that is
- * gone counts as removed.
+ * If listing takes longer than this, a snapshot is valid for that long instead. Otherwise a large broker would mostly
+ * be listing.
  */
-export async function removeInRounds<R>(first: Look<R>, steps: Steps<R>): Promise<Fate[]> {
-  const left = [...first.selected.keys()].sort()
-  const fates: Fate[] = []
-  let now = first
-  let tookMs = 0
-  while (left.length > 0) {
-    const end = clock.now() + Math.max(freshMs, tookMs)
-    const decideOn = async (name: string) => fates.push({name, ...(await decide(name, now, steps))})
-    await consumeConcurrently(left, decideOn, () => clock.now() < end)
-    if (left.length === 0) break
-    const began = clock.now()
+const maxSnapshotAgeMs = 500
+
+/**
+ * Removes the selected objects, and revalidates the selection every half second. An object that no longer matches is
+ * skipped. One that no longer exists counts as removed.
+ */
+export async function removeWithRevalidation<R>(
+  initial: SelectionSnapshot<R>,
+  steps: RemovalSteps<R>,
+): Promise<RemovalOutcome[]> {
+  const pending = [...initial.selected.keys()].sort()
+  const outcomes: RemovalOutcome[] = []
+  let snapshot = initial
+  let listDurationMs = 0
+  while (pending.length > 0) {
+    const expiresAt = clock.now() + Math.max(maxSnapshotAgeMs, listDurationMs)
+    const processName = async (name: string) =>
+      outcomes.push({name, ...(await removeIfSelected(name, snapshot, steps))})
+    await consumeConcurrently(pending, processName, () => clock.now() < expiresAt)
+    if (pending.length === 0) break
+    const startedAt = clock.now()
     try {
-      now = await steps.look()
+      snapshot = await steps.takeSnapshot()
     } catch (error) {
-      for (const name of left.splice(0)) fates.push({name, ...failure(error)})
+      for (const name of pending.splice(0)) outcomes.push({name, ...toFailure(error)})
     }
-    tookMs = clock.now() - began
+    listDurationMs = clock.now() - startedAt
   }
-  return fates.sort((one, other) => (one.name < other.name ? -1 : 1))
+  return outcomes.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-async function decide<R>(name: string, {names, selected}: Look<R>, steps: Steps<R>): Promise<Omit<Fate, 'name'>> {
+async function removeIfSelected<R>(
+  name: string,
+  {names, selected}: SelectionSnapshot<R>,
+  steps: RemovalSteps<R>,
+): Promise<Omit<RemovalOutcome, 'name'>> {
   const item = selected.get(name)
   if (item === undefined)
     return names.has(name) ? {result: 'skipped', reason: 'it no longer matches'} : {result: 'done'}
-  const objection = steps.findObjection(item)
-  if (objection !== undefined) return {result: 'skipped', reason: 'it was declared anew'}
+  const blocker = steps.findBlocker(item)
+  if (blocker !== undefined) return {result: 'skipped', reason: 'it was declared anew'}
   try {
     await steps.remove(item)
     return {result: 'done'}
   } catch (error) {
-    if (error instanceof LeftAlone) return {result: 'skipped', reason: error.message}
-    return isNotFound(error) ? {result: 'done'} : failure(error)
+    if (error instanceof RemovalSkipped) return {result: 'skipped', reason: error.message}
+    return isNotFound(error) ? {result: 'done'} : toFailure(error)
   }
 }
 
-/** Any other error than a ToolError is a bug, and is thrown. */
-function failure(error: unknown): Omit<Fate, 'name'> {
+/** Any error other than a ToolError is a bug, and is rethrown. */
+function toFailure(error: unknown): Omit<RemovalOutcome, 'name'> {
   if (!(error instanceof ToolError)) throw error
-  return {result: 'failed', reason: reasonOf(error), error}
+  return {result: 'failed', reason: describeFailure(error), error}
 }
 
-/** The same for all objects, so that it need not be printed for each. */
-function reasonOf(error: ToolError): string {
+/** Omits the object's name, so that objects can be grouped by reason. */
+function describeFailure(error: ToolError): string {
   if (UnknownOutcome.findInCauses(error)) return 'there was no answer, so it may have taken effect'
-  const refusal = [error, error.cause].find((each) => each instanceof HttpError)
-  const reason = refusal?.reason || error.message
+  const httpError = [error, error.cause].find((each) => each instanceof HttpError)
+  const reason = httpError?.reason || error.message
   return reason.replace(/\.$/, '')
 }

@@ -4,25 +4,24 @@ import {ToolError} from '../../lib/errors.js'
 import type {Effect} from '../parser/load.js'
 import {ApiCommand} from './api.js'
 
-/** The result of a check. */
-export interface Verdict {
+export interface CheckResult {
   passed: boolean
-  /** For people. '' to print nothing. */
+  /** Human-readable; '' prints no output. */
   message: string
-  /** The message with -s. By default there is none. Some checks of the original ignore -s. */
+  /** The message with -s. By default there is none. Some checks of rabbitmqctl ignore -s. */
   silent?: string
   /** For JSON and YAML. By default, only `result`. */
   object?: Record<string, Term>
 }
 
-/** A health check, whose exit code is the answer. With -s it prints nothing. */
+/** A health check, which reports its result through the exit code. With -s it prints no output. */
 export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override actsOnNode = true
   static override exits: typeof ApiCommand.exits = {unavailable: 'The check failed, or the broker did not answer'}
 
-  /** For how many seconds the check must pass before `await` believes it, since some numbers of the broker are old. */
-  get secondsToLast(): number {
+  /** How long the check must keep passing before `await` accepts it, since some statistics of the broker lag. */
+  get stableSeconds(): number {
     return 0
   }
 
@@ -37,6 +36,6 @@ export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<
     else if (text !== '') await this.printValue(text)
   }
 
-  /** Asks the broker. @throws ToolError when there is no answer, which must not count as success */
-  protected abstract probe(): Promise<Verdict>
+  /** Runs the check. @throws ToolError if there is no response, which must not count as success */
+  protected abstract probe(): Promise<CheckResult>
 }

@@ -31,7 +31,7 @@ export abstract class ConfigCommand<T extends typeof Command> extends BaseComman
     return readProfiles(findExplicitConfig(this.flags, this.context.env), this.context, mayBeMissing)
   }
 
-  /** Without rows, it prints an empty list for programs and nothing for people. */
+  /** Without rows, prints an empty list in machine-readable formats, and no output as a table. */
   protected async printTable<R extends object>(rows: readonly R[]): Promise<void> {
     if (rows.length > 0) await this.printRows(rows.map((row) => Object.entries(row)))
     else if (this.formatterName !== 'table' && this.formatterName !== 'aligned') await this.printValue([])

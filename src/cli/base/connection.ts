@@ -12,7 +12,7 @@ export class Connection {
   client!: HttpClient
   #removeHook = () => {}
 
-  /** @param sharedClient that of the command which runs this one */
+  /** @param sharedClient the client of the parent command */
   constructor(
     public settings: Settings,
     private readonly sharedClient?: HttpClient,
@@ -47,7 +47,7 @@ export class Connection {
    * Creates the client. No request is sent yet.
    *
    * @param timeout in seconds; 0 and `undefined` mean no deadline
-   * @param limits with any of these, the command needs sockets of its own
+   * @param limits if any is set, the command does not share its parent's sockets
    */
   open(io: Io, timeout: number | undefined, limits: Partial<ConnectionLimits>): void {
     const {timeout: _, ...withoutTimeout} = this.settings

@@ -7,11 +7,11 @@ import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {selectPlural} from '../../lib/text.js'
 import type {Condition, Selection} from '../views/conditions.js'
 import {RemovalCommand} from './removal.js'
-import type {Targets} from './selected.js'
+import type {RemovalTargets} from './selected.js'
 
 type Queue = queues.Queue
 
-/** For the commands that select queues and lose their messages. */
+/** For the commands that select queues and discard their messages. */
 export const lossFlags = {
   ...RemovalCommand.extensionFlags,
   'allow-data-loss': Flags.boolean({
@@ -19,35 +19,38 @@ export const lossFlags = {
   }),
 }
 
-/** Whether a condition keeps queues that are in use, such as messages=0 or consumers<2. */
-const sparesUsed = ({column, findViolation}: Condition): boolean =>
+/** Whether a condition excludes queues that are in use, such as messages=0 or consumers<2. */
+const excludesUsedQueues = ({column, findViolation}: Condition): boolean =>
   /^(?:message(?:s|_bytes)|consumers)/.test(column) && findViolation(0) === undefined
 
-/** Finds queues by conditions, of which some may be about counts. */
-export const countedQueues = (
+/** Selects queues by conditions, which may refer to message and consumer counts. */
+export const createQueueTargets = (
   client: HttpClient,
   {vhost, 'allow-data-loss': isLossAllowed}: {vhost: string; 'allow-data-loss'?: boolean},
   selection: Selection | undefined,
-): Pick<Targets<Queue>, 'list' | 'isSpared' | 'describeLoss' | 'findObjection'> => ({
-  list: (members) => consumers.listQueuesWithCounts(client, vhost, ['type', 'exclusive', ...members]),
-  /** Only its own connection can delete or purge such a queue. */
-  isSpared: ({exclusive}) => exclusive === true,
+): Pick<RemovalTargets<Queue>, 'list' | 'isProtected' | 'describeLoss' | 'findBlocker'> => ({
+  list: (fields) => consumers.listQueuesWithCounts(client, vhost, ['type', 'exclusive', ...fields]),
+  /** Only the owning connection can delete or purge an exclusive queue. */
+  isProtected: ({exclusive}) => exclusive === true,
   describeLoss(items) {
     const counts = items.map((queue) => countOf(queue))
-    const filled = counts.filter((each) => each !== 'unknown').filter((each) => each > 0)
+    const nonEmpty = counts.filter((each) => each !== 'unknown').filter((each) => each > 0)
     const unknown = counts.filter((each) => each === 'unknown')
-    const total = filled.reduce((sum, each) => sum + each, 0)
-    const holding = (some: unknown[], what: string) =>
-      some.length > 0 ? [`${formatCount(some.length)} of them ${selectPlural(some, 'holds', 'hold')} ${what}.`] : []
+    const total = nonEmpty.reduce((sum, each) => sum + each, 0)
+    const describeGroup = (group: unknown[], contents: string) =>
+      group.length > 0
+        ? [`${formatCount(group.length)} of them ${selectPlural(group, 'holds', 'hold')} ${contents}.`]
+        : []
     return [
-      ...holding(filled, formatQuantity(total, 'message')),
-      ...holding(unknown, describeMessages('unknown')),
+      ...describeGroup(nonEmpty, formatQuantity(total, 'message')),
+      ...describeGroup(unknown, describeMessages('unknown')),
     ].join(' ')
   },
-  findObjection(items) {
-    const old = items.filter(queues.hasStaleCounts).length
-    if (isLossAllowed || old === 0 || !selection?.conditions.some(sparesUsed)) return undefined
-    const which = old === 1 ? 'One is a quorum queue or a stream' : `${old} are quorum queues or streams`
-    return `${which}, and may hold more by now than the broker says. Add --allow-data-loss to include them, or --where type=classic to leave them out.`
+  findBlocker(items) {
+    const staleCount = items.filter(queues.hasStaleCounts).length
+    if (isLossAllowed || staleCount === 0 || !selection?.conditions.some(excludesUsedQueues)) return undefined
+    const subject =
+      staleCount === 1 ? 'One is a quorum queue or a stream' : `${staleCount} are quorum queues or streams`
+    return `${subject}, and may hold more by now than the broker says. Add --allow-data-loss to include them, or --where type=classic to leave them out.`
   },
 })

@@ -5,29 +5,29 @@ import {bold} from '../../output/io.js'
 import {formatSections, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
 
-/** The description of a node or a cluster, in the three forms that it is printed in. */
-export interface Report {
-  /** For people. */
+/** The status of a node or a cluster, in its three output forms. */
+export interface NodeReport {
+  /** Human-readable. */
   sections: Section[]
   /** For JSON and YAML. */
   object: Term
   /** For the formatter `erlang`. */
   term: Term
-  /** What the API does not tell, as clauses. */
+  /** What the API does not report, as clauses. */
   gaps: string[]
 }
 
-export const describeGaps = ({gaps}: Report): string => `does not tell ${gaps.join(', nor ')}`
+export const describeGaps = ({gaps}: NodeReport): string => `does not tell ${gaps.join(', nor ')}`
 
-/** @param printValue prints a term in the format that the user asked for */
+/** @param printValue prints a term in the requested format */
 export async function printReport(
   io: Io,
-  report: Report,
+  report: NodeReport,
   format: FormatterName,
   printValue: (term: Term) => Promise<void>,
 ): Promise<void> {
   const isText = format === 'string' || format === 'table'
-  if (isText && io.stdout.isInteractive) return printForPeople(io, report.sections)
+  if (isText && io.stdout.isInteractive) return printInteractive(io, report.sections)
   if (report.gaps.length > 0) io.warn(`Warning: the management API ${describeGaps(report)}.`)
   if (format === 'json' || format === 'yaml') await printValue(report.object)
   else if (format === 'erlang') await printValue(report.term)
@@ -40,8 +40,8 @@ function printSections(io: Io, sections: readonly Section[]): void {
   io.print(`${formatSections(sections, bold(io.stdout), line)}\n`)
 }
 
-/** Leaves out the lines without a value, such as `OS: `, and names them in one line. */
-function printForPeople(io: Io, sections: readonly Section[]): void {
+/** Omits lines without a value, such as `OS: `, and lists them in one note. */
+function printInteractive(io: Io, sections: readonly Section[]): void {
   const isEmpty = (line: string) => line.endsWith(': ')
   const missing = sections.flatMap(({lines}) => lines.filter(isEmpty)).map((line) => line.slice(0, -': '.length))
   printSections(

@@ -105,11 +105,11 @@ export async function runCipher(
   {args, method, messages, convert}: CipherOperation,
 ): Promise<Term> {
   assertUsable(method)
-  const given = [args.value, args.passphrase].filter((arg) => arg !== undefined)
-  const prompts = ['Value to encode: ', 'Passphrase: '].slice(given.length)
+  const provided = [args.value, args.passphrase].filter((arg) => arg !== undefined)
+  const prompts = ['Value to encode: ', 'Passphrase: '].slice(provided.length)
   const entered = prompts.length === 0 ? [] : await readSecrets(context, prompts, isQuiet)
   if (!entered) throw new ToolError('not_enough_args', 'unavailable', {layout: 'block'})
-  const [value = '', passphrase = ''] = [...given, ...entered]
+  const [value = '', passphrase = ''] = [...provided, ...entered]
   return convert(value, passphrase, method).catch((error: Error) => {
     throw new ToolError(messages.value, 'unavailable', {layout: 'block', cause: error})
   })

@@ -11,7 +11,7 @@ interface ErrorText {
   json?: string
 }
 
-/** How one command words the errors that differ from command to command, by the error's name. */
+/** The messages and exit codes that are specific to a command, by error name. */
 export type ErrorTexts = Partial<Record<string, (subject: string) => ErrorText>>
 
 /** For the commands on users and their tags. */
@@ -34,25 +34,25 @@ export const newUserErrorTexts: ErrorTexts = {
 
 /** For the commands on permissions. */
 export const permissionErrorTexts: ErrorTexts = {
-  UserNotFound: (username) => sameText(`User ${username} does not exist`, 'noUser'),
-  VhostNotFound: (vhost) => sameText(`Virtual host ${vhost} does not exist`, 'unavailable'),
-  ExchangeNotFound: (exchange) => sameText(`Exchange ${exchange} does not exist`, 'unavailable'),
+  UserNotFound: (username) => withJsonText(`User ${username} does not exist`, 'noUser'),
+  VhostNotFound: (vhost) => withJsonText(`Virtual host ${vhost} does not exist`, 'unavailable'),
+  ExchangeNotFound: (exchange) => withJsonText(`Exchange ${exchange} does not exist`, 'unavailable'),
 }
 
-const sameText = (text: string, exit: ExitName): ErrorText => ({text, exit, json: text})
+const withJsonText = (text: string, exit: ExitName): ErrorText => ({text, exit, json: text})
 
-/** For add_super_stream. The original crashes when the virtual host does not exist. */
+/** For add_super_stream. rabbitmqctl crashes if the virtual host does not exist. */
 export const superStreamErrorTexts: ErrorTexts = {
   VhostNotFound: (vhost) => ({text: `Virtual host '${vhost}' does not exist`, exit: 'software'}),
 }
 
 /** The exit code differs from command to command. */
-export const missingPassword = (exit: ExitName) =>
+export const missingPasswordError = (exit: ExitName) =>
   new ToolError('Password is not provided via argument or stdin', exit, {layout: 'block'})
 
 /**
- * Words an error of delete_queue as the original does. Up to 3.x, an unmet condition is a usage error. From 4.1 on, an unknown
- * queue has another text.
+ * Converts an error of delete_queue to that of rabbitmqctl. Up to 3.x, an unmet condition is a usage error. From 4.1
+ * on, an unknown queue has a different message.
  */
 export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
   const usageError = (text: string) => new ToolError(text, 'usage', {layout: 'block'})

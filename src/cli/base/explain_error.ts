@@ -6,21 +6,21 @@ import {BrokerError, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} fr
 import type {Output} from '../../output/io.js'
 import type {ErrorTexts} from './error_texts.js'
 
-/** What a command knows that its errors should say. */
+/** What a command contributes to its error messages. */
 export interface ErrorContext {
   stderr: Output
   texts: ErrorTexts
   verifyWith: string | undefined
-  /** Missing when the command failed before it had a client. */
+  /** `undefined` if the command failed before it had a client. */
   client: HttpClient | undefined
-  /** The option, variable or key that names the node. */
+  /** The flag, variable or key that names the node. */
   nodeSource: string | undefined
   isObjectFormat: boolean
   findNode: () => Promise<string>
   timeoutError: () => ToolError
 }
 
-/** Words an error as the original does for this command, and adds what the user can do about it. */
+/** Converts an error to rabbitmqctl's message for this command, and adds advice. */
 export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
   const {client, timeoutError} = context
   const unknown = UnknownOutcome.findInCauses(error)
@@ -30,9 +30,9 @@ export async function explainError(error: Error, context: ErrorContext): Promise
     return toUnexpectedResponse(error, client)
   if (error instanceof NodeNotRunning) return withNodeAdvice(error, context)
   if (!(error instanceof BrokerError)) return error
-  const worded = await toOriginalText(error, context)
+  const converted = await toRabbitmqctlError(error, context)
   const isMisspelt = error instanceof VhostNotFound && client && context.stderr.isInteractive && !context.isObjectFormat
-  return isMisspelt ? vhosts.withNameSuggestion(client, error.subject, worded) : worded
+  return isMisspelt ? vhosts.withNameSuggestion(client, error.subject, converted) : converted
 }
 
 const isTimeout = (error: Error) => error instanceof TimedOut && error.limit === 'deadline'
@@ -43,21 +43,24 @@ function withRetryAdvice(error: ToolError, unknown: UnknownOutcome, {verifyWith,
   return new ToolError(`${message} ${formatRetryAdvice(verifyWith)}`, error.exit, {cause: error, layout: error.layout})
 }
 
-/** For an error of our own code while it reads an answer: the answer is more likely to be wrong than the code. */
+/** For a runtime error while processing a response, which is more likely caused by the response than by a bug. */
 function toUnexpectedResponse(error: Error, {url, recentRequests}: HttpClient) {
   const message = `what ${url} answered to ${recentRequests.join(', ')} makes no sense (${error.message}): is it RabbitMQ's management API?`
   return new UnexpectedResponse(message, {cause: error})
 }
 
-/** The name of the node may have been set long ago, in a variable or a profile. */
+/** The node name may come from a variable or a profile that the user has forgotten. */
 function withNodeAdvice({message, subject, exit}: NodeNotRunning, {nodeSource = '--node'}: ErrorContext) {
   return new ToolError(`${message} Set the URL of ${subject}, or do without ${nodeSource}.`, exit)
 }
 
-async function toOriginalText(error: BrokerError, {texts, isObjectFormat, findNode}: ErrorContext): Promise<ToolError> {
-  const found = texts[error.name]?.(error.subject)
-  if (!found) return error
-  const {text, exit, json} = found
+async function toRabbitmqctlError(
+  error: BrokerError,
+  {texts, isObjectFormat, findNode}: ErrorContext,
+): Promise<ToolError> {
+  const errorText = texts[error.name]?.(error.subject)
+  if (!errorText) return error
+  const {text, exit, json} = errorText
   if (!json || !isObjectFormat) return new ToolError(text, exit, {layout: 'block'})
   const object = {message: json, node: await findNode(), result: 'error'}
   return new ToolError(JSON.stringify(object), exit, {layout: 'bare'})

@@ -17,20 +17,23 @@ import {ApiCommand} from './api.js'
 import type {PlanFlags} from './plan_runner.js'
 import {PlanRunner, planExits} from './plan_runner.js'
 
-export const clusters = {
+export const clusterFlags = {
   from: Flags.string({helpValue: '<cluster>', summary: 'Old cluster: a profile or a URL'}),
   to: Flags.string({helpValue: '<cluster>', summary: 'New cluster: a profile or a URL (default: the usual one)'}),
   ...vhost,
 }
 
-export const queueType = {
+export const queueTypeFlag = {
   'queue-type': Flags.string({
     helpValue: '<type>',
     summary: 'Type that durable classic queues get on the new cluster: quorum or classic (default: as they are)',
   }),
 }
 
-/** A command between two clusters, where `client` is the new one. What it needs to know later stands in the new cluster. */
+/**
+ * A command that involves two clusters; `client` is the new one. The state of the migration is stored on the new
+ * cluster.
+ */
 export abstract class MigrationCommand<T extends typeof Command> extends ApiCommand<T> {
   static override isExtension = true
   static override exits = planExits
@@ -43,8 +46,8 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   protected old!: OldCluster
   protected readonly planRunner = new PlanRunner(this, {compare: () => this.compare(), getFlags: () => this.planFlags})
 
-  private get sides() {
-    return this.flags as unknown as InferredFlags<typeof clusters & typeof queueType>
+  private get migrationFlags() {
+    return this.flags as unknown as InferredFlags<typeof clusterFlags & typeof queueTypeFlag>
   }
 
   /** The flags that allow destructive changes of definitions. */
@@ -53,20 +56,20 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
   }
 
   protected override validate() {
-    const {from, 'queue-type': type = 'quorum'} = this.sides
+    const {from, 'queue-type': type = 'quorum'} = this.migrationFlags
     if (type !== 'quorum' && type !== 'classic') throw new UsageError('--queue-type takes quorum or classic')
     if (from === undefined) throw new UsageError('--from is missing: name the old cluster')
   }
 
   protected override resolveSettings(): Promise<Settings> {
-    const {to} = this.sides
+    const {to} = this.migrationFlags
     return to === undefined ? super.resolveSettings() : resolveCluster(to, this.flags, this.context)
   }
 
   protected override async prepare() {
     await super.prepare()
     const flags = {...this.flags, vhost: undefined}
-    this.old = await OldCluster.connect(this.context, String(this.sides.from), flags, this.recording?.recorder)
+    this.old = await OldCluster.connect(this.context, String(this.migrationFlags.from), flags, this.recording?.recorder)
   }
 
   protected override reportInterruption() {}
@@ -84,24 +87,27 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     await super.finally()
   }
 
-  /** Says what was done. If a program reads the output, the sentence is kept out of it. */
-  protected printEnd(sentence: string): void {
+  /** Prints the closing sentence, to stderr if stdout is JSON. */
+  protected printConclusion(sentence: string): void {
     if (this.formatterName === 'json') this.io.warn(sentence)
     else this.io.log(sentence)
   }
 
-  /** All virtual hosts, unless --vhost names one. What the new cluster has already may belong to somebody else, and stays. */
+  /**
+   * Compares all virtual hosts, unless --vhost names one. Objects that exist on the new cluster may have another owner
+   * and are left unchanged.
+   */
   protected async compare() {
-    const {'queue-type': type} = this.sides
+    const {'queue-type': type} = this.migrationFlags
     const target = await fetchMigrationTarget(this.client, type)
     const {definitions, notes} = await translateDefinitions(this.old.client, target, this.explicitVhost)
-    const wanted = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
-    const leaves = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
-    const comparison = await Comparison.fromDesiredState(this.client, {...wanted, notes}, {isExcluded: leaves})
-    for (const change of comparison.excludedChanges) notes.push(stayingNote(change))
+    const desired = await toDesiredState(this.old.name, definitions, {context: this.context, defaultVhost: '/'})
+    const isExcluded = ({action, kind}: Change) => action !== 'create' && (kind !== vhosts || type === undefined)
+    const comparison = await Comparison.fromDesiredState(this.client, {...desired, notes}, {isExcluded})
+    for (const change of comparison.excludedChanges) notes.push(formatExclusionNote(change))
     return comparison
   }
 }
 
-const stayingNote = (change: Change): string =>
+const formatExclusionNote = (change: Change): string =>
   `${describeItemWithVhost(change)} has another ${formatList(change.differences.map(({path}) => path))} on the new cluster, and stays as it is`

@@ -4,15 +4,15 @@ import {HttpError, isTransient, MissingFromApi, TimedOut, ToolError} from '../..
 import type {Io} from '../../output/io.js'
 import type {ViaCall} from '../via/call.js'
 
-/** Hands a command over to the node's own tool (--via) when the management API lacks something or does not answer. */
+/** Hands a command over to the node's CLI tool (--via) when the management API lacks a feature or is unreachable. */
 export class NodeFallback {
   /** Whether the tool can still take the command over. */
   isAvailable = true
-  /** Why the management API does not answer, as a clause. */
+  /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
   readonly #planCall: (reason: string) => Promise<ViaCall>
 
-  /** @param planCall works out what to tell the tool. Throws a ToolError when the tool cannot run this command. */
+  /** @param planCall builds the tool's command line, and throws a ToolError if the tool cannot run the command */
   constructor(
     private readonly io: Io,
     planCall: (reason: string) => Promise<ViaCall>,
@@ -20,15 +20,20 @@ export class NodeFallback {
     this.#planCall = planCall
   }
 
-  /** Asks the API one question before the command prints, reads or changes anything: later it could not be handed over. */
-  async expectAnswer(client: HttpClient): Promise<void> {
+  /**
+   * Sends one request before the command prints, reads or changes anything, after which it could not be handed over.
+   */
+  async assertApiResponds(client: HttpClient): Promise<void> {
     await overview.get(client).catch((error) => {
       this.#outage = describeOutage(error)
       if (this.#outage !== undefined) throw error
     })
   }
 
-  /** What to tell the tool, or nothing when it cannot run the command, or when the command has already changed something. */
+  /**
+   * Returns the tool's command line, or `undefined` if it cannot run the command or the command has already made a
+   * change.
+   */
   async plan(reason: string, client?: HttpClient): Promise<ViaCall | undefined> {
     if (!this.isAvailable || client?.changes.hasStarted) return undefined
     try {
@@ -41,20 +46,20 @@ export class NodeFallback {
     }
   }
 
-  /** The same for a command that has failed: nothing when the tool would not help. */
+  /** Like `plan`, for a command that has failed. Returns `undefined` if the tool would not help. */
   async planAfter(error: unknown, client?: HttpClient): Promise<ViaCall | undefined> {
     const isMissing = error instanceof MissingFromApi
     const reason = isMissing ? error.limitation : this.#outage
-    const planned = reason === undefined ? undefined : await this.plan(reason, client)
-    if (!planned) return undefined
-    // The tool prints a banner of its own.
+    const call = reason === undefined ? undefined : await this.plan(reason, client)
+    if (!call) return undefined
+    // The tool prints its own banner.
     this.io.deferLine(undefined)
     if (!isMissing) this.io.warn(`Note: ${reason}, so the node's own tool does it.`)
-    return planned
+    return call
   }
 }
 
-/** Why the management API does not answer at all, as a clause. Nothing for any other error. */
+/** Why the management API is unreachable, as a clause; `undefined` for any other error. */
 function describeOutage(error: unknown): string | undefined {
   if (!(error instanceof ToolError) || !isTransient(error)) return undefined
   if (HttpError.is(error, 429) || (error instanceof TimedOut && error.limit === 'deadline')) return undefined

@@ -21,7 +21,7 @@ import {writeDefinitionsText} from '../flags/definition_files.js'
 import type {ApiCommand} from './api.js'
 import type {Printer} from './print.js'
 
-/** The options of all commands that carry out a plan. */
+/** The flags of all commands that apply a plan. */
 export const planFlags = {
   'dry-run': Flags.boolean({summary: 'Print the plan and change nothing'}),
   disconnect: Flags.boolean({

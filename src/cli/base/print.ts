@@ -5,7 +5,7 @@ import {type Row, type Term, Tuple, termMap} from '../../lib/erlang/term.js'
 import {lastValue} from '../parser/invocation.js'
 import type {BaseCommand} from './base.js'
 
-/** The part of a command that prints. */
+/** The output methods of a command. */
 export type Printer = Pick<
   BaseCommand<typeof Command>,
   | 'context'
@@ -25,7 +25,7 @@ export const printMessage = (
   object: Record<string, Term> = {result: 'ok', value: message},
 ): Promise<void> => printer.printValue(printer.isObjectFormat ? termMap(object) : message)
 
-/** Prints a short table. For `erlang`, its headings are strings, while those of a list are atoms. */
+/** Prints a short table. With `erlang`, its headings are strings, whereas those of a list are atoms. */
 export async function printSummary(printer: Printer, rows: Row[]): Promise<void> {
   const toPairs = (row: Row): Term => row.map((pair) => new Tuple(pair))
   if (printer.formatterName === 'erlang') await printer.printValue(rows.map(toPairs))
@@ -33,7 +33,7 @@ export async function printSummary(printer: Printer, rows: Row[]): Promise<void>
   else await printer.printRows(rows)
 }
 
-/** Prints the result of a command that needs no broker. JSON and YAML also have the node that rabbitmqctl would use. */
+/** Prints the result of a command that needs no broker. JSON and YAML include the node that rabbitmqctl would use. */
 export async function printLocalResult(printer: Printer, value: Term): Promise<void> {
   if (!printer.isObjectFormat) return printer.printValue(value)
   const node = lastValue(printer.invocation.options, 'node') ?? (printer.context.env.RABBITMQ_NODENAME || 'rabbit')

@@ -5,173 +5,176 @@ import {ToolError} from '../../lib/errors.js'
 import {formatCount} from '../../lib/numbers.js'
 import {type Columns, toRow} from '../../output/columns.js'
 import type {Selection} from '../views/conditions.js'
-import {type Fate, type Look, removeInRounds} from './bulk_delete.js'
+import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './bulk_delete.js'
 
-/** What --match and --where select from, and what happens to each object. */
-export interface Targets<R> {
-  /** Lists all objects as they are now. @param members those of the API's answer that an item must have */
-  list(members: string[]): Promise<R[]>
-  /** Removes one. @throws LeftAlone */
+/** The objects that --match and --where select from, and how to remove them. */
+export interface RemovalTargets<R> {
+  /** Lists all objects in their current state. @param fields the response fields that each item must have */
+  list(fields: string[]): Promise<R[]>
+  /** @throws RemovalSkipped */
   remove(item: R): Promise<unknown>
-  /** Whether only its name can remove it. */
-  isSpared?(item: R): boolean
-  /** Says what would be lost with these, as a sentence. */
+  /** Whether the object can be removed only by name. */
+  isProtected?(item: R): boolean
+  /** Describes what would be lost with these objects, as a sentence. */
   describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
-  /** Says why the options do not allow to remove these, as a sentence. */
-  findObjection?(items: readonly R[]): string | undefined
+  /** Explains why the flags do not allow removing these objects, as a sentence. */
+  findBlocker?(items: readonly R[]): string | undefined
 }
 
-/** The words for the objects, and for what happens to them. */
-export interface Words {
+/** The nouns for the objects and the verbs for their removal. */
+export interface RemovalWording {
   one: string
   many: string
   verb: string
   done: string
 }
 
-/** What RabbitMQ or rmqctl has made for itself. */
+/** Whether a name is reserved by RabbitMQ or rmqctl. */
 const isReserved = (name: string) => /^(?:amq\.|rmqctl-)|^$/.test(name)
 
-interface Context<R> {
+interface BulkRemovalOptions<R> {
   client: HttpClient
-  targets: Targets<R>
+  targets: RemovalTargets<R>
   selection: Selection
   columns: Columns<never>
-  /** The columns to show, beginning with that of the name. */
-  shown: readonly string[]
-  words: Words
-  /** The virtual host that the objects are in. */
+  /** The columns that are always shown, starting with the name. */
+  defaultColumns: readonly string[]
+  wording: RemovalWording
   vhost: string | undefined
-  /** Makes a table for people. */
-  layOut(rows: Row[]): Promise<string>
+  /** Formats a human-readable table. */
+  formatTable(rows: Row[]): Promise<string>
   print(result: {text: string; object: Term; rows: Row[]}): Promise<void>
 }
 
-/** The objects that --match and --where select. It knows no command. */
-export class Selected<R> {
-  constructor(private readonly context: Context<R>) {}
+/** Lists or removes the objects that --match and --where select. */
+export class BulkRemoval<R> {
+  constructor(private readonly options: BulkRemovalOptions<R>) {}
 
-  /** Prints what matches. */
-  async list(): Promise<Look<R>> {
-    const look = await this.look(this.context.shown)
-    await this.printMatches(look)
-    return look
+  /** Prints the matching objects. */
+  async list(): Promise<SelectionSnapshot<R>> {
+    const snapshot = await this.takeSnapshot(this.options.defaultColumns)
+    await this.printMatches(snapshot)
+    return snapshot
   }
 
   /**
-   * Removes what matches, and prints what has become of each object.
-   * @throws ToolError (2) if nothing was removed, since `isAllowed` is false or an option is missing
+   * Removes the matching objects, and prints the outcome for each.
+   *
+   * @throws ToolError (2) if nothing was removed, because `isAllowed` is false or a flag is missing
    */
   async remove(isAllowed: boolean): Promise<void> {
-    const {client, targets, words} = this.context
-    const first = await this.look(this.context.shown)
-    const items = [...first.selected.values()]
-    const objection = items.length > 0 ? targets.findObjection?.(items) : undefined
-    if (items.length === 0 || !isAllowed || objection !== undefined) {
-      await this.printMatches(first)
-      if (items.length > 0) throw await this.refusal(items, objection, isAllowed)
+    const {client, targets, wording} = this.options
+    const snapshot = await this.takeSnapshot(this.options.defaultColumns)
+    const items = [...snapshot.selected.values()]
+    const blocker = items.length > 0 ? targets.findBlocker?.(items) : undefined
+    if (items.length === 0 || !isAllowed || blocker !== undefined) {
+      await this.printMatches(snapshot)
+      if (items.length > 0) throw await this.createRefusalError(items, blocker, isAllowed)
       return
     }
     client.changes.expectedCount = items.length
-    const fates = await removeInRounds(first, {
-      look: () => this.look([]),
+    const outcomes = await removeWithRevalidation(snapshot, {
+      takeSnapshot: () => this.takeSnapshot([]),
       remove: (item) => targets.remove(item),
-      findObjection: (item) => targets.findObjection?.([item]),
+      findBlocker: (item) => targets.findBlocker?.([item]),
     })
-    await this.printFates(fates)
-    const failed = fates.filter(({error}) => error)
-    if (failed.length > 0) throw failureOf(failed, fates.length, words)
+    await this.printOutcomes(outcomes)
+    const failed = outcomes.filter(({error}) => error)
+    if (failed.length > 0) throw createFailureError(failed, outcomes.length, wording)
   }
 
-  private async refusal(items: readonly R[], objection: string | undefined, isAllowed: boolean): Promise<ToolError> {
-    const {targets, words} = this.context
-    const {many, verb, done} = words
+  private async createRefusalError(
+    items: readonly R[],
+    blocker: string | undefined,
+    isAllowed: boolean,
+  ): Promise<ToolError> {
+    const {targets, wording} = this.options
+    const {many, verb, done} = wording
     const sentences = [
-      // The first line of a long list is out of sight.
+      // The first line of a long list has scrolled off the screen.
       items.length > 20 && `${formatCount(items.length)} ${many} match.`,
       await targets.describeLoss?.(items),
       `Nothing was ${done}.`,
-      objection,
+      blocker,
       !isAllowed && `Add --yes to ${verb} ${items.length === 1 ? 'it' : 'them'}.`,
     ]
     return new ToolError(sentences.filter(Boolean).join(' '), 'differs', {layout: 'bare'})
   }
 
-  /** Lists what there is, and what of it is selected. */
-  private async look(shown: readonly string[]): Promise<Look<R>> {
-    const {columns, selection, targets} = this.context
-    const needs = [this.nameColumn, ...shown].flatMap((name) => columns[name]?.requiredFields ?? [])
-    const all = await targets.list([...new Set([...needs, ...selection.requiredFields])])
-    if (all.length === 0) await this.expectVhost()
+  private async takeSnapshot(columnNames: readonly string[]): Promise<SelectionSnapshot<R>> {
+    const {columns, selection, targets} = this.options
+    const fields = [this.nameColumn, ...columnNames].flatMap((name) => columns[name]?.requiredFields ?? [])
+    const all = await targets.list([...new Set([...fields, ...selection.requiredFields])])
+    if (all.length === 0) await this.assertVhostExists()
     const matching = all.filter((item) => selection.includes(item))
-    const isSpared = (item: R) => isReserved(this.nameOf(item)) || targets.isSpared?.(item) === true
-    const selected = matching.filter((item) => !isSpared(item))
+    const isProtected = (item: R) => isReserved(this.nameOf(item)) || targets.isProtected?.(item) === true
+    const selected = matching.filter((item) => !isProtected(item))
     return {
       names: new Set(all.map((item) => this.nameOf(item))),
       selected: new Map(selected.map((item) => [this.nameOf(item), item])),
-      spared: matching.length - selected.length,
+      protectedCount: matching.length - selected.length,
     }
   }
 
-  /** An unknown virtual host is empty, which would look like success. */
-  private async expectVhost(): Promise<void> {
-    const {client, vhost} = this.context
+  /** An unknown virtual host has no objects, which would look like success. */
+  private async assertVhostExists(): Promise<void> {
+    const {client, vhost} = this.options
     if (vhost !== undefined && !(await vhosts.exists(client, vhost))) throw await vhosts.explainNotFound(client, vhost)
   }
 
   private get nameColumn(): string {
-    return this.context.shown[0] ?? 'name'
+    return this.options.defaultColumns[0] ?? 'name'
   }
 
   private nameOf(item: R): string {
-    return String(this.context.columns[this.nameColumn]?.read(item as never) ?? '')
+    return String(this.options.columns[this.nameColumn]?.read(item as never) ?? '')
   }
 
-  private async printMatches({selected, spared}: Look<R>): Promise<void> {
-    const {columns, shown, selection, words} = this.context
-    const names = [...new Set([...shown, ...selection.conditions.map(({column}) => column)])]
+  private async printMatches({selected, protectedCount}: SelectionSnapshot<R>): Promise<void> {
+    const {columns, defaultColumns, selection, wording} = this.options
+    const names = [...new Set([...defaultColumns, ...selection.conditions.map(({column}) => column)])]
     const rows = [...selected]
       .sort(([one], [other]) => (one < other ? -1 : 1))
       .map(([, item]) => toRow(columns, names, item as never))
-    const {one, many} = words
+    const {one, many} = wording
     const number = selected.size === 0 ? 'No' : formatCount(selected.size)
     const heading = `${number} ${selected.size === 1 ? `${one} matches` : `${many} match`}${rows.length > 0 ? ':' : '.'}\n`
-    const table = rows.length > 0 ? await this.context.layOut(rows) : ''
+    const table = rows.length > 0 ? await this.options.formatTable(rows) : ''
     const note =
-      spared > 0
-        ? `Left out: ${formatCount(spared)} that no pattern selects, since they belong to RabbitMQ, to rmqctl, to your login or to one connection.\n`
+      protectedCount > 0
+        ? `Left out: ${formatCount(protectedCount)} that no pattern selects, since they belong to RabbitMQ, to rmqctl, to your login or to one connection.\n`
         : ''
     await this.print(heading + table + note, rows)
   }
 
-  private async printFates(fates: readonly Fate[]): Promise<void> {
-    const {one, many, done} = this.context.words
-    const removed = fates.filter(({result}) => result === 'done').length
+  private async printOutcomes(outcomes: readonly RemovalOutcome[]): Promise<void> {
+    const {one, many, done} = this.options.wording
+    const removed = outcomes.filter(({result}) => result === 'done').length
     const lines = [
       `${removed === 0 ? 'No' : formatCount(removed)} ${removed === 1 ? `${one} was` : `${many} were`} ${done}.`,
     ]
-    const reasons = new Set(fates.flatMap(({result, reason}) => (result === 'done' ? [] : [reason])))
+    const reasons = new Set(outcomes.flatMap(({result, reason}) => (result === 'done' ? [] : [reason])))
     for (const reason of reasons) {
-      const left = fates.filter((fate) => fate.reason === reason)
-      lines.push(`Not ${done} (${reason}):`, ...left.map(({name}) => `  ${name}`))
+      const remaining = outcomes.filter((outcome) => outcome.reason === reason)
+      lines.push(`Not ${done} (${reason}):`, ...remaining.map(({name}) => `  ${name}`))
     }
-    const rows = fates.map(({name, result, reason = ''}): Row => Object.entries({name, result, reason}))
+    const rows = outcomes.map(({name, result, reason = ''}): Row => Object.entries({name, result, reason}))
     await this.print(lines.map((line) => `${line}\n`).join(''), rows)
   }
 
-  /** Prints text for people, and rows for programs. */
+  /** Prints the text or the rows, depending on the formatter. */
   private print(text: string, rows: Row[]): Promise<void> {
-    return this.context.print({text, object: rows.map((row) => new TermMap(row)), rows})
+    return this.options.print({text, object: rows.map((row) => new TermMap(row)), rows})
   }
 }
 
-/** The exit code is that of the failures if all objects failed alike. */
-function failureOf(failed: readonly Fate[], all: number, {many, done}: Words): ToolError {
+/** The exit code is that of the failures if all objects failed with the same one. */
+function createFailureError(failed: readonly RemovalOutcome[], total: number, {many, done}: RemovalWording): ToolError {
   const [exit, ...others] = new Set(failed.map(({error}) => error?.exit))
-  const [reason, ...more] = new Set(failed.map((fate) => fate.reason))
-  const why = more.length === 0 ? `: ${reason}` : ', for the reasons above'
+  const [reason, ...otherReasons] = new Set(failed.map((outcome) => outcome.reason))
+  const explanation = otherReasons.length === 0 ? `: ${reason}` : ', for the reasons above'
   return new ToolError(
-    `${formatCount(failed.length)} of ${formatCount(all)} ${many} were not ${done}${why}.`,
-    exit && others.length === 0 && failed.length === all ? exit : 'partial',
+    `${formatCount(failed.length)} of ${formatCount(total)} ${many} were not ${done}${explanation}.`,
+    exit && others.length === 0 && failed.length === total ? exit : 'partial',
   )
 }

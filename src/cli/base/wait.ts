@@ -9,52 +9,55 @@ import {ApiCommand} from './api.js'
 const pollMs = 500
 
 /**
- * Repeats a question until there is no obstacle left. People at a terminal see the obstacle.
+ * Polls until no blocker is left. A terminal shows the current blocker.
  *
- * @param findObstacle returns a sentence, or `undefined` when there is nothing more to wait for
+ * @param findBlocker returns a sentence, or `undefined` when the wait is over
  */
-export async function waitFor(io: Io, findObstacle: () => Promise<string | undefined>): Promise<void> {
-  let latest = ''
-  const describe = () => latest && `Waiting: ${latest}`
+export async function waitFor(io: Io, findBlocker: () => Promise<string | undefined>): Promise<void> {
+  let lastBlocker = ''
+  const describe = () => lastBlocker && `Waiting: ${lastBlocker}`
   const check = async () => {
-    const reason = await findObstacle()
-    latest = reason ?? latest
+    const reason = await findBlocker()
+    lastBlocker = reason ?? lastBlocker
     return reason === undefined
   }
   await io.withProgress({kind: 'work', describe}, () => poll(check, {until: Boolean, intervalMs: pollMs}))
 }
 
-const alone = 'Target node seems to be the only one in a single node cluster, the'
+const singleNodePrefix = 'Target node seems to be the only one in a single node cluster, the'
 
-/** A command that waits until a node reports something. */
+/** A command that waits until a node reports a condition. */
 export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'read'
   static override actsOnNode = true
 
-  /** The sentence for when the time is over. */
-  protected abstract readonly complaint: string
+  protected abstract readonly timeoutMessage: string
 
   protected override async work(): Promise<void> {
     try {
-      await waitFor(this.io, () => this.findObstacle())
+      await waitFor(this.io, () => this.findBlocker())
     } catch (error) {
-      throw error instanceof TimedOut && error.limit === 'deadline' ? await this.stillWaitingError() : error
+      throw error instanceof TimedOut && error.limit === 'deadline' ? await this.createWaitError() : error
     }
     if (this.isObjectFormat) await this.printValue(termMap({node: `${this.flags.node}`, result: 'ok'}))
   }
 
-  /** Asks the broker. Returns a sentence that says why the command still waits, or `undefined` when it need not. */
-  protected abstract findObstacle(): Promise<string | undefined>
+  /**
+   * Queries the broker. Returns a sentence that says why the command is still waiting, or `undefined` when the wait is
+   * over.
+   */
+  protected abstract findBlocker(): Promise<string | undefined>
 
-  protected async stillWaitingError(): Promise<ToolError> {
-    if (!this.isObjectFormat) return new ToolError(this.complaint, 'unavailable', {layout: 'block'})
-    const object = termMap({message: this.complaint, node: `${this.flags.node}`, result: 'error'})
+  protected async createWaitError(): Promise<ToolError> {
+    if (!this.isObjectFormat) return new ToolError(this.timeoutMessage, 'unavailable', {layout: 'block'})
+    const object = termMap({message: this.timeoutMessage, node: `${this.flags.node}`, result: 'error'})
     return new ToolError((await this.formatValue(object)).trimEnd(), 'unavailable', {layout: 'bare'})
   }
 
-  /** For a command that waits for other nodes, in a cluster that has none. */
+  /** For a command that waits for other nodes, in a single-node cluster. */
   protected async printDoesNotApply(): Promise<void> {
-    if (this.isObjectFormat) await this.printValue(termMap({message: `${alone} check does not apply`, result: 'ok'}))
-    else if (!this.isQuiet) await this.printValue(`${alone} command does not apply`)
+    if (this.isObjectFormat)
+      await this.printValue(termMap({message: `${singleNodePrefix} check does not apply`, result: 'ok'}))
+    else if (!this.isQuiet) await this.printValue(`${singleNodePrefix} command does not apply`)
   }
 }

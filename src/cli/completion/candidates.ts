@@ -2,14 +2,14 @@ import {isFlag} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import {escapeLineForTerminal} from '../../output/terminal.js'
 import {findCommand} from '../parser/find_command.js'
-import {argumentsOf, globals, optionsOf, originalOptionsOf} from '../parser/flags.js'
+import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from '../parser/flags.js'
 import type {Invocation, Program} from '../parser/invocation.js'
 import {parseCommandLine} from '../parser/invocation.js'
 import {type CommandClass, loadCommand} from '../parser/load.js'
-import {commandsOf} from '../parser/manifest.js'
-import {optionTyped, parseTokens, type Switches} from '../parser/tokenize.js'
+import {listCommands} from '../parser/manifest.js'
+import {type FlagDefinitions, parseTokens, resolveFlagName} from '../parser/tokenize.js'
 import {describeTopic} from '../parser/tools.js'
-import {readValues} from '../parser/values.js'
+import {parseValues} from '../parser/values.js'
 import type {Completions} from './completions.js'
 import {type CompletionScope, completeValue} from './values.js'
 
@@ -31,7 +31,11 @@ export async function findCandidates(
   const Class = invocation.command && (await loadCommand(manifest, invocation.command.id))
   if (Class?.wrapsCommand || invocation.command?.id === 'help')
     return findCandidates(context, program, tokens.toSpliced(commandLine.argIndexes[0] ?? 0, 1))
-  const flagDefinitions = !Class ? globals : tool.isCompatibilityMode ? originalOptionsOf(Class) : optionsOf(Class)
+  const flagDefinitions = !Class
+    ? globalFlags
+    : tool.isCompatibilityMode
+      ? getCompatibleFlagDefinitions(Class)
+      : getFlagDefinitions(Class)
   const completions = await completeAtCursor({invocation, Class, flagDefinitions, precedingTokens, prefix, context})
   const candidates = completions.candidates.filter(
     ({value}) => value !== '' && value.startsWith(prefix) && escapeLineForTerminal(value) === value,
@@ -42,7 +46,7 @@ export async function findCandidates(
 interface CursorPosition {
   invocation: Invocation
   Class: CommandClass | undefined
-  flagDefinitions: Switches
+  flagDefinitions: FlagDefinitions
   precedingTokens: readonly string[]
   prefix: string
   context: Context
@@ -57,17 +61,17 @@ async function completeAtCursor({
   context,
 }: CursorPosition): Promise<Completions> {
   const scanned = await parseTokens(invocation.tokens, flagDefinitions)
-  const {flags} = await readValues({args: [], options: scanned.options}, {args: {}, flags: flagDefinitions})
+  const {flags} = await parseValues({args: [], options: scanned.options}, {args: {}, flags: flagDefinitions})
   const scope = {id: invocation.command?.id ?? '', Class, flags, context}
   const isAfterDoubleDash = precedingTokens.includes('--')
   const previousToken = precedingTokens.at(-1) ?? ''
   const pendingFlag =
-    !isAfterDoubleDash && isFlag(previousToken) ? optionTyped(previousToken, flagDefinitions) : undefined
+    !isAfterDoubleDash && isFlag(previousToken) ? resolveFlagName(previousToken, flagDefinitions) : undefined
   if (pendingFlag !== undefined && flagDefinitions[pendingFlag]?.type === 'option')
     return omitFlagLikeValues(await completeFlagValue(pendingFlag, flagDefinitions, scope, prefix))
   if (!isAfterDoubleDash && prefix.startsWith('-')) return completeFlag(prefix, flagDefinitions, scanned.options, scope)
   if (!Class) return completeCommand(invocation)
-  const name = findArgumentName(argumentsOf(Class, scanned.options), scanned.args.length - invocation.nameLength)
+  const name = findArgumentName(getArgDefinitions(Class, scanned.options), scanned.args.length - invocation.nameLength)
   if (name === undefined)
     return prefix === '' && !isAfterDoubleDash
       ? completeFlag(prefix, flagDefinitions, scanned.options, scope)
@@ -85,7 +89,7 @@ function findArgumentName(args: CommandClass['args'], index: number): string | u
 
 const completeFlagValue = (
   name: string,
-  flagDefinitions: Switches,
+  flagDefinitions: FlagDefinitions,
   scope: CompletionScope,
   prefix: string,
 ): Promise<Completions> => {
@@ -101,7 +105,7 @@ const omitFlagLikeValues = (completions: Completions): Completions => ({
 
 function completeCommand({manifest, tool, topic, name}: Invocation): Completions {
   if (name !== '') return {candidates: []}
-  const commands = [...commandsOf(manifest, topic).values()].map(({name: value, entry: {summary}}) => ({
+  const commands = [...listCommands(manifest, topic).values()].map(({name: value, entry: {summary}}) => ({
     value,
     summary,
   }))
@@ -120,14 +124,14 @@ function completeCommand({manifest, tool, topic, name}: Invocation): Completions
 /** Completes a flag name, or its value after `=`. */
 async function completeFlag(
   prefix: string,
-  flagDefinitions: Switches,
+  flagDefinitions: FlagDefinitions,
   usedFlags: ReadonlyMap<string, unknown>,
   scope: CompletionScope,
 ): Promise<Completions> {
   const equalsIndex = prefix.indexOf('=')
   if (equalsIndex !== -1) {
     const flagPrefix = prefix.slice(0, equalsIndex + 1)
-    const name = optionTyped(prefix.slice(0, equalsIndex), flagDefinitions)
+    const name = resolveFlagName(prefix.slice(0, equalsIndex), flagDefinitions)
     if (name === undefined || flagDefinitions[name]?.type !== 'option') return {candidates: []}
     const {candidates, ...completions} = await completeFlagValue(
       name,

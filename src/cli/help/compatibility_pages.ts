@@ -1,9 +1,9 @@
 import {bold} from '../../output/io.js'
 import {alignColumns} from '../../output/layout.js'
-import {shared} from '../parser/flags.js'
-import {commandsOf} from '../parser/manifest.js'
-import type {Switches} from '../parser/tokenize.js'
-import {type Bold, usageOf} from '../parser/usage.js'
+import {globalFlagGroups} from '../parser/flags.js'
+import {listCommands} from '../parser/manifest.js'
+import type {FlagDefinitions} from '../parser/tokenize.js'
+import {type Bold, formatUsage} from '../parser/usage.js'
 import type {HelpPages} from './pages.js'
 import {describeArgument, formatExamples, formatFlagUsage, guideUrl, listVisibleFlags, settingsNote} from './shared.js'
 
@@ -23,7 +23,7 @@ export const compatibilityPages: HelpPages = {
   },
 
   formatCommandList({manifest, tool}, stream) {
-    const commands = [...commandsOf(manifest, tool.topic).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+    const commands = [...listCommands(manifest, tool.topic).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     const width = Math.max(...commands.map(({name}) => name.length))
     const sections = [...new Set(commands.map(({entry}) => entry.section))].sort(compareSections)
     const blocks = sections.map((sectionName) => {
@@ -46,7 +46,7 @@ export const compatibilityPages: HelpPages = {
     const examples = formatExamples(tool, command).map((example) => ` ${example}\n`)
     const guides = entry.guides.map((guide) => ` * ${guideUrl(guide)}\n`)
     return `${[
-      usageOf(tool, command, bold(stream)),
+      formatUsage(tool, command, bold(stream)),
       `${entry.description ?? entry.summary}.\n`,
       ...(entry.limitation ? [`Over HTTP: ${entry.limitation}.\n`] : []),
       ...(entry.viaReason ? [`The node's own ${tool.name} does it, by --via: ${entry.viaReason}.\n`] : []),
@@ -54,7 +54,7 @@ export const compatibilityPages: HelpPages = {
       ...formatSection('Arguments and Options', [...args, ...flags], bold(stream)),
       ...formatSection('Examples', examples, bold(stream)),
       ...formatSection('Relevant Doc Guides', guides, bold(stream)),
-      ...Object.entries(shared).map(
+      ...Object.entries(globalFlagGroups).map(
         ([heading, flagDefinitions]) => `${bold(stream)(heading)}\n\n${formatFlagTable(flagDefinitions)}`,
       ),
       settingsNote,
@@ -65,7 +65,7 @@ export const compatibilityPages: HelpPages = {
 const formatSection = (heading: string, lines: string[], bold: Bold) =>
   lines.length === 0 ? [] : [[`${bold(heading)}\n`, ...lines].join('\n')]
 
-function formatFlagTable(flagDefinitions: Switches): string {
+function formatFlagTable(flagDefinitions: FlagDefinitions): string {
   const rows = Object.entries(flagDefinitions)
     .filter(([, {hidden}]) => !hidden)
     .map(([name, flag]) => {

@@ -11,13 +11,13 @@ import {
 } from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'
 import {bold} from '../../output/io.js'
-import {connection, consent, general, globals} from '../parser/flags.js'
+import {connectionFlags, generalFlags, globalFlags, yesFlag} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
-import {type Command, commandsOf} from '../parser/manifest.js'
-import type {Switches} from '../parser/tokenize.js'
-import {describeTopic, originalOf} from '../parser/tools.js'
-import {callOf} from '../parser/usage.js'
-import {readValues} from '../parser/values.js'
+import {type Command, listCommands} from '../parser/manifest.js'
+import type {FlagDefinitions} from '../parser/tokenize.js'
+import {describeTopic, getToolName} from '../parser/tools.js'
+import {formatUsageLine} from '../parser/usage.js'
+import {parseValues} from '../parser/values.js'
 import type {HelpPages} from './pages.js'
 import {
   describeArgument,
@@ -71,7 +71,7 @@ export const rmqctlPages: HelpPages = {
         `Run '${helpCommand} <command>' to learn more about a command, and '${tool.name} help options' for the options of all commands.`,
         getWrapWidth(stream),
       ),
-      ...(topic !== '' && commandsOf(manifest, '').has(listCommand)
+      ...(topic !== '' && listCommands(manifest, '').has(listCommand)
         ? [`For a list of ${topic}, run '${tool.name} ${listCommand}'.`]
         : []),
     ].join('\n\n')
@@ -104,12 +104,12 @@ export const rmqctlPages: HelpPages = {
       entry.flags.match?.isExtension &&
         'In place of the name, --match and --where select several. They are listed first: add --yes to go ahead.',
       entry.viaReason &&
-        `The management API cannot do this: ${entry.viaReason}. With --via, the node's own ${originalOf(topic)} does it.`,
+        `The management API cannot do this: ${entry.viaReason}. With --via, the node's own ${getToolName(topic)} does it.`,
       entry.limitation && `Over the management API: ${entry.limitation}.`,
       entry.access && (entry.access === 'no broker' ? 'This needs no broker.' : `The user needs ${entry.access}.`),
     ]
     return [
-      formatParagraph(`Usage: ${callOf(tool, command)}`, width, 2).replace('Usage:', bold(stream)),
+      formatParagraph(`Usage: ${formatUsageLine(tool, command)}`, width, 2).replace('Usage:', bold(stream)),
       formatParagraph(`${entry.description ?? entry.summary}.`, width),
       ...formatSection('Arguments', formatDescriptionList(args, width)),
       ...formatSection('Options', formatDescriptionList(flags, width)),
@@ -132,7 +132,7 @@ export const rmqctlPages: HelpPages = {
 /** Formats the page `help options`, which lists the flags of all commands. */
 export function formatGlobalFlagsPage(stream: Output): string {
   const width = getWrapWidth(stream)
-  const toItems = (flagDefinitions: Switches) =>
+  const toItems = (flagDefinitions: FlagDefinitions) =>
     Object.entries(flagDefinitions)
       .filter(([, {hidden}]) => !hidden)
       .map(([name, flag]) => {
@@ -143,8 +143,8 @@ export function formatGlobalFlagsPage(stream: Output): string {
         ] as const
       })
   return [
-    `${bold(stream)('Options of all commands')}\n${formatDescriptionList(toItems({...general, ...consent}), width)}`,
-    `${bold(stream)('Where to connect, and as which user')}\n${formatDescriptionList(toItems(connection), width)}`,
+    `${bold(stream)('Options of all commands')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width)}`,
+    `${bold(stream)('Where to connect, and as which user')}\n${formatDescriptionList(toItems(connectionFlags), width)}`,
     formatParagraph(settingsNote, width),
   ].join('\n\n')
 }
@@ -155,7 +155,7 @@ const shortenSummary = (summary = '') => summary.split(':')[0] ?? ''
 /** Describes where commands would connect, without connecting. */
 async function describeConnection(context: Context, {options}: Invocation): Promise<string> {
   try {
-    const {flags} = await readValues({args: [], options}, {args: {}, flags: globals})
+    const {flags} = await parseValues({args: [], options}, {args: {}, flags: globalFlags})
     const settings = await listEffectiveSettings(flags, context)
     const getSetting = (setting: string) => settings.find((candidate) => candidate.setting === setting)?.value
     const [url, ...otherUrls] = settings.filter(({setting}) => setting === 'url').map(({value}) => value)
@@ -187,7 +187,7 @@ function groupCommands({
   tool,
   topic,
 }: Invocation): Array<readonly [heading: string, list: readonly DescriptionListItem[]]> {
-  const commands = [...commandsOf(manifest, topic).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+  const commands = [...listCommands(manifest, topic).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
   const headings = [...new Set(commands.map(groupOf))]
   const groups = headings.map((heading) => {
     const groupMembers = commands.filter((command) => groupOf(command) === heading)

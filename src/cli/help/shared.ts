@@ -1,12 +1,12 @@
 /** Helpers that all help pages share. */
 
-import type {Command, Entry} from '../parser/manifest.js'
+import type {Command, ManifestEntry} from '../parser/manifest.js'
 import type {Tool} from '../parser/tools.js'
-import {withoutVariable} from '../parser/variables.js'
+import {flagsWithoutVariable} from '../parser/variables.js'
 
-type ManifestFlag = Entry['flags'][string]
+type ManifestFlag = ManifestEntry['flags'][string]
 
-export const listVisibleFlags = (flags: Entry['flags']): ManifestFlag[] =>
+export const listVisibleFlags = (flags: ManifestEntry['flags']): ManifestFlag[] =>
   Object.values(flags).filter(({hidden}) => !hidden)
 
 /** Such as `-p, --vhost <vhost>`. */
@@ -14,11 +14,13 @@ export const formatFlagUsage = ({name, char, helpValue}: Pick<ManifestFlag, 'nam
   `${char ? `-${char}, ` : ''}--${name}${helpValue ? ` ${helpValue}` : ''}`
 
 /** Returns the description of an argument. For a column or a condition, it appends the available columns. */
-export const describeArgument = ({name, description = ''}: Entry['args'][string], {columns}: Entry): string =>
-  columns && /^(column|condition)$/.test(name) ? `${description}: ${columns.join(', ')}` : description
+export const describeArgument = (
+  {name, description = ''}: ManifestEntry['args'][string],
+  {columns}: ManifestEntry,
+): string => (columns && /^(column|condition)$/.test(name) ? `${description}: ${columns.join(', ')}` : description)
 
 /** Returns the description of a flag. For `--where`, it appends the available columns unless an argument lists them. */
-export const describeFlag = ({name, summary = ''}: ManifestFlag, {args, columns}: Entry): string =>
+export const describeFlag = ({name, summary = ''}: ManifestFlag, {args, columns}: ManifestEntry): string =>
   name === 'where' && columns && !args.column ? `${summary}. Columns: ${columns.join(', ')}` : summary
 
 /** Returns the examples of a command, with the name under which the tool was invoked. */
@@ -32,4 +34,4 @@ export function formatExamples(tool: Tool, {entry, topic, name}: Command): strin
 export const guideUrl = (guide: string): string => `https://www.rabbitmq.com/docs/${guide}`
 
 /** Explains how environment variables and profiles replace the connection flags. */
-export const settingsNote = `Instead of an option --some-name, you can set the variable RMQCTL_SOME_NAME (for --node: RABBITMQ_NODENAME; for --aliases-file: RABBITMQ_CLI_ALIASES_FILE) or the key some_name of a profile (except for --config, --profile, --trace-http, --dry-run and --aliases-file). RMQCTL_DRY_RUN leaves read-only commands as they are. These have neither: ${withoutVariable.map((name) => `--${name}`).join(', ')}, and the options of single commands, such as --allow-data-loss. Some settings have no option: the passphrase of a key (RMQCTL_KEY_PASSPHRASE, key_passphrase), and the keys password_command and token_command. The first of these wins: options, the profile of --profile, variables, the profile of RMQCTL_PROFILE, the profile of 'config use', the profile default.`
+export const settingsNote = `Instead of an option --some-name, you can set the variable RMQCTL_SOME_NAME (for --node: RABBITMQ_NODENAME; for --aliases-file: RABBITMQ_CLI_ALIASES_FILE) or the key some_name of a profile (except for --config, --profile, --trace-http, --dry-run and --aliases-file). RMQCTL_DRY_RUN leaves read-only commands as they are. These have neither: ${flagsWithoutVariable.map((name) => `--${name}`).join(', ')}, and the options of single commands, such as --allow-data-loss. Some settings have no option: the passphrase of a key (RMQCTL_KEY_PASSPHRASE, key_passphrase), and the keys password_command and token_command. The first of these wins: options, the profile of --profile, variables, the profile of RMQCTL_PROFILE, the profile of 'config use', the profile default.`

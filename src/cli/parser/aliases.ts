@@ -2,21 +2,21 @@ import {ConfigError} from '../../lib/errors.js'
 import {assertTrusted} from '../../lib/file_owners.js'
 import {readTextFileSync} from '../../output/input.js'
 import type {Io} from '../../output/io.js'
-import {optionsOf} from './flags.js'
+import {getFlagDefinitions} from './flags.js'
 import type {CommandLine, Invocation} from './invocation.js'
 import {parseCommandLine} from './invocation.js'
-import {lookUp} from './manifest.js'
-import {parseTokens, type Switches, tokenize} from './tokenize.js'
+import {lookUpCommand} from './manifest.js'
+import {type FlagDefinitions, parseTokens, tokenize} from './tokenize.js'
 
 /**
- * Puts the meaning of a user's alias in its place, as rabbitmqctl does: only where no command has the name, and not within
- * another alias. Options before the alias win over those in it, and words after it follow its own.
+ * Expands a user's alias as rabbitmqctl does: only if no command has the name, and not recursively. Flags before the
+ * alias override those in it, and arguments after it are appended.
  *
  * @param invocation names no command
- * @param file holds one `name = words` on a line; the last line with a name counts
- * @returns nothing if there is no such alias, or its first word is no command
+ * @param file has one `name = command` per line; the last definition of a name wins
+ * @returns `undefined` if there is no such alias, or it does not start with a command
  * @throws ConfigError (78) if a quote is not closed, if the alias contains --yes or --allow-data-loss, or if it names a
- * program and others may write the file
+ *   program and others may write the file
  */
 export async function expandAlias(
   io: Io,
@@ -24,33 +24,40 @@ export async function expandAlias(
   invocation: Invocation,
   file: string,
 ): Promise<Invocation | undefined> {
-  const {manifest, tool, typed, name, nameLength} = invocation
+  const {manifest, tool, rawArgv, name, nameLength} = invocation
   const text = readAliases(io, file)[name]
   if (text === undefined) return undefined
-  const meaning = split(text)
-  if (!meaning) throw new ConfigError(`The alias ${name} in ${file} has a quote that is not closed.`)
-  const consent = meaning.map((word) => /^--(?:yes|allow[-_]data[-_]loss)(?==|$)/.exec(word)?.[0]).find(Boolean)
-  if (consent)
-    throw new ConfigError(`The alias ${name} in ${file} contains ${consent}, which must be on the command line.`)
-  if (meaning.some((word) => /^--via(?:=|$)/.test(word)))
+  const expansion = splitAlias(text)
+  if (!expansion) throw new ConfigError(`The alias ${name} in ${file} has a quote that is not closed.`)
+  const confirmationFlag = expansion
+    .map((arg) => /^--(?:yes|allow[-_]data[-_]loss)(?==|$)/.exec(arg)?.[0])
+    .find(Boolean)
+  if (confirmationFlag)
+    throw new ConfigError(
+      `The alias ${name} in ${file} contains ${confirmationFlag}, which must be on the command line.`,
+    )
+  if (expansion.some((arg) => /^--via(?:=|$)/.test(arg)))
     await assertTrusted(file, `The program of the alias ${name} is not run`)
   const topic = invocation.topic === tool.topic ? [] : [invocation.topic]
-  const {rest: _, ...named} = lookUp(manifest, tool, [...topic, ...meaning.slice(0, 1)])
-  if (!named.command) return undefined
+  const {rest: _, ...match} = lookUpCommand(manifest, tool, [...topic, ...expansion.slice(0, 1)])
+  if (!match.command) return undefined
 
-  const at = argIndexes[topic.length] ?? typed.length
-  const before = typed.slice(0, at).filter((word, index) => word !== topic[0] || typed.indexOf(word) !== index)
-  const after = [...meaning, ...typed.slice(at + 1)]
+  const index = argIndexes[topic.length] ?? rawArgv.length
+  const before = rawArgv.slice(0, index).filter((arg, index) => arg !== topic[0] || rawArgv.indexOf(arg) !== index)
+  const after = [...expansion, ...rawArgv.slice(index + 1)]
   const end = after.includes('--') ? after.indexOf('--') : after.length
-  const words = [...topic, ...after.slice(0, end), ...before, ...after.slice(end)]
-  const {tokens, args, options} = await parseCommandLine(words)
-  const inAlias = await parseTokens(tokenize(meaning), optionsOf({flags: named.command.entry.flags as Switches}))
+  const argv = [...topic, ...after.slice(0, end), ...before, ...after.slice(end)]
+  const {tokens, args, options} = await parseCommandLine(argv)
+  const inAlias = await parseTokens(
+    tokenize(expansion),
+    getFlagDefinitions({flags: match.command.entry.flags as FlagDefinitions}),
+  )
   return {
     ...invocation,
-    ...named,
-    words,
+    ...match,
+    argv,
     tokens,
-    aliasArguments: inAlias.args.length - 1,
+    aliasArgCount: inAlias.args.length - 1,
     args: args.slice(nameLength),
     options,
   }
@@ -65,35 +72,35 @@ function readAliases(io: Io, file: string): Record<string, string> {
     io.error(`Error reading aliases file ${file}: ${`${(error as NodeJS.ErrnoException).code}`.toLowerCase()}`)
   }
   const entries = text.split(/\r?\n/).flatMap((line): [string, string][] => {
-    const at = line.indexOf('=')
-    return at === -1 ? [] : [[line.slice(0, at).trim(), line.slice(at + 1)]]
+    const index = line.indexOf('=')
+    return index === -1 ? [] : [[line.slice(0, index).trim(), line.slice(index + 1)]]
   })
   return Object.assign(Object.create(null), Object.fromEntries(entries))
 }
 
 /**
- * Splits a text at spaces as Elixir's OptionParser does: words may stand in quotes of both kinds, a backslash escapes a
- * quote or a space (in quotes only the quote), and an empty word at the end is dropped.
+ * Splits text at spaces as Elixir's OptionParser does: arguments may be in single or double quotes, a backslash escapes
+ * a quote or a space (in quotes only the quote), and an empty last argument is dropped.
  *
- * @returns nothing if a quote is not closed
+ * @returns `undefined` if a quote is not closed
  */
-export function split(text: string): string[] | undefined {
-  const words: string[] = []
-  let word = ''
+export function splitAlias(text: string): string[] | undefined {
+  const argv: string[] = []
+  let arg = ''
   let quote = ''
   for (let rest = text.replace(/^ +/, ''); rest !== ''; ) {
     const escaped = /^\\(["' ])/.exec(rest)?.[1]
     const [character = ''] = rest
     rest = rest.slice(escaped !== undefined && (quote === '' || escaped === quote) ? 2 : character.length)
-    if (escaped !== undefined && (quote === '' || escaped === quote)) word += escaped
+    if (escaped !== undefined && (quote === '' || escaped === quote)) arg += escaped
     else if (character === quote) quote = ''
     else if (quote === '' && (character === '"' || character === "'")) quote = character
     else if (quote === '' && character === ' ') {
-      words.push(word)
-      word = ''
+      argv.push(arg)
+      arg = ''
       rest = rest.trimStart()
-    } else word += character
+    } else arg += character
   }
   if (quote !== '') return undefined
-  return word === '' ? words : [...words, word]
+  return arg === '' ? argv : [...argv, arg]
 }

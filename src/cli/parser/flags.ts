@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 
-/** Options that every command takes, as rabbitmqctl's do; names and letters are its own. */
-export const general = {
+/** Flags that every command takes, with the names and short forms of rabbitmqctl. */
+export const generalFlags = {
   node: Flags.string({char: 'n', helpValue: '<node>', summary: 'Node to act on'}),
   quiet: Flags.boolean({char: 'q', summary: 'Do not print the banner'}),
   silent: Flags.boolean({char: 's', summary: 'Do not print the banner and the column names'}),
@@ -22,8 +22,8 @@ export const general = {
   'aliases-file': Flags.string({helpValue: '<file>', summary: 'File with aliases, one `name = command` per line'}),
 }
 
-/** Options of the original that mean nothing over HTTP: accepted, each with one warning. */
-export const meaningless = {
+/** Flags of rabbitmqctl that have no effect over HTTP. Each is accepted with a warning. */
+export const ignoredFlags = {
   longnames: Flags.boolean({char: 'l', hidden: true}),
   printer: Flags.string({hidden: true}),
   file: Flags.string({hidden: true}),
@@ -34,8 +34,10 @@ export const meaningless = {
   'enabled-plugins-file': Flags.string({hidden: true}),
 }
 
-/** Where to connect and as whom. Our own: no short forms, and no name that a tool of RabbitMQ uses. */
-export const connection = {
+/**
+ * The endpoint and the credentials. These extensions have no short forms, and no name that RabbitMQ's CLI tools use.
+ */
+export const connectionFlags = {
   url: Flags.string({
     multiple: true,
     multipleNonGreedy: true,
@@ -89,23 +91,26 @@ export const connection = {
   'trace-http': Flags.boolean({summary: 'Print the method, URL, status and time of each request to stderr'}),
 }
 
-/** For what is only shown otherwise: a change of many objects, or on several clusters. Only rmqctl's own name has it. */
-export const consent = {
+/**
+ * Confirms a change to many objects or on several clusters, which is otherwise only previewed. Not available in
+ * compatibility mode.
+ */
+export const yesFlag = {
   yes: Flags.boolean({summary: 'Make a change on all clusters or objects that a pattern chooses'}),
 }
 
-/** What the help shows of all that every command takes. */
-export const shared = {'General Options': general, 'Connection Options': connection}
+/** The global flags that the help shows, by heading. */
+export const globalFlagGroups = {'General Options': generalFlags, 'Connection Options': connectionFlags}
 
-export const globals = {...general, ...meaningless, ...connection, ...consent}
+export const globalFlags = {...generalFlags, ...ignoredFlags, ...connectionFlags, ...yesFlag}
 
-/** Switches of the table formatter. */
-export const tableSwitches = {
+/** Flags of the table formatter. */
+export const tableFlags = {
   'table-headers': Flags.boolean({allowNo: true, default: true, hidden: true}),
   'pad-to-header': Flags.boolean({hidden: true}),
 }
 
-/** A whole number of any size, as Erlang's are. */
+/** An integer of any size, as in Erlang. */
 export const integer = Flags.custom<number | bigint>({
   async parse(text) {
     if (!/^[-+]?\d+$/.test(text)) throw new Error(`${text} is no whole number`)
@@ -113,30 +118,30 @@ export const integer = Flags.custom<number | bigint>({
   },
 })
 
-/** For the commands that speak of one virtual host. */
-export const vhost = {vhost: general.vhost}
+/** For the commands that act on one virtual host. */
+export const vhost = {vhost: generalFlags.vhost}
 
 /** For the commands whose usage line shows a timeout; every command takes one. */
-export const timeout = {timeout: general.timeout}
+export const timeout = {timeout: generalFlags.timeout}
 
-/** The broker counts anew every 5 seconds. */
-const usualPause = 5
+/** Statistics refresh every five seconds. */
+const defaultWatchInterval = 5
 
-const pause = Flags.custom<number>({
+const watchInterval = Flags.custom<number>({
   async parse(text) {
-    if (text === '') return usualPause
+    if (text === '') return defaultWatchInterval
     if (!/^[1-9]\d*$/.test(text)) throw new Error(`${text} is no number of seconds`)
     return Number(text)
   },
 })
 
 /** For lists and reports, which can be repeated. */
-export const watching = {
-  watch: pause({helpValue: '[<seconds>]', summary: 'Repeat every so many seconds (default: 5), until Ctrl-C'}),
+export const watchFlag = {
+  watch: watchInterval({helpValue: '[<seconds>]', summary: 'Repeat every so many seconds (default: 5), until Ctrl-C'}),
 }
 
-/** Which objects of many: for lists, and in place of a name. */
-export const selecting = {
+/** Selects objects: in a list, or instead of a name. */
+export const selectionFlags = {
   match: Flags.string({helpValue: '<regexp>', summary: 'Only those whose name matches'}),
   where: Flags.string({
     multiple: true,
@@ -147,60 +152,64 @@ export const selecting = {
 }
 
 /** For every list. */
-export const arranging = {
-  ...selecting,
+export const listFlags = {
+  ...selectionFlags,
   sort: Flags.string({helpValue: '<column>', summary: 'Column to sort by'}),
   reverse: Flags.boolean({summary: 'Reverse the order'}),
   limit: Flags.integer({min: 0, helpValue: '<number>', summary: 'Print at most this many rows'}),
   'all-vhosts': Flags.boolean({summary: 'List from all virtual hosts, with the column vhost unless you name columns'}),
-  ...watching,
+  ...watchFlag,
 }
 
-interface Definitions {
+interface CommandDefinition {
   args: ArgInput
   flags: FlagInput
   sharedFlags?: FlagInput
-  /** Options that the command has only under rmqctl's own name. */
+  /** Flags that are not available in compatibility mode. */
   extensionFlags?: FlagInput
 }
 
-const withTable = new WeakMap<object, FlagInput>()
-const withoutTable = new WeakMap<object, FlagInput>()
+const flagsWithTable = new WeakMap<object, FlagInput>()
+const flagsWithoutTable = new WeakMap<object, FlagInput>()
 
 /**
- * All options of a command: its own, and those that every command takes. Returns the same object each time.
+ * Returns all flags of a command, including the global ones. The result is cached.
  *
- * @param isTable adds the switches of the table formatter, which other formatters refuse
+ * @param isTable adds the flags of the table formatter, which other formatters reject
  */
-export function optionsOf(Class: Omit<Definitions, 'args'>, isTable = true): FlagInput {
-  const known = isTable ? withTable : withoutTable
+export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
+  const cache = isTable ? flagsWithTable : flagsWithoutTable
   const {sharedFlags, extensionFlags, flags} = Class
-  const options = known.get(Class) ?? {
-    ...globals,
-    ...(isTable && tableSwitches),
+  const definitions = cache.get(Class) ?? {
+    ...globalFlags,
+    ...(isTable && tableFlags),
     ...sharedFlags,
     ...extensionFlags,
     ...flags,
   }
-  known.set(Class, options)
-  return options
+  cache.set(Class, definitions)
+  return definitions
 }
 
-/** The same under the name of an original tool. */
-export const originalOptionsOf = (Class: Omit<Definitions, 'args'>, isTable = true): FlagInput =>
+/** Like `getFlagDefinitions`, for compatibility mode. */
+export const getCompatibleFlagDefinitions = (Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput =>
   Object.fromEntries(
-    Object.entries(optionsOf(Class, isTable)).filter(([name]) => !(name in {...consent, ...Class.extensionFlags})),
+    Object.entries(getFlagDefinitions(Class, isTable)).filter(
+      ([name]) => !(name in {...yesFlag, ...Class.extensionFlags}),
+    ),
   )
 
-/** The arguments of a command line. Where a command takes --match and --where, they stand in place of the first one, a name. */
-export const argumentsOf = (Class: Definitions, options: Given): ArgInput =>
+/**
+ * Returns the arguments that a command line takes. Where a command has --match and --where, they replace the first one,
+ * a name.
+ */
+export const getArgDefinitions = (Class: CommandDefinition, options: GivenFlags): ArgInput =>
   selectsObjects(Class, options) ? Object.fromEntries(Object.entries(Class.args).slice(1)) : Class.args
 
 /** Whether a command line names its objects by --match or --where. */
-export const selectsObjects = ({extensionFlags = {}}: Definitions, options: Given): boolean =>
-  Object.keys(selecting).some((name) => name in extensionFlags && options.has(name))
+export const selectsObjects = ({extensionFlags = {}}: CommandDefinition, options: GivenFlags): boolean =>
+  Object.keys(selectionFlags).some((name) => name in extensionFlags && options.has(name))
 
-/** The options that were given. */
-interface Given {
+interface GivenFlags {
   has(name: string): boolean
 }

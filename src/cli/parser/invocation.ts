@@ -1,51 +1,51 @@
-import {globals} from './flags.js'
+import {globalFlags} from './flags.js'
 import type {Command, Manifest} from './manifest.js'
-import {type Options, parseTokens, type Token, tokenize, type Words} from './tokenize.js'
+import {type Options, type ParsedTokens, parseTokens, type Token, tokenize} from './tokenize.js'
 import type {Tool} from './tools.js'
 
 /** A command line, parsed as far as the global flags allow. */
-export interface CommandLine extends Words {
-  words: readonly string[]
+export interface CommandLine extends ParsedTokens {
+  argv: readonly string[]
   tokens: readonly Token[]
 }
 
 /** Tokenizes argv. All later steps use these tokens. */
-export async function parseCommandLine(words: readonly string[]): Promise<CommandLine> {
-  const tokens = tokenize(words)
-  return {words, tokens, ...(await parseTokens(tokens, globals))}
+export async function parseCommandLine(argv: readonly string[]): Promise<CommandLine> {
+  const tokens = tokenize(argv)
+  return {argv, tokens, ...(await parseTokens(tokens, globalFlags))}
 }
 
-/** One call of the program: which tool it is, which command was named, and its arguments and options. It never changes. */
+/** One call of the program: the tool, the command, and its arguments and flags. */
 export interface Invocation {
   readonly tool: Tool
   readonly manifest: Manifest
-  /** All words as they were typed. */
-  readonly typed: readonly string[]
-  /** The same words, but with its meaning in the place of an alias. */
-  readonly words: readonly string[]
-  /** The tokens of `words`. */
+  /** The command line as it was typed. */
+  readonly rawArgv: readonly string[]
+  /** The command line with an alias expanded. */
+  readonly argv: readonly string[]
+  /** The tokens of `argv`. */
   readonly tokens: readonly Token[]
   /** The topic of the command, such as `diagnostics`. */
   readonly topic: string
-  /** The name of the command within its topic; empty if the words ended before it. */
+  /** The name of the command within its topic; empty if the command line has none. */
   readonly name: string
-  /** Missing if no command has the name. */
+  /** `undefined` if no command has the name. */
   readonly command?: Command
-  /** How many words name the command: 2 for `diagnostics ping`. */
+  /** How many arguments name the command: 2 for `diagnostics ping`. */
   readonly nameLength: number
   /** How many arguments come from an alias and were not typed. */
-  readonly aliasArguments: number
+  readonly aliasArgCount: number
   /** The arguments of the command, as text. */
   readonly args: readonly string[]
-  /** The options that were given, as text. */
+  /** The flags that were given, as text. */
   readonly options: Options
 }
 
 /** Which tool was called, and the commands that it has. */
 export type Program = Pick<Invocation, 'manifest' | 'tool'>
 
-/** The last value that was given for an option. */
+/** The last value that was given for a flag. */
 export const lastValue = (options: Options, name: string): string | undefined => {
-  const given = options.get(name)
-  return typeof given === 'object' ? given.at(-1) : undefined
+  const value = options.get(name)
+  return typeof value === 'object' ? value.at(-1) : undefined
 }

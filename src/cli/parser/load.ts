@@ -3,7 +3,7 @@ import type {Context} from '../../output/context.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 import type {Invocation} from './invocation.js'
 import type {Manifest} from './manifest.js'
-import type {Switches} from './tokenize.js'
+import type {FlagDefinitions} from './tokenize.js'
 
 /** A command that is ready to run. */
 export interface Runnable {
@@ -20,22 +20,22 @@ export interface CommandClass {
   /** Set when the class is loaded. */
   id?: string
   args: ArgInput
-  flags: Switches
-  /** Options that all commands of its kind take, such as all lists. */
-  sharedFlags?: Switches
-  /** Options that it has only under rmqctl's own name. */
-  extensionFlags?: Switches
+  flags: FlagDefinitions
+  /** Flags that all commands of its kind take, such as all lists. */
+  sharedFlags?: FlagDefinitions
+  /** Flags that are not available in compatibility mode. */
+  extensionFlags?: FlagDefinitions
   defaultFormatter: FormatterName
   /** The columns that a list can print, by name. */
   columns?: object
   /** Why the management API cannot serve it, if it cannot. */
   viaReason?: string
   effect: Effect
-  /** Why it works with one cluster at a time, as a clause; missing if several are possible. */
+  /** Why it works with one cluster at a time, as a clause; `undefined` if it can run on several. */
   singleClusterReason?: string | undefined
   /** Whether its first argument is a file that it writes. */
   writesFile?: boolean
-  /** Whether all words after its name belong to another command. */
+  /** Whether all arguments and flags after its name belong to another command. */
   wrapsCommand?: boolean
   /** Whether it ignores its arguments. */
   ignoresExtraArgs?: boolean
@@ -48,7 +48,6 @@ export interface CommandConfig {
   context: Context
 }
 
-/** Loads the class of a command from the command's own file. */
 export async function loadCommand({registry}: Pick<Manifest, 'registry'>, id: string): Promise<CommandClass> {
   const Class = (await registry.importCommand(id))?.default as CommandClass
   Class.id = id

@@ -2,7 +2,7 @@ import type {ExitName} from '../../lib/errors.js'
 import type {Tool} from './tools.js'
 
 /** A command in the manifest. It is enough to find the command and to print its help, without loading its file. */
-export interface Entry {
+export interface ManifestEntry {
   id: string
   aliases: string[]
   summary: string
@@ -13,11 +13,11 @@ export interface Entry {
   guides: string[]
   limitation?: string
   access?: string
-  /** Why the management API cannot do it; missing if it can. */
+  /** Why the management API cannot serve it; `undefined` if it can. */
   viaReason?: string
   /** The meanings of exit codes that are particular to it, by their names in `exitCodes`. */
   exits?: Partial<Record<ExitName, string>>
-  /** Whether only rmqctl has the command, and none of RabbitMQ's tools. */
+  /** Whether the command exists only in rmqctl, not in RabbitMQ's CLI tools. */
   isExtension?: true
   args: Record<
     string,
@@ -32,11 +32,11 @@ export interface Entry {
       summary?: string
       hidden?: boolean
       type: string
-      /** Whether the command has it only under rmqctl's own name. */
+      /** Whether the flag is unavailable in compatibility mode. */
       isExtension?: true
     }
   >
-  /** The columns that it prints, or that its conditions are about. */
+  /** The columns that it prints, or that its conditions refer to. */
   columns?: string[]
 }
 
@@ -45,14 +45,14 @@ export interface Command {
   name: string
   topic: string
   id: string
-  readonly entry: Entry
+  readonly entry: ManifestEntry
 }
 
 /** All commands, as the build has listed them. */
 export interface Manifest {
   readonly registry: Registry
   readonly version: string
-  readonly commands: Record<string, Entry>
+  readonly commands: Record<string, ManifestEntry>
   /** The aliases of each command by its id. */
   readonly names: Record<string, string[]>
 }
@@ -74,29 +74,29 @@ export interface Registry {
 export function readManifest(registry: Registry, tool: Tool): Manifest {
   const {names, extensions} = registry.readNames()
   if (tool.isCompatibilityMode) for (const id of extensions) delete names[id]
-  let whole: Pick<Manifest, 'version' | 'commands'> | undefined
-  const all = () => (whole ??= registry.readManifest())
+  let manifest: Pick<Manifest, 'version' | 'commands'> | undefined
+  const readAll = () => (manifest ??= registry.readManifest())
   return {
     registry,
     names,
     get version() {
-      return all().version
+      return readAll().version
     },
     get commands() {
-      return all().commands
+      return readAll().commands
     },
   }
 }
 
 /** The commands of one topic by name. rabbitmqctl's commands have the topic ''. */
-export function commandsOf(manifest: Manifest, topic: string): Map<string, Command> {
+export function listCommands(manifest: Manifest, topic: string): Map<string, Command> {
   const prefix = topic === '' ? '' : `${topic}:`
-  const found = Object.entries(manifest.names).flatMap(([id, aliases]) =>
+  const commands = Object.entries(manifest.names).flatMap(([id, aliases]) =>
     [id, ...aliases]
       .filter((name) => name.startsWith(prefix) && !name.slice(prefix.length).includes(':'))
       .map((name) => command(manifest, id, topic, name.slice(prefix.length))),
   )
-  return new Map(found.map((command) => [command.name, command]))
+  return new Map(commands.map((command) => [command.name, command]))
 }
 
 const command = (manifest: Manifest, id: string, topic: string, name: string): Command => ({
@@ -104,13 +104,13 @@ const command = (manifest: Manifest, id: string, topic: string, name: string): C
   topic,
   name,
   get entry() {
-    return manifest.commands[id] as Entry
+    return manifest.commands[id] as ManifestEntry
   },
 })
 
 /** The command that the arguments of a tool begin with. */
 export interface Lookup {
-  /** The topic that the first argument names, or the tool's own. */
+  /** The topic that the first argument names, or else that of the tool. */
   topic: string
   /** The name of the command, also if there is no such command; '' if there are no more arguments. */
   name: string
@@ -120,15 +120,15 @@ export interface Lookup {
 }
 
 /** Finds the id of a command by its full name or by an alias. */
-const idOf = ({names}: Manifest, full: string) =>
-  Object.hasOwn(names, full) ? full : Object.keys(names).find((id) => names[id]?.includes(full))
+const findCommandId = ({names}: Manifest, fullName: string) =>
+  Object.hasOwn(names, fullName) ? fullName : Object.keys(names).find((id) => names[id]?.includes(fullName))
 
-/** Finds the command that `words` begin with, for a tool: `list_queues …`, and for rmqctl `diagnostics check_alarms …`. */
-export function lookUp(manifest: Manifest, tool: Tool, words: readonly string[]): Lookup {
-  const [topic, ...behind] = tool.subtopics.includes(words[0] ?? '') ? words : [tool.topic, ...words]
-  const [name = '', ...rest] = behind
-  const full = topic ? `${topic}:${name}` : name
+/** Finds the command that `args` start with: `list_queues …`, or in rmqctl also `diagnostics check_alarms …`. */
+export function lookUpCommand(manifest: Manifest, tool: Tool, args: readonly string[]): Lookup {
+  const [topic, ...afterTopic] = tool.subtopics.includes(args[0] ?? '') ? args : [tool.topic, ...args]
+  const [name = '', ...rest] = afterTopic
+  const fullName = topic ? `${topic}:${name}` : name
   const isNamed = name !== '' && !name.includes(':')
-  const id = isNamed && idOf(manifest, full)
+  const id = isNamed && findCommandId(manifest, fullName)
   return {topic: topic ?? '', name, rest, ...(id && {command: command(manifest, id, topic ?? '', name)})}
 }

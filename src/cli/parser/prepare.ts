@@ -5,8 +5,8 @@ import type {Invocation} from './invocation.js'
 import {parseCommandLine} from './invocation.js'
 import {type CommandClass, loadCommand} from './load.js'
 import {type Registry, readManifest} from './manifest.js'
-import {readOptions} from './read_options.js'
-import {toolNamed} from './tools.js'
+import {parseCommandFlags} from './read_options.js'
+import {identifyTool} from './tools.js'
 
 interface NestedCommand {
   /** Such as `diagnostics:check_alarms`. */
@@ -22,12 +22,12 @@ export async function parseNested(
   registry: Registry,
   {id, argv, Class: Replacement}: NestedCommand,
 ): Promise<{Class: CommandClass; invocation: Invocation}> {
-  const tool = toolNamed('rmqctl')
+  const tool = identifyTool('rmqctl')
   const commandLine = await parseCommandLine([...id.split(':'), ...argv])
-  const found = await findCommand(context, commandLine, {tool, manifest: readManifest(registry, tool)})
-  if (!found.command) throw new ToolError(`there is no command '${id}'`, 'usage')
-  const Class = Replacement ?? (await loadCommand(found.manifest, found.command.id))
-  const invocation = await readOptions(found, Class, context.env)
+  const unparsed = await findCommand(context, commandLine, {tool, manifest: readManifest(registry, tool)})
+  if (!unparsed.command) throw new ToolError(`there is no command '${id}'`, 'usage')
+  const Class = Replacement ?? (await loadCommand(unparsed.manifest, unparsed.command.id))
+  const invocation = await parseCommandFlags(unparsed, Class, context.env)
   // `main` handles these before it runs a command.
   const unsupported = ['help', 'print-curl'].find((name) => invocation.options.has(name))
   if (unsupported) throw new UsageError(`--${unsupported} has no effect here`)

@@ -5,49 +5,49 @@ import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import type {Invocation} from './invocation.js'
 import type {CommandConfig} from './load.js'
-import {mask} from './masking.js'
-import {usageOf} from './usage.js'
+import {redactCommandLine} from './masking.js'
+import {formatUsage} from './usage.js'
 
 /**
  * Prints an error that ended a command.
  *
- * @param invocation the command line, as far as it was understood
- * @param isAlone whether it is the only command, so that there is room for advice
+ * @param invocation the command line, as far as it was parsed
+ * @param isStandalone whether it is the only command, in which case advice is added
  * @returns the exit code
  */
 export async function reportError(
   {io, env}: Context,
   error: unknown,
-  invocation: Pick<Invocation, 'tool' | 'typed'> | Invocation,
-  isAlone = true,
+  invocation: Pick<Invocation, 'tool' | 'rawArgv'> | Invocation,
+  isStandalone = true,
 ): Promise<number> {
-  const {tool, typed} = invocation
+  const {tool, rawArgv} = invocation
   if (error instanceof UsageError && 'command' in invocation && invocation.command) {
     if (!tool.isCompatibilityMode) {
       io.error(await (await import('./usage_errors.js')).describeUsageError(io.stderr, error, invocation))
       return error.exitCode
     }
-    const {command, nameLength, aliasArguments} = invocation
-    const given = mask(typed, command, nameLength - aliasArguments).join(' ')
-    const usage = usageOf(tool, command, bold(io.stderr))
-    io.error(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${given}\n`, usage)
+    const {command, nameLength, aliasArgCount} = invocation
+    const redactedArgs = redactCommandLine(rawArgv, command, nameLength - aliasArgCount).join(' ')
+    const usage = formatUsage(tool, command, bold(io.stderr))
+    io.error(`${error.heading}: ${redactSecrets(error.message)}\nArguments given:\n\t${redactedArgs}\n`, usage)
     return error.exitCode
   }
   if (error instanceof ToolError) {
-    // The broker repeats values that it refuses, such as a URI with its password.
+    // The broker echoes values that it rejects, such as a URI with its password.
     if (error.report !== '') io.error(redactSecrets(error.report))
-    if (!tool.isCompatibilityMode && isAlone) {
+    if (!tool.isCompatibilityMode && isStandalone) {
       const options = 'options' in invocation ? invocation.options : undefined
-      const advice = (await import('./usage_errors.js')).connectionAdvice(error, env, options)
+      const advice = (await import('./usage_errors.js')).findConnectionAdvice(error, env, options)
       if (advice) io.error(advice)
     }
-    if (error instanceof UnexpectedResponse && error.cause && typed.includes('--print-stacktrace'))
+    if (error instanceof UnexpectedResponse && error.cause && rawArgv.includes('--print-stacktrace'))
       printStack(io, error.cause)
     return error.exitCode
   }
   const message = redactSecrets(error instanceof Error ? error.message : `${error}`)
   io.error(`Error: this is a bug in ${tool.name}: ${message}`)
-  if (typed.includes('--print-stacktrace')) printStack(io, error)
+  if (rawArgv.includes('--print-stacktrace')) printStack(io, error)
   else io.error('Add --print-stacktrace to see where it happened.')
   return exitCodes.software
 }

@@ -1,10 +1,10 @@
 import type {FlagInput, OptionFlag} from '@oclif/core/interfaces'
 import {isFlag} from '../../lib/redact.js'
 
-/** Definitions of options by their names, as oclif has them. */
-export type Switches = FlagInput
+/** Flag definitions by name, in oclif's format. */
+export type FlagDefinitions = FlagInput
 
-/** The options that were given, by name: each value of one that takes values, and whether a switch is on. */
+/** The flags that were given, by name: the values, or the state of a boolean flag. */
 export type Options = ReadonlyMap<string, boolean | readonly string[]>
 
 /** One element of argv. A group of short flags, such as `-qs`, has a token for each letter. */
@@ -29,14 +29,14 @@ export interface FlagToken {
 }
 
 /** The tokens of a command line, matched against the definitions of flags. */
-export interface Words {
+export interface ParsedTokens {
   /** The values that belong to no flag. */
   args: string[]
   /** The position of each of `args` in argv. */
   argIndexes: number[]
-  /** Of a flag that was given again, only the last value counts, unless it may be repeated. */
+  /** The last value of a repeated flag wins, unless the flag takes multiple values. */
   options: Options
-  /** The flags that do not fit, in the order typed, each with the value that came with it. */
+  /** The invalid flags in the order typed, each with its value. */
   invalid: Array<[option: string, value: string]>
 }
 
@@ -62,34 +62,34 @@ export function tokenize(argv: readonly string[]): Token[] {
  *
  * That is done twice for a command line, because the global flags are needed to find the command, which defines the others.
  */
-export async function parseTokens(tokens: readonly Token[], switches: Switches): Promise<Words> {
+export async function parseTokens(tokens: readonly Token[], definitions: FlagDefinitions): Promise<ParsedTokens> {
   const values: ValueToken[] = []
   const options = new Map<string, boolean | string[]>()
-  const invalid: Words['invalid'] = []
-  const names = namesOf(switches)
+  const invalid: ParsedTokens['invalid'] = []
+  const names = getNamesBySpelling(definitions)
 
   /** @returns whether the flag has consumed the value after it */
-  const parseFlag = async ({name: typed, inlineValue}: FlagToken, next: string | undefined): Promise<boolean> => {
-    const name = names.get(typed)
-    const flag = switches[name ?? '']
+  const parseFlag = async ({name: spelling, inlineValue}: FlagToken, next: string | undefined): Promise<boolean> => {
+    const name = names.get(spelling)
+    const flag = definitions[name ?? '']
     if (name === undefined || flag === undefined) {
-      const negated = typed.startsWith('--no-') ? names.get(`--${typed.slice(5)}`) : undefined
-      if (negated && switches[negated]?.type === 'boolean' && inlineValue === undefined) options.set(negated, false)
-      else invalid.push([typed, (negated && inlineValue) ?? ''])
+      const negated = spelling.startsWith('--no-') ? names.get(`--${spelling.slice(5)}`) : undefined
+      if (negated && definitions[negated]?.type === 'boolean' && inlineValue === undefined) options.set(negated, false)
+      else invalid.push([spelling, (negated && inlineValue) ?? ''])
       // An unknown letter consumes the value after it, an unknown long flag does not.
-      return inlineValue === undefined && lengthOf(typed) === 2 && next !== undefined
+      return inlineValue === undefined && lengthOf(spelling) === 2 && next !== undefined
     }
     if (flag.type === 'boolean') {
       if (inlineValue === undefined || inlineValue === 'true') options.set(name, true)
       else if (inlineValue === 'false') options.set(name, false)
-      else invalid.push([typed, inlineValue])
+      else invalid.push([spelling, inlineValue])
       return false
     }
-    const bare = valueOfBare(flag)
+    const implicitValue = getImplicitValue(flag)
     const takesNext =
-      inlineValue === undefined && next !== undefined && (bare === undefined || (await accepts(flag, next)))
-    const value = inlineValue ?? (takesNext ? next : bare)
-    if (value === undefined || !(await accepts(flag, value))) invalid.push([typed, value ?? ''])
+      inlineValue === undefined && next !== undefined && (implicitValue === undefined || (await accepts(flag, next)))
+    const value = inlineValue ?? (takesNext ? next : implicitValue)
+    if (value === undefined || !(await accepts(flag, value))) invalid.push([spelling, value ?? ''])
     else options.set(name, [...((flag.multiple && (options.get(name) as string[])) || []), value])
     return takesNext
   }
@@ -102,40 +102,41 @@ export async function parseTokens(tokens: readonly Token[], switches: Switches):
   return {args: values.map(({text}) => text), argIndexes: values.map(({index}) => index), options, invalid}
 }
 
-/** Finds the name of an option as it is typed, such as `--vhost` or `-p`. */
-export const optionTyped = (typed: string, switches: Switches): string | undefined => namesOf(switches).get(typed)
+/** Returns the name of a flag from its spelling, such as `--vhost` or `-p`. */
+export const resolveFlagName = (spelling: string, definitions: FlagDefinitions): string | undefined =>
+  getNamesBySpelling(definitions).get(spelling)
 
-const known = new WeakMap<Switches, Map<string, string>>()
+const namesCache = new WeakMap<FlagDefinitions, Map<string, string>>()
 
-function namesOf(switches: Switches): Map<string, string> {
-  const before = known.get(switches)
-  if (before) return before
+function getNamesBySpelling(definitions: FlagDefinitions): Map<string, string> {
+  const cached = namesCache.get(definitions)
+  if (cached) return cached
   const names = new Map([['-?', 'help']])
-  known.set(switches, names)
-  for (const [name, flag] of Object.entries(switches)) {
+  namesCache.set(definitions, names)
+  for (const [name, flag] of Object.entries(definitions)) {
     for (const long of [name, ...(flag.aliases ?? [])]) names.set(`--${long}`, name)
     if (flag.char) names.set(`-${flag.char}`, name)
   }
   return names
 }
 
-function splitAtEquals(word: string): [typed: string, inlineValue: string | undefined] {
-  const at = word.indexOf('=')
-  return at === -1 ? [word, undefined] : [word.slice(0, at), word.slice(at + 1)]
+function splitAtEquals(text: string): [spelling: string, inlineValue: string | undefined] {
+  const index = text.indexOf('=')
+  return index === -1 ? [text, undefined] : [text.slice(0, index), text.slice(index + 1)]
 }
 
-/** An option whose help shows `[<value>]` may be given without one. */
-const valueOfBare = ({helpValue}: OptionFlag<unknown>): string | undefined =>
+/** A flag whose help shows `[<value>]` may be given without one. */
+const getImplicitValue = ({helpValue}: OptionFlag<unknown>): string | undefined =>
   typeof helpValue === 'string' && helpValue.startsWith('[') ? '' : undefined
 
-/** In characters: a letter may be one that JavaScript counts as two. */
-const lengthOf = (word: string) => [...word].length
+/** In code points, not UTF-16 code units. */
+const lengthOf = (text: string) => [...text].length
 
 /** `qs` is `-q -s`, `qt5` is `-q -t=5`. */
-function splitGroup(cluster: string, inline: string | undefined): string[] {
-  const digits = cluster.search(/\d/)
-  const letters = [...(digits === -1 ? cluster : cluster.slice(0, digits))].map((letter) => `-${letter}`)
-  const value = digits === -1 ? inline : cluster.slice(digits)
+function splitGroup(group: string, inline: string | undefined): string[] {
+  const digits = group.search(/\d/)
+  const letters = [...(digits === -1 ? group : group.slice(0, digits))].map((letter) => `-${letter}`)
+  const value = digits === -1 ? inline : group.slice(digits)
   return value === undefined ? letters : [...letters.slice(0, -1), `${letters.at(-1)}=${value}`]
 }
 

@@ -4,13 +4,13 @@ import type {Tool} from './tools.js'
 /** Makes a heading bold on a terminal. */
 export type Bold = (heading: string) => string
 
-/** Shows how to call a command, as RabbitMQ's tools do. Each of their usage errors ends with this. */
-export function usageOf(tool: Tool, {entry, topic}: Command, bold: Bold): string {
-  const via = topic !== tool.topic ? `${topic} ` : ''
+/** Formats the usage of a command as RabbitMQ's CLI tools do. Each of their usage errors ends with this. */
+export function formatUsage(tool: Tool, {entry, topic}: Command, bold: Bold): string {
+  const topicPrefix = topic !== tool.topic ? `${topic} ` : ''
   const timeout = entry.flags.timeout ? ' [--timeout <timeout>]' : ''
-  return `\n${bold('Usage')}\n\n${tool.name} [--node <node>] [--longnames] [--quiet] ${via}${entry.usage}${timeout}`
+  return `\n${bold('Usage')}\n\n${tool.name} [--node <node>] [--longnames] [--quiet] ${topicPrefix}${entry.usage}${timeout}`
 }
 
-/** The same in one line, as rmqctl shows it under its own name. */
-export const callOf = (tool: Tool, {entry, topic}: Command): string =>
+/** Formats the usage in one line, as rmqctl shows it outside compatibility mode. */
+export const formatUsageLine = (tool: Tool, {entry, topic}: Command): string =>
   [tool.name, topic, entry.usage].filter(Boolean).join(' ')

@@ -2,8 +2,8 @@ import {parseBoolean} from '../../config/layers.js'
 import {ConfigError} from '../../lib/errors.js'
 import type {CommandClass} from './load.js'
 
-/** The global options that have no variable `RMQCTL_…`. docs/configuration.md lists them. */
-export const withoutVariable = [
+/** The global flags that have no `RMQCTL_…` variable. docs/configuration.md lists them. */
+export const flagsWithoutVariable = [
   'quiet',
   'silent',
   'formatter',
@@ -14,7 +14,7 @@ export const withoutVariable = [
   'yes',
 ] as const
 
-const variableOf = (option: string) => `RMQCTL_${option.toUpperCase().replaceAll('-', '_')}`
+const toVariableName = (flag: string) => `RMQCTL_${flag.toUpperCase().replaceAll('-', '_')}`
 
 /**
  * Whether RMQCTL_DRY_RUN is on.
@@ -37,6 +37,6 @@ export const isDryRunByVariable = ({effect, writesFile = false}: CommandClass, e
 
 export const dryRunNote = 'Note: this is a dry run, because RMQCTL_DRY_RUN is set.'
 
-/** The variables that are set and look like those of options, but have no effect. */
+/** The variables that are set and named after a flag, but have no effect. */
 export const findIgnoredVariables = (env: NodeJS.ProcessEnv): string[] =>
-  [...withoutVariable, 'allow-data-loss', 'node', 'aliases-file'].map(variableOf).filter((name) => env[name])
+  [...flagsWithoutVariable, 'allow-data-loss', 'node', 'aliases-file'].map(toVariableName).filter((name) => env[name])

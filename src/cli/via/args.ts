@@ -1,9 +1,9 @@
 import type {ViaSettings} from '../../config/via.js'
 import {ToolError} from '../../lib/errors.js'
 import {isFlag, redactSecrets} from '../../lib/redact.js'
-import {connection, consent} from '../parser/flags.js'
+import {connectionFlags, yesFlag} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
-import {originalOf} from '../parser/tools.js'
+import {getToolName} from '../parser/tools.js'
 
 /** A command line for one of RabbitMQ's CLI tools. */
 export interface ToolCommandLine {
@@ -17,7 +17,7 @@ export interface ToolCommandLine {
 
 /** Flags that are not forwarded: those that only rmqctl has, and those that the settings may have changed. */
 const omittedFlags = new Set([
-  ...Object.keys({...connection, ...consent}),
+  ...Object.keys({...connectionFlags, ...yesFlag}),
   ...['script-name', 'aliases-file', 'node', 'vhost', 'timeout'],
 ])
 
@@ -42,7 +42,7 @@ export function buildToolCommandLine(
   secretIndex: number,
   {forwardedFlags, allowsSecretsInArgv}: Pick<ViaSettings, 'forwardedFlags' | 'allowsSecretsInArgv'>,
 ): ToolCommandLine {
-  const tool = originalOf(topic)
+  const tool = getToolName(topic)
   const flagTokens = [
     ...Object.entries(forwardedFlags).flatMap(([flagName, value]) =>
       value === undefined ? [] : toValueTokens(flagName, `${value}`),

@@ -5,7 +5,7 @@ import {ConfigError, ToolError} from '../../lib/errors.js'
 import {redactArgv} from '../../lib/redact.js'
 import type {Context} from '../../output/context.js'
 import type {Invocation} from '../parser/invocation.js'
-import {originalOf} from '../parser/tools.js'
+import {getToolName} from '../parser/tools.js'
 import {buildToolCommandLine, type ToolCommandLine} from './args.js'
 
 /** An invocation of the node's CLI tool (`--via`). */
@@ -31,7 +31,7 @@ export async function planViaCall(
   {invocation, flags, secretIndex, reason}: ViaCallOptions,
 ): Promise<ViaCall> {
   const {topic, name} = invocation
-  const tool = originalOf(topic)
+  const tool = getToolName(topic)
   const via = await resolveViaSettings(flags, context)
   if (!via) {
     if (reason === undefined) throw new ConfigError('--via-always needs --via, RMQCTL_VIA or via of a profile.')

@@ -31,7 +31,7 @@ export default class Add extends ConfigCommand<typeof Add> {
 
   protected override async prepare() {
     const {ask, 'dry-run': isDryRun} = this.flags
-    await this.prepareEdit((profiles) => this.assertPossible(profiles))
+    await this.prepareEdit((profiles) => this.assertProfileIsNew(profiles))
     if (ask !== undefined && !isDryRun)
       this.changes = await promptAndAddSecret(this.context, this.changes, ask, this.args.profile)
     const warnings = await validateSettings(this.context, this.changes, {}, this.args.profile, this.file)
@@ -42,7 +42,7 @@ export default class Add extends ConfigCommand<typeof Add> {
     return `Adding profile ${JSON.stringify(this.args.profile)} to ${this.file} ...`
   }
 
-  private assertPossible({file, tables}: Profiles) {
+  private assertProfileIsNew({file, tables}: Profiles) {
     if (!tables.has(this.args.profile)) return
     throw new ToolError(
       `Profile ${JSON.stringify(this.args.profile)} already exists in ${file}: use config edit to change it.`,

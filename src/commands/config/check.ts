@@ -18,14 +18,16 @@ export default class Check extends ConfigCommand<typeof Check> {
 
   protected override async work() {
     const profiles = await this.profiles()
-    const only = this.args.profile
-    const isThere =
-      only === undefined ||
-      profiles.tables.has(only) ||
-      (await profiles.loadRabbitmqadminConfig())?.names.includes(only)
-    if (!isThere) throw new NoProfile(only, profiles.file)
+    const requested = this.args.profile
+    const exists =
+      requested === undefined ||
+      profiles.tables.has(requested) ||
+      (await profiles.loadRabbitmqadminConfig())?.names.includes(requested)
+    if (!exists) throw new NoProfile(requested, profiles.file)
     const all = await checkProfiles(this.context, profiles)
-    const findings = all.filter(({profile}) => only === undefined || profile === undefined || profile === only)
+    const findings = all.filter(
+      ({profile}) => requested === undefined || profile === undefined || profile === requested,
+    )
     await this.printTable(
       findings.map(({profile = '', setting = '', verdict, message}) => ({profile, setting, verdict, message})),
     )

@@ -39,7 +39,7 @@ export default class Edit extends ConfigCommand<typeof Edit> {
 
   protected override async prepare() {
     const {ask, 'dry-run': isDryRun} = this.flags
-    await this.prepareEdit((profiles) => this.assertPossible(profiles))
+    await this.prepareEdit((profiles) => this.assertProfileExists(profiles))
     if (ask !== undefined && !isDryRun)
       this.changes = await promptAndAddSecret(this.context, this.changes, ask, this.args.profile)
     const table = (await this.profiles()).tables.get(this.args.profile)
@@ -57,7 +57,7 @@ export default class Edit extends ConfigCommand<typeof Edit> {
     return `Changing profile ${JSON.stringify(this.args.profile)} in ${this.file} ...`
   }
 
-  private assertPossible({file, tables}: Profiles) {
+  private assertProfileExists({file, tables}: Profiles) {
     if (!tables.has(this.args.profile)) throw new NoProfile(this.args.profile, file)
   }
 

@@ -24,21 +24,21 @@ export default class List extends ConfigCommand<typeof List> {
       return {
         profile,
         current: profile === current,
-        url: [url].flat().map(shown).join(', '),
-        username: shown(username),
+        url: [url].flat().map(formatSetting).join(', '),
+        username: formatSetting(username),
         file,
       }
     })
-    const others = await profiles.loadRabbitmqadminConfig()
-    for (const profile of others?.names ?? []) {
-      if (!others || tables.has(profile)) continue
-      const {url = [], username = ''} = others.convertProfile(profile).layer.values
+    const rabbitmqadminConfig = await profiles.loadRabbitmqadminConfig()
+    for (const profile of rabbitmqadminConfig?.names ?? []) {
+      if (!rabbitmqadminConfig || tables.has(profile)) continue
+      const {url = [], username = ''} = rabbitmqadminConfig.convertProfile(profile).layer.values
       rows.push({
         profile,
         current: profile === current,
-        url: url.map((each) => shown(each).replace(/\/api$/, '')).join(', '),
+        url: url.map((each) => formatSetting(each).replace(/\/api$/, '')).join(', '),
         username,
-        file: others.file,
+        file: rabbitmqadminConfig.file,
       })
     }
     if (rows.length === 0)
@@ -47,4 +47,4 @@ export default class List extends ConfigCommand<typeof List> {
   }
 }
 
-const shown = (value: unknown) => (typeof value === 'string' ? stripUserinfo(value) : '')
+const formatSetting = (value: unknown) => (typeof value === 'string' ? stripUserinfo(value) : '')

@@ -11,14 +11,14 @@ export default class Remove extends ConfigCommand<typeof Remove> {
   static override effect = 'write' as const
 
   protected override prepare() {
-    return this.prepareEdit((profiles) => this.assertPossible(profiles))
+    return this.prepareEdit((profiles) => this.assertRemovable(profiles))
   }
 
   protected override banner() {
     return `Removing profile ${JSON.stringify(this.args.profile)} from ${this.file} ...`
   }
 
-  private assertPossible({file, tables, current}: Profiles) {
+  private assertRemovable({file, tables, current}: Profiles) {
     const {profile} = this.args
     if (!tables.has(profile)) throw new NoProfile(profile, file)
     if (profile === current)

@@ -13,7 +13,7 @@ export default class Use extends ConfigCommand<typeof Use> {
   static override effect = 'write' as const
 
   protected override async prepare() {
-    await this.prepareEdit((profiles) => this.assertPossible(profiles))
+    await this.prepareEdit((profiles) => this.assertProfileExists(profiles))
     for (const name of ['RMQCTL_PROFILE', 'RMQCTL_URL'])
       if (this.context.env[name]) this.io.warn(`Warning: ${name} is set and counts more than this choice.`)
   }
@@ -22,8 +22,8 @@ export default class Use extends ConfigCommand<typeof Use> {
     return `Using profile ${JSON.stringify(this.args.profile)} from now on ...`
   }
 
-  /** `default` need not exist: it stands for no choice. */
-  private async assertPossible(profiles: Profiles) {
+  /** `default` need not exist: it clears the selection. */
+  private async assertProfileExists(profiles: Profiles) {
     const {profile} = this.args
     if (profile === 'default' || profiles.tables.has(profile)) return
     if (!(await profiles.loadRabbitmqadminConfig())?.names.includes(profile))

@@ -25,22 +25,22 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
   }
 
   protected override banner() {
-    const where = this.flags['across-all-vhosts'] ? 'all vhosts' : `vhost ${this.flags.vhost}`
-    return `Checking leader replicas of quorum queues matching '${this.args.pattern}' in ${where} ...`
+    const scope = this.flags['across-all-vhosts'] ? 'all vhosts' : `vhost ${this.flags.vhost}`
+    return `Checking leader replicas of quorum queues matching '${this.args.pattern}' in ${scope} ...`
   }
 
-  /** The result is the same whichever node is asked. With -q this check prints nothing, like the original. */
+  /** The result is the same on every node. With -q this check prints no output, like rabbitmqctl. */
   protected override async probe() {
     const {node, vhost, 'across-all-vhosts': isForAll} = this.flags
     const {passed, queues} = await health.checkLeaders(this.client, this.args.pattern, isForAll ? undefined : vhost)
-    // "all quorum queue" is a typo of the original.
+    // "all quorum queue" is a typo in rabbitmqctl.
     const message = passed
       ? `Node ${node} reported all quorum queue as having responsive leader replicas`
       : `Node ${node} reported quorum queues with a missing (not elected) or unresponsive leader replica`
-    const lines = passed ? message : queues.map((queue) => `${queue.readable_name} ${trouble}`).join('\n')
+    const lines = passed ? message : queues.map((queue) => `${queue.readable_name} ${noLeaderMessage}`).join('\n')
     const object = passed ? {result: 'ok', message} : toCriticalQueuesObject(queues, message)
     return {passed, message: this.isQuiet ? '' : lines, object}
   }
 }
 
-const trouble = 'does not have an elected leader replica or the replica was unresponsive'
+const noLeaderMessage = 'does not have an elected leader replica or the replica was unresponsive'

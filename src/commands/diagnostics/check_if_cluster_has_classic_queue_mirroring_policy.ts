@@ -21,24 +21,24 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
   }
 
   protected override async probe() {
-    const plain = await policies.listMirroring(this.client, 'policies')
-    const operators = await policies.listMirroring(this.client, 'operator-policies')
-    if (plain.length + operators.length === 0) {
+    const userPolicies = await policies.listMirroring(this.client, 'policies')
+    const operatorPolicies = await policies.listMirroring(this.client, 'operator-policies')
+    if (userPolicies.length + operatorPolicies.length === 0) {
       return {passed: true, message: 'Cluster reported no policies that enable classic queue mirroring'}
     }
     const lines = [
-      ...plain.map(({name}) => `Policy ${name} enables classic queue mirroring`),
-      ...operators.map(({name}) => `Operator policy ${name} enables classic queue mirroring`),
+      ...userPolicies.map(({name}) => `Policy ${name} enables classic queue mirroring`),
+      ...operatorPolicies.map(({name}) => `Operator policy ${name} enables classic queue mirroring`),
     ]
     const object = {
       result: 'error',
-      policies: plain.map(term),
-      operator_policies: operators.map(term),
+      policies: userPolicies.map(toPolicyTerm),
+      operator_policies: operatorPolicies.map(toPolicyTerm),
       message: 'Cluster reported policies enabling classic queue mirroring',
     }
     return {passed: false, message: lines.join('\n'), object}
   }
 }
 
-const term = (policy: policies.NamedPolicy) =>
+const toPolicyTerm = (policy: policies.NamedPolicy) =>
   termMap(Object.fromEntries(toRow(mirroringPolicyColumns, Object.keys(mirroringPolicyColumns), policy)))

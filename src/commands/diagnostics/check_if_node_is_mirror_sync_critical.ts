@@ -33,10 +33,10 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkMirrors(this.client)
     if (passed && reason) return createSingleNodeResult(node)
-    const what = 'classic mirrored queues without online synchronised mirrors'
-    if (passed) return {passed, message: `Node ${node} reported no ${what}`}
-    const object = toCriticalQueuesObject(queues, `Node ${node} reported local ${what}`)
-    const fate = `would lose its only synchronised replica (master) if node ${node} is stopped`
-    return {passed, message: queues.map((queue) => `${queue.readable_name} ${fate}`).join('\n'), object}
+    const subject = 'classic mirrored queues without online synchronised mirrors'
+    if (passed) return {passed, message: `Node ${node} reported no ${subject}`}
+    const object = toCriticalQueuesObject(queues, `Node ${node} reported local ${subject}`)
+    const consequence = `would lose its only synchronised replica (master) if node ${node} is stopped`
+    return {passed, message: queues.map((queue) => `${queue.readable_name} ${consequence}`).join('\n'), object}
   }
 }

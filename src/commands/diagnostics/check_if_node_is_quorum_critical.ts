@@ -22,8 +22,8 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   }
 
   protected override banner() {
-    const what = this.hasStreams ? 'queues/streams' : 'quorum queues'
-    return `Checking if node ${this.flags.node} is critical for quorum of any ${what} ...`
+    const subject = this.hasStreams ? 'queues/streams' : 'quorum queues'
+    return `Checking if node ${this.flags.node} is critical for quorum of any ${subject} ...`
   }
 
   protected override async probe() {
@@ -31,12 +31,12 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
     const {node = ''} = this.flags
     const {passed, queues, reason} = await health.checkQuorum(this.client)
     if (passed && reason) return createSingleNodeResult(node)
-    const what = this.hasStreams ? 'queues/streams' : 'quorum queues'
-    if (passed) return {passed, message: `Node ${node} reported no ${what} with minimum quorum`}
-    const fate = this.hasStreams
+    const subject = this.hasStreams ? 'queues/streams' : 'quorum queues'
+    if (passed) return {passed, message: `Node ${node} reported no ${subject} with minimum quorum`}
+    const consequence = this.hasStreams
       ? `will become unavailable if node ${node} stops`
       : `would lose quorum if node ${node} is stopped`
     const object = toCriticalQueuesObject(queues, `Node ${node} reported local queues with minimum online quorum`)
-    return {passed, message: queues.map((queue) => `${queue.readable_name} ${fate}`).join('\n'), object}
+    return {passed, message: queues.map((queue) => `${queue.readable_name} ${consequence}`).join('\n'), object}
   }
 }

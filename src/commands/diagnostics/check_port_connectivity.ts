@@ -26,7 +26,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
   }
   static override defaultTimeout = 30
 
-  /** Up to 3.11 the original prints fewer details. */
+  /** Up to 3.11 rabbitmqctl prints fewer details. */
   private isTerse = false
 
   protected override async prepare() {
@@ -36,24 +36,24 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
 
   protected override banner() {
     const {address, node} = this.flags
-    const how = address ? ` using ${address} for node IP address` : ' using hostname resolution'
-    return `Testing TCP connections to all active listeners on node ${node}${this.isTerse ? '' : how} ...`
+    const method = address ? ` using ${address} for node IP address` : ' using hostname resolution'
+    return `Testing TCP connections to all active listeners on node ${node}${this.isTerse ? '' : method} ...`
   }
 
   protected override async probe() {
     const {node = '', address, timeout = 30} = this.flags
     const host = address ?? node.slice(node.indexOf('@') + 1)
     const listeners = sortListeners(await cluster.listListeners(this.client, node))
-    const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.tell(line))
+    const failures = await findUnreachableListeners(host, listeners, timeout * 1000, (line) => this.logAttempt(line))
     if (failures.length > 0) return createUnreachableResult(node, failures)
-    const how = address ? `using ${address} for target IP address` : 'using node hostname resolution'
-    return createReachableResult(node, listeners, this.isTerse ? undefined : how)
+    const method = address ? `using ${address} for target IP address` : 'using node hostname resolution'
+    return createReachableResult(node, listeners, this.isTerse ? undefined : method)
   }
 
   /**
-   * The original prints these lines even with -q; we leave them out of machine-readable output, which they would break.
+   * rabbitmqctl prints these lines even with -q. They are omitted from machine-readable output, which they would break.
    */
-  private tell(line: string): void {
+  private logAttempt(line: string): void {
     if (!this.isTerse && !machineReadableFormatters.has(this.formatterName)) this.io.log(line)
   }
 }

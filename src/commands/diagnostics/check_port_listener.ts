@@ -14,7 +14,7 @@ export default class CheckPortListener extends CheckCommand<typeof CheckPortList
   static override args = {port: Args.string({required: true, description: 'Port to check'})}
   static override flags = timeout
 
-  /** The original accepts a number with any text after it, and then looks for the whole argument. */
+  /** rabbitmqctl accepts a number with any text after it, and then searches for the whole argument. */
   protected override validate() {
     if (!(Number.parseInt(this.args.port, 10) >= 1)) throw UsageError.badArgument('Argument must be a positive integer')
   }

@@ -30,8 +30,8 @@ export default class CheckProtocolListener extends CheckCommand<typeof CheckProt
       const message = `A listener for protocol ${protocol} is running on node ${node}.`
       return {passed: true, message, silent: message, object: {result: 'ok', node, protocol}}
     }
-    const found = protocols.toSorted(compareBytes).join(', ')
-    const message = `Error:\nNo listener for protocol ${protocol} is active on node ${node}. Found listeners for the following protocols: ${found}`
+    const protocolList = protocols.toSorted(compareBytes).join(', ')
+    const message = `Error:\nNo listener for protocol ${protocol} is active on node ${node}. Found listeners for the following protocols: ${protocolList}`
     const object = {result: 'error', missing: protocol, protocols, listeners: listeners.map(toListenerMap)}
     return {passed: false, message, silent: message, object}
   }

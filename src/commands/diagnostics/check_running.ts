@@ -25,7 +25,7 @@ export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
     const {node = ''} = this.flags
     const passed = (await cluster.getBootState(this.client, node)) === 'booted'
     const message = formatRunningState(node, passed)
-    const said = passed ? message : `Error:\n${message}`
-    return {passed, message: said, silent: said, object: {message}}
+    const text = passed ? message : `Error:\n${message}`
+    return {passed, message: text, silent: text, object: {message}}
   }
 }

@@ -20,9 +20,9 @@ export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualH
     const down = await ((await this.isServingNode())
       ? health.listDownVhosts(this.client, node)
       : vhosts.listDownOn(this.client, node))
-    // With the erlang formatter, the original prints nothing when all virtual hosts are running.
-    const fine = this.formatterName === 'erlang' ? '' : `Node ${node} reported all vhosts as running`
-    if (down.length === 0) return {passed: true, message: fine}
+    // With the erlang formatter, rabbitmqctl prints no output when all virtual hosts are running.
+    const successMessage = this.formatterName === 'erlang' ? '' : `Node ${node} reported all vhosts as running`
+    if (down.length === 0) return {passed: true, message: successMessage}
     const message = ['Error:', `Some virtual hosts on node ${node} are down:`, ...down].join('\n')
     return {passed: false, message, object: {result: 'error', down_vhosts: down}}
   }

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
-import {timeout, watching} from '../../cli/parser/flags.js'
+import {timeout, watchFlag} from '../../cli/parser/flags.js'
 import {MemoryReport} from '../../cli/views/memory.js'
 import {isUnit} from '../../cli/views/units.js'
 import * as nodes from '../../client/api/nodes.js'
@@ -19,7 +19,7 @@ export default class MemoryBreakdown extends ApiCommand<typeof MemoryBreakdown> 
       summary: 'Unit of sizes: bytes, kb, mb, gb, tb, pb, kib, mib, tib or pib (default: gb)',
     }),
     ...timeout,
-    ...watching,
+    ...watchFlag,
   }
   static override effect = 'read' as const
   static override actsOnNode = true

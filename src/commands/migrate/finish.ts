@@ -1,4 +1,4 @@
-import {clusters, MigrationCommand} from '../../cli/base/migration.js'
+import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
 import {countOf, describeOutage} from '../../client/api/queue_counts.js'
 import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
@@ -16,7 +16,7 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     differs: 'Nothing was removed, since the old cluster is still in use',
     partial: 'Something came to the old cluster in the meantime',
   }
-  static override flags = clusters
+  static override flags = clusterFlags
   static override verifyWith = 'migrate status'
   static override effect = 'write' as const
 
@@ -28,44 +28,44 @@ export default class Finish extends MigrationCommand<typeof Finish> {
     await assertMarkerMatches(this.old, this.client)
     const {old, client, explicitVhost} = this
     const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
-    const both = {old: old.client, new: client}
-    const staying = links.find(({home}) => home === 'old')
-    if (staying)
-      throw refusal(
-        `the home of '${staying.name}' in vhost '${staying.vhost}' is still ${old.name}: run migrate switch`,
+    const clients = {old: old.client, new: client}
+    const unswitched = links.find(({home}) => home === 'old')
+    if (unswitched)
+      throw createRefusalError(
+        `the home of '${unswitched.name}' in vhost '${unswitched.vhost}' is still ${old.name}: run migrate switch`,
       )
-    await this.expectNobody()
-    const left = await findNonEmptyQueue(old.client, explicitVhost)
-    if (left) {
-      const messages = countOf(left)
-      throw refusal(
+    await this.assertNoClients()
+    const nonEmpty = await findNonEmptyQueue(old.client, explicitVhost)
+    if (nonEmpty) {
+      const messages = countOf(nonEmpty)
+      throw createRefusalError(
         messages === 'unknown'
-          ? `on ${old.name}, ${describeOutage(left)}, so it may still have messages`
-          : `'${left.name}' in vhost '${left.vhost}' still has ${pluralize(messages, 'message')} on ${old.name}`,
+          ? `on ${old.name}, ${describeOutage(nonEmpty)}, so it may still have messages`
+          : `'${nonEmpty.name}' in vhost '${nonEmpty.vhost}' still has ${pluralize(messages, 'message')} on ${old.name}`,
       )
     }
-    // Counting takes seconds, in which somebody may have connected.
-    await this.expectNobody()
-    await removeLinks(both, explicitVhost)
+    // Counting takes seconds, during which a client may have connected.
+    await this.assertNoClients()
+    await removeLinks(clients, explicitVhost)
     if ((await listLinks(client)).length === 0) await clearMigrationMarker(old, client)
-    const late = await findNonEmptyQueue(old.client, explicitVhost)
-    if (late)
+    const refilled = await findNonEmptyQueue(old.client, explicitVhost)
+    if (refilled)
       throw new ToolError(
-        `somebody has published to '${late.name}' in vhost '${late.vhost}' on ${old.name} in the meantime: run migrate start, switch and finish once more.`,
+        `somebody has published to '${refilled.name}' in vhost '${refilled.vhost}' on ${old.name} in the meantime: run migrate start, switch and finish once more.`,
         'partial',
       )
     const comparison = await this.planRunner.plan()
     if (comparison.plan.changes.length > 0) await this.planRunner.print(comparison)
-    const place = explicitVhost === undefined ? '' : ` in vhost '${explicitVhost}'`
-    this.printEnd(
-      `Nothing connects the clusters${place} any more. ${old.name} has no messages and no clients${place && ' there'}.`,
+    const scope = explicitVhost === undefined ? '' : ` in vhost '${explicitVhost}'`
+    this.printConclusion(
+      `Nothing connects the clusters${scope} any more. ${old.name} has no messages and no clients${scope && ' there'}.`,
     )
   }
 
-  private async expectNobody() {
+  private async assertNoClients() {
     const [client] = await listConnectedApplications(this.old.client, this.explicitVhost)
-    if (client) throw refusal(`${formatApplication(client)} is still connected to ${this.old.name}`)
+    if (client) throw createRefusalError(`${formatApplication(client)} is still connected to ${this.old.name}`)
   }
 }
 
-const refusal = (reason: string) => new ToolError(`nothing was removed: ${reason}.`, 'differs')
+const createRefusalError = (reason: string) => new ToolError(`nothing was removed: ${reason}.`, 'differs')

@@ -1,4 +1,4 @@
-import {clusters, MigrationCommand, queueType} from '../../cli/base/migration.js'
+import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
 import {formatList, groupValues} from '../../lib/text.js'
 import {formatApplication, formatSubjects} from '../../operations/diagnostics/text.js'
 import {listQueueUsage} from '../../operations/migrate/progress.js'
@@ -8,7 +8,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
   static override description =
     'Show what `migrate start` would create on the new cluster, what the new one refuses, and who uses which queue on the old one. Nothing is changed'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
-  static override flags = {...clusters, ...queueType}
+  static override flags = {...clusterFlags, ...queueTypeFlag}
   static override effect = 'read' as const
 
   protected override banner() {
@@ -18,10 +18,11 @@ export default class Plan extends MigrationCommand<typeof Plan> {
   protected override async work() {
     await this.preview()
     for (const {application, queues} of await listQueueUsage(this.old.client, this.explicitVhost)) {
-      const places = groupValues(queues, ({vhost}) => vhost).map((own) =>
-        formatSubjects(own.map((queue) => ({kind: 'queue', ...queue}))),
+      const subjects = groupValues(queues, ({vhost}) => vhost).map((group) =>
+        formatSubjects(group.map((queue) => ({kind: 'queue', ...queue}))),
       )
-      const use = places.length > 0 ? `consumes from ${formatList(places)}` : 'is connected, and consumes from no queue'
+      const use =
+        subjects.length > 0 ? `consumes from ${formatList(subjects)}` : 'is connected, and consumes from no queue'
       this.io.warn(`On ${this.old.name}, ${formatApplication(application)} ${use}.`)
     }
   }

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {clusters, MigrationCommand, queueType} from '../../cli/base/migration.js'
+import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
 import {planFlags} from '../../cli/base/plan_runner.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
@@ -19,8 +19,8 @@ export default class Start extends MigrationCommand<typeof Start> {
     'Create the virtual hosts, users, policies, exchanges, queues and bindings of the old cluster on the new one. Then the new cluster carries all that is published there to the queues of the old one, where the consumers still are. The old cluster stays as it is'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green --queue-type quorum']
   static override flags = {
-    ...clusters,
-    ...queueType,
+    ...clusterFlags,
+    ...queueTypeFlag,
     'from-amqp': Flags.string({
       helpValue: '<url>',
       summary: 'AMQP address of the old cluster as the new one reaches it, such as amqps://mq1:5671',
@@ -42,7 +42,7 @@ export default class Start extends MigrationCommand<typeof Start> {
     return 'Preparing the new cluster ...'
   }
 
-  /** What the new cluster refuses does not keep the rest from being connected. */
+  /** Definitions that the new cluster rejects do not prevent the other queues from being connected. */
   protected override async work() {
     await assertDistinctClusters(this.old, this.client)
     await assertMarkerMatches(this.old, this.client)
@@ -60,24 +60,24 @@ export default class Start extends MigrationCommand<typeof Start> {
     const links = await listLinks(client)
     const linked = new Set(links.map(keyOf))
     const queues: QueuePair[] = []
-    const refusals: string[] = []
+    const blockers: string[] = []
     for (const queue of await this.listQueues()) {
       const name = `'${queue.name}' in vhost '${queue.vhost}'`
-      const refusal = this.whyRefused(queue)
+      const blocker = this.findBlocker(queue)
       if (linked.has(keyOf(queue))) queues.push(queue)
       else if (isExpiringDelayQueue(queue))
         this.io.warn(`Note: ${name} is not connected, since it only delays messages, and expires.`)
-      else if (refusal) refusals.push(`${name} ${refusal}`)
+      else if (blocker) blockers.push(`${name} ${blocker}`)
       else queues.push(queue)
     }
     if (queues.length > 0) {
       const user = await writeMigrationMarker(old, client, this.flags['make-user'])
-      const homes = new Set(queues.map(({vhost}) => vhost))
-      const login = user === undefined ? undefined : await ensureShovelUser(old.client, user, homes, links)
+      const vhostNames = new Set(queues.map(({vhost}) => vhost))
+      const credentials = user === undefined ? undefined : await ensureShovelUser(old.client, user, vhostNames, links)
       await createLinks(
         {old: old.client, new: client},
         queues,
-        await old.createUriBuilder(this.flags['from-amqp'], login),
+        await old.createUriBuilder(this.flags['from-amqp'], credentials),
       )
     }
     const [stuck] = await waitForLinks(client, await listLinks(client))
@@ -86,22 +86,22 @@ export default class Start extends MigrationCommand<typeof Start> {
         `the new cluster cannot carry messages of '${stuck.link.name}' to ${old.name}: ${stuck.reason}.`,
         'unavailable',
       )
-    this.printEnd(
+    this.printConclusion(
       `${queues.length === 1 ? '1 queue is' : `${queues.length} queues are`} connected. What is published on the new cluster goes to ${old.name}.`,
     )
-    if (refusals.length > 0) throw new ToolError(refusals.join('\n'), 'partial')
+    if (blockers.length > 0) throw new ToolError(blockers.join('\n'), 'partial')
   }
 
   private async listQueues(): Promise<QueuePair[]> {
     const {old, client, explicitVhost} = this
-    const known =
+    const oldVhosts =
       explicitVhost === undefined ? (await vhosts.list(old.client, ['name'])).map(({name}) => name) : [explicitVhost]
-    const there = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
-    const shared = known.filter((name) => there.has(name))
+    const newVhosts = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
+    const shared = oldVhosts.filter((name) => newVhosts.has(name))
     return (await Promise.all(shared.map((name) => listQueuePairs({old: old.client, new: client}, name)))).flat()
   }
 
-  private whyRefused(queue: QueuePair): string | undefined {
+  private findBlocker(queue: QueuePair): string | undefined {
     if (queue.new.outage)
       return `was not connected: on the new cluster, ${queue.new.outage}. When it is running, run migrate start again.`
     if (queue.old.isDown)

@@ -1,4 +1,4 @@
-import {clusters, MigrationCommand} from '../../cli/base/migration.js'
+import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
 import {formatCount} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
@@ -7,15 +7,15 @@ import {assertMarkerMatches} from '../../operations/migrate/clusters.js'
 import {listLinks} from '../../operations/migrate/links.js'
 import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
 
-/** People see this many queues. Programs get all. */
-const shown = 15
+/** On a terminal only; other output is complete. */
+const maxRows = 15
 
 export default class Status extends MigrationCommand<typeof Status> {
   static override summary = 'Show how far a migration is'
   static override description =
     'Show where the consumers of each queue can be, its messages on both clusters, and which applications are still on the old one'
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
-  static override flags = clusters
+  static override flags = clusterFlags
   static override defaultFormatter = 'table' as const
   static override effect = 'read' as const
 
@@ -24,20 +24,23 @@ export default class Status extends MigrationCommand<typeof Status> {
     const {old, client, explicitVhost} = this
     const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
     const all = await fetchLinkProgress({old: old.client, new: client}, links)
-    const isForPeople = this.formatterName === 'aligned'
-    // A queue needs a look while it is missing, or has messages where its consumers are not.
-    const left = all.filter((each) => each[each.home] === null || each[each.home === 'new' ? 'old' : 'new'] !== 0)
-    const rows = (isForPeople && all.length > shown ? left.slice(0, shown) : all).map((each) =>
+    const isInteractive = this.formatterName === 'aligned'
+    // A queue is pending while it is missing, or has messages on the cluster without its consumers.
+    const pending = all.filter((each) => each[each.home] === null || each[each.home === 'new' ? 'old' : 'new'] !== 0)
+    const rows = (isInteractive && all.length > maxRows ? pending.slice(0, maxRows) : all).map((each) =>
       Object.entries({vhost: each.vhost, name: each.name, home: each.home, old: each.old, new: each.new}),
     )
-    if (rows.length > 0 || !isForPeople) await this.printRows(rows)
+    if (rows.length > 0 || !isInteractive) await this.printRows(rows)
     const moved = all.filter(({home}) => home === 'new').length
     this.io.warn(`${formatCount(moved)} of ${formatCount(all.length)} queues have their home on the new cluster.`)
-    const lacking = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
-    if (lacking.length > 0)
-      this.io.warn(`The new cluster lacks ${pluralize(lacking.length, 'binding')} of ${old.name}: see migrate plan.`)
-    const people = await listConnectedApplications(old.client, explicitVhost)
-    for (const client of people.slice(0, shown)) this.io.warn(`Still on ${old.name}: ${formatApplication(client)}`)
-    if (people.length > shown) this.io.warn(`… and ${people.length - shown} more applications`)
+    const missingBindings = (await this.compare()).plan.changes.filter(({kind}) => kind === binding)
+    if (missingBindings.length > 0)
+      this.io.warn(
+        `The new cluster lacks ${pluralize(missingBindings.length, 'binding')} of ${old.name}: see migrate plan.`,
+      )
+    const applications = await listConnectedApplications(old.client, explicitVhost)
+    for (const client of applications.slice(0, maxRows))
+      this.io.warn(`Still on ${old.name}: ${formatApplication(client)}`)
+    if (applications.length > maxRows) this.io.warn(`… and ${applications.length - maxRows} more applications`)
   }
 }

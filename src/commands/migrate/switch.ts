@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {clusters, MigrationCommand} from '../../cli/base/migration.js'
+import {clusterFlags, MigrationCommand} from '../../cli/base/migration.js'
 import {planFlags} from '../../cli/base/plan_runner.js'
 import {parseMatchFlag} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
@@ -27,7 +27,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   ]
   static override args = {queue: Args.string({multiple: true, required: false, description: 'Names of queues'})}
   static override flags = {
-    ...clusters,
+    ...clusterFlags,
     match: Flags.string({helpValue: '<regexp>', summary: 'Switch the queues whose names match a regular expression'}),
     all: Flags.boolean({summary: 'Switch all queues of the virtual host'}),
     back: Flags.boolean({summary: 'Let their consumers be on the old cluster again'}),
@@ -60,36 +60,36 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     await assertMarkerMatches(this.old, this.client)
     const {client, flags} = this
     const home = flags.back ? 'old' : 'new'
-    const chosen = this.choose((await listLinks(client)).filter(({vhost}) => vhost === flags.vhost))
-    if (chosen.length === 0) return this.printEnd('No queues match.')
+    const selected = this.selectLinks((await listLinks(client)).filter(({vhost}) => vhost === flags.vhost))
+    if (selected.length === 0) return this.printConclusion('No queues match.')
     const isGentle = ({value}: MigrationLink) => value['src-consumer-args'] !== undefined
     const isStarted = await fetchStartedPredicate(client)
-    const open = chosen.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
-    const turned = open.filter((link) => link.home !== home)
+    const pending = selected.filter((link) => link.home !== home || isGentle(link) !== flags.gently || !isStarted(link))
+    const reversed = pending.filter((link) => link.home !== home)
     const {client: old} = this.old
-    if (open.length > 0)
+    if (pending.length > 0)
       await awaitAll([old, client].map((cluster) => disableDefaultDeliveryLimit(cluster, [flags.vhost])))
-    if (turned.length > 0 && !flags['allow-data-loss']) await this.expectNoLoss(turned)
-    if (open.length > 0) await switchLinks(client, open, home, flags.gently)
-    const [stuck] = await waitForLinks(client, chosen)
+    if (reversed.length > 0 && !flags['allow-data-loss']) await this.assertNoLoss(reversed)
+    if (pending.length > 0) await switchLinks(client, pending, home, flags.gently)
+    const [stuck] = await waitForLinks(client, selected)
     if (stuck)
       throw new ToolError(
         `the messages of '${stuck.link.name}' do not move: ${stuck.reason}. Nothing is lost.`,
         'unavailable',
       )
-    const what = chosen.length === 1 ? `'${chosen[0]?.name}'` : `${chosen.length} queues`
-    this.printEnd(`The consumers of ${what} can be on the ${home} cluster now.`)
+    const subject = selected.length === 1 ? `'${selected[0]?.name}'` : `${selected.length} queues`
+    this.printConclusion(`The consumers of ${subject} can be on the ${home} cluster now.`)
   }
 
   /** @throws ToolError (2) if the other cluster would lose messages of one of these queues */
-  private async expectNoLoss(links: readonly MigrationLink[]) {
+  private async assertNoLoss(links: readonly MigrationLink[]) {
     const {vhost, back, gently} = this.flags
     const all = await listQueuePairs({old: this.old.client, new: this.client}, vhost)
     const to = back ? 'old' : 'new'
     for (const {name, home} of links) {
-      const twins = all.find((each) => each.name === name)
+      const pair = all.find((each) => each.name === name)
       // The shovel of a queue that is missing fails, and its messages stay.
-      const reason = twins && findSwitchBlocker(twins[home], twins[to], gently)
+      const reason = pair && findSwitchBlocker(pair[home], pair[to], gently)
       if (reason)
         throw new ToolError(
           `nothing was switched: on the ${to} cluster, '${name}' ${reason}. Change that first, or add --allow-data-loss.`,
@@ -99,7 +99,7 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   }
 
   /** @throws ToolError (65) for a queue that is not connected, or a virtual host without any */
-  private choose(links: readonly MigrationLink[]): MigrationLink[] {
+  private selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
     const isMatch = parseMatchFlag(this.flags.match)
     const missing = this.names.find((name) => !links.some((link) => link.name === name))
     if (missing !== undefined)

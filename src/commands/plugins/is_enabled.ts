@@ -40,14 +40,14 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
     const active = await plugins.listRunning(this.client, `${node}`)
     const missing = this.args.plugin.filter((name) => !active.includes(name))
     if (missing.length === 0)
-      return this.say(capitalize(`${describePlugins(this.args.plugin)} enabled on node ${node}`))
+      return this.printSuccess(capitalize(`${describePlugins(this.args.plugin)} enabled on node ${node}`))
     const message = `${capitalize(`${describePlugins(missing)} not enabled on node ${node}. `)}Enabled plugins and dependencies: ${active.join(', ')}`
     if (!this.isObjectFormat) throw new ToolError(message, 'unavailable', {layout: 'block'})
     const text = await this.formatValue(termMap({message, result: 'error'}))
     throw new ToolError(text.trimEnd(), 'unavailable', {layout: 'bare'})
   }
 
-  private say(message: string) {
+  private printSuccess(message: string) {
     return this.printValue(this.isObjectFormat ? termMap({message, result: 'ok'}) : message)
   }
 }
@@ -55,5 +55,5 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
 const describePlugins = (names: string[]) =>
   names.length === 1 ? `plugin ${names[0]} is` : `plugins ${names.join(', ')} are`
 
-/** Like the original, turns everything after the first letter into lower case, even the node's name. */
+/** Like rabbitmqctl, converts everything after the first letter to lower case, even the node's name. */
 const capitalize = (text: string) => text.slice(0, 1).toUpperCase() + text.slice(1).toLowerCase()

@@ -50,10 +50,10 @@ export default class List extends ApiCommand<typeof List> {
     if (verbose) await this.warnOfLimitation('does not list the dependencies of plugins', '; they are left empty')
     const detail = verbose ? 'verbose' : minimal ? 'minimal' : 'normal'
     const active = await plugins.listActive(this.client, `${node}`)
-    const shown = active.filter(
+    const matches = active.filter(
       (plugin) => plugins.isPlugin(plugin) && isMatch(plugin.name) && (plugin.isExplicit || !enabled),
     )
-    if (formatter !== undefined) return this.printValue(toPluginsTerm(shown, detail))
-    for (const line of formatPlugins(shown, detail, `${node}`, this.isQuiet)) this.io.log(line)
+    if (formatter !== undefined) return this.printValue(toPluginsTerm(matches, detail))
+    for (const line of formatPlugins(matches, detail, `${node}`, this.isQuiet)) this.io.log(line)
   }
 }

@@ -18,8 +18,8 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
   }
   static override flags = {...vhost, ...membershipFlag, ...timeout}
 
-  /** Up to 4.2 the original speaks of replicas of quorum queues only. */
-  private isGeneral = true
+  /** Up to 4.2 the banner of rabbitmq-queues says "replica". */
+  private supportsAllRaftTypes = true
 
   protected override validate() {
     assertMembership(this.flags.membership)
@@ -28,12 +28,12 @@ export default class AddMember extends ActionCommand<typeof AddMember> {
   protected override async prepare() {
     await super.prepare()
     await replicas.assertRunningMember(this.client, this.args.node)
-    this.isGeneral = await replicas.supportsAllRaftTypes(this.client)
+    this.supportsAllRaftTypes = await replicas.supportsAllRaftTypes(this.client)
   }
 
   protected override banner() {
-    const what = this.isGeneral ? 'member' : 'replica'
-    return `Adding a ${what} for queue ${this.args.queue} on node ${this.args.node}...`
+    const noun = this.supportsAllRaftTypes ? 'member' : 'replica'
+    return `Adding a ${noun} for queue ${this.args.queue} on node ${this.args.node}...`
   }
 
   protected override perform() {

@@ -30,8 +30,8 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 
-  /** Up to 4.2 the original speaks of quorum queues only. */
-  private isGeneral = true
+  /** Up to 4.2 the banner of rabbitmq-queues says "quorum queues". */
+  private supportsAllRaftTypes = true
 
   protected override validate() {
     super.validate()
@@ -43,19 +43,19 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   protected override async prepare() {
     await super.prepare()
     await replicas.assertRunningMember(this.client, this.args.node)
-    this.isGeneral = await replicas.supportsAllRaftTypes(this.client)
+    this.supportsAllRaftTypes = await replicas.supportsAllRaftTypes(this.client)
   }
 
   protected override banner() {
-    const queues = this.isGeneral ? 'queues' : 'quorum queues'
+    const queues = this.supportsAllRaftTypes ? 'queues' : 'quorum queues'
     return `Growing ${this.args.strategy} ${queues} on ${this.args.node}...`
   }
 
   protected override async items() {
-    const {'vhost-pattern': ofVhost, 'queue-pattern': ofQueue, membership} = this.flags
-    // Like the original, compiles the patterns only when there is a queue to match.
+    const {'vhost-pattern': vhostPattern, 'queue-pattern': queuePattern, membership} = this.flags
+    // Like rabbitmq-queues, compiles the patterns only when there is a queue to match.
     const isMatch = (vhost: string, queue: string) =>
-      compileBytePattern(ofVhost)(vhost) && compileBytePattern(ofQueue)(queue)
+      compileBytePattern(vhostPattern)(vhost) && compileBytePattern(queuePattern)(queue)
     const strategy = this.args.strategy as replicas.GrowOptions['strategy']
     const changes = await replicas.grow(this.client, this.args.node, {strategy, isMatch, membership})
     return this.flags['errors-only'] ? filterFailedChanges(changes) : changes

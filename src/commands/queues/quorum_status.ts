@@ -23,35 +23,35 @@ export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
   static override actsOnNode = true
   static override defaultFormatter: FormatterName = 'pretty_table'
 
-  /** Up to 4.2 the original speaks of quorum queues only. */
-  private isGeneral = true
+  /** Up to 4.2 the banner of rabbitmq-queues says "quorum queue". */
+  private supportsAllRaftTypes = true
 
   protected override async prepare() {
     await super.prepare()
-    this.isGeneral = await supportsAllRaftTypes(this.client)
+    this.supportsAllRaftTypes = await supportsAllRaftTypes(this.client)
   }
 
   protected override banner() {
-    const what = this.isGeneral ? 'queue' : 'quorum queue'
-    return `Status of ${what} ${this.args.queue} on node ${this.flags.node} ...`
+    const noun = this.supportsAllRaftTypes ? 'queue' : 'quorum queue'
+    return `Status of ${noun} ${this.args.queue} on node ${this.flags.node} ...`
   }
 
   protected override async work() {
     const {replicas, isPartial} = await status.get(this.client, this.flags.vhost, this.args.queue)
     if (isPartial) {
-      const {rabbitmq_version: release} = await overview.get(this.client)
+      const {rabbitmq_version: version} = await overview.get(this.client)
       await this.warnOfLimitation(
-        `of RabbitMQ ${release} shows only which replicas are online and which one leads`,
+        `of RabbitMQ ${version} shows only which replicas are online and which one leads`,
         '; the other columns are empty',
       )
     }
     const rows = replicas.map((replica) =>
-      Object.entries(replica).map(([heading, value]) => [heading, term(value)] as const),
+      Object.entries(replica).map(([heading, value]) => [heading, toStatusTerm(value)] as const),
     )
     await printSummary(this, rows)
   }
 }
 
-/** States are atoms; an empty text means that the broker could not ask the node. */
-const term = (value: string | number | bigint | null): Term =>
+/** States are atoms; an empty string means that the broker could not reach the node. */
+const toStatusTerm = (value: string | number | bigint | null): Term =>
   typeof value === 'string' && value !== '' ? atom(value) : value

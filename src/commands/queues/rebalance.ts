@@ -32,8 +32,8 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
   static override defaultFormatter: FormatterName = 'pretty_table'
 
   protected override validate() {
-    const {'vhost-pattern': ofVhost, 'queue-pattern': ofQueue} = this.flags
-    if (ofVhost !== '.*' || ofQueue !== '.*')
+    const {'vhost-pattern': vhostPattern, 'queue-pattern': queuePattern} = this.flags
+    if (vhostPattern !== '.*' || queuePattern !== '.*')
       throw new MissingFromApi('the management API can only rebalance all queues at once', 'leave out the patterns')
   }
 
@@ -42,8 +42,8 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
     const {type} = this.args
     const types = ['all', ...(await leaders.listTypes(this.client)).sort()]
     if (types.includes(type)) return
-    const words = `type ${type} is not supported. Try one of ${types.join(', ')}.`
-    throw new ToolError(words, 'unavailable', {layout: 'block'})
+    const message = `type ${type} is not supported. Try one of ${types.join(', ')}.`
+    throw new ToolError(message, 'unavailable', {layout: 'block'})
   }
 
   protected override banner() {
@@ -56,7 +56,7 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
 
   protected override async work() {
     if (!this.isObjectFormat) return printSummary(this, await this.rebalance())
-    const {rabbitmq_version: release} = await overview.get(this.client)
-    await this.printValue(await this.withNode(toLeaderTerms(await this.rebalance(), release)))
+    const {rabbitmq_version: version} = await overview.get(this.client)
+    await this.printValue(await this.withNode(toLeaderTerms(await this.rebalance(), version)))
   }
 }

@@ -11,8 +11,8 @@ import {
 import * as superStreams from '../../client/api/super_streams.js'
 import * as releases from '../../client/api/versions.js'
 
-const text = (helpValue: string, summary: string) => Flags.string({helpValue, summary})
-const number = (helpValue: string, summary: string) => Flags.integer({helpValue, summary})
+const stringFlag = (helpValue: string, summary: string) => Flags.string({helpValue, summary})
+const integerFlag = (helpValue: string, summary: string) => Flags.integer({helpValue, summary})
 
 export default class AddSuperStream extends ActionCommand<typeof AddSuperStream> {
   static override summary = 'Declare a super stream: an exchange and one stream per partition'
@@ -27,17 +27,17 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
   static override args = {name: Args.string({required: true, description: 'Name of the super stream'})}
   static override flags = {
     ...vhost,
-    partitions: number('<partitions>', 'Number of partitions (default: 3, or one for each binding key)'),
-    'binding-keys': text('<binding-keys>', 'Comma-separated binding keys, one partition for each'),
-    'routing-keys': text('<routing-keys>', 'Name of --binding-keys in 3.x'),
-    'max-length-bytes': text('<max-length-bytes>', 'Maximum size of each partition, for example 20gb'),
-    'max-age': text('<max-age>', 'How long to keep segments, as an ISO 8601 duration such as P5DT8H'),
-    'stream-max-segment-size-bytes': text(
+    partitions: integerFlag('<partitions>', 'Number of partitions (default: 3, or one for each binding key)'),
+    'binding-keys': stringFlag('<binding-keys>', 'Comma-separated binding keys, one partition for each'),
+    'routing-keys': stringFlag('<routing-keys>', 'Name of --binding-keys in 3.x'),
+    'max-length-bytes': stringFlag('<max-length-bytes>', 'Maximum size of each partition, for example 20gb'),
+    'max-age': stringFlag('<max-age>', 'How long to keep segments, as an ISO 8601 duration such as P5DT8H'),
+    'stream-max-segment-size-bytes': stringFlag(
       '<stream-max-segment-size-bytes>',
       'Maximum size of a segment, for example 500mb',
     ),
-    'leader-locator': text('<leader-locator>', 'Where to place the leaders: client-local or balanced'),
-    'initial-cluster-size': number('<initial-cluster-size>', 'Number of replicas of each partition'),
+    'leader-locator': stringFlag('<leader-locator>', 'Where to place the leaders: client-local or balanced'),
+    'initial-cluster-size': integerFlag('<initial-cluster-size>', 'Number of replicas of each partition'),
   }
   static override errorTexts = superStreamErrorTexts
 

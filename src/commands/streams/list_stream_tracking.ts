@@ -40,12 +40,12 @@ export default class ListStreamTracking extends ApiCommand<typeof ListStreamTrac
   protected override async work() {
     const type = types.find((each) => this.flags[each]) ?? 'all'
     const {offsets, writers} = await streams.getTracking(this.client, this.flags.vhost, this.args.stream, type)
-    const all = [...rows('writer', writers), ...rows('offset', offsets)]
+    const all = [...toRows('writer', writers), ...toRows('offset', offsets)]
     if (all.length > 0 || this.formatterName === 'aligned') await this.printRows(all)
   }
 }
 
-const rows = (type: string, values: Record<string, number> = {}): Row[] =>
+const toRows = (type: string, values: Record<string, number> = {}): Row[] =>
   Object.entries(values)
     .sort(([one], [other]) => compareBytes(one, other))
     .map(([name, value]) => [

@@ -35,15 +35,15 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
 
   protected override async perform() {
     const {name, policy: age} = this.args
-    const wanted = parseMaxAgeMs(age)
-    if (wanted === undefined) throw new ToolError('invalid_max_age', 'unavailable', {layout: 'block'})
-    const {ageMs, policy} = await this.retention()
-    if (ageMs === wanted) return
+    const desiredMs = parseMaxAgeMs(age)
+    if (desiredMs === undefined) throw new ToolError('invalid_max_age', 'unavailable', {layout: 'block'})
+    const {ageMs, policy} = await this.fetchRetention()
+    if (ageMs === desiredMs) return
     await this.preferVia('can set the retention of a stream only through a policy')
     throw new ToolError(formatRetentionAdvice({vhost: this.flags.vhost, name, age}, policy), 'unavailable')
   }
 
-  private async retention() {
+  private async fetchRetention() {
     try {
       return await streams.getRetention(this.client, this.flags.vhost, this.args.name)
     } catch (error) {

@@ -12,21 +12,21 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
   static override access = 'the monitoring tag'
   static override defaultTimeout = 120
 
-  /** Up to 3.10 the original speaks of quorum queues only. */
-  private isOld = false
+  /** Up to 3.10 the messages of rabbitmq-upgrade mention only quorum queues. */
+  private isQuorumOnly = false
 
   protected override async prepare() {
     await super.prepare()
-    this.isOld = !(await isBrokerAtLeast(this.client, '3.11'))
+    this.isQuorumOnly = !(await isBrokerAtLeast(this.client, '3.11'))
   }
 
   protected override banner() {
-    const queues = this.isOld ? 'quorum queues' : 'quorum queues and streams'
+    const queues = this.isQuorumOnly ? 'quorum queues' : 'quorum queues and streams'
     return `Will wait for a quorum + 1 of nodes to be online for all ${queues} for ${this.flags.timeout} seconds...`
   }
 
-  protected override get complaint() {
-    const queues = this.isOld ? 'quorum queues' : 'quorum queues or streams'
+  protected override get timeoutMessage() {
+    const queues = this.isQuorumOnly ? 'quorum queues' : 'quorum queues or streams'
     return `time is up, no quorum + 1 online replicas came online for at least some ${queues}`
   }
 
@@ -36,7 +36,7 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
     await super.work()
   }
 
-  protected override async findObstacle() {
+  protected override async findBlocker() {
     const {passed, reason} = await health.checkQuorum(this.client)
     return passed ? undefined : `${reason}`
   }

@@ -13,11 +13,11 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
   static override access = 'the monitoring tag'
   static override defaultTimeout = 120
 
-  protected override readonly complaint =
+  protected override readonly timeoutMessage =
     'time is up, no synchronised mirror came online for at least some classic mirrored queues'
 
   protected override banner() {
-    // "mirror be online" is a typo of the original.
+    // "mirror be online" is a typo in rabbitmq-upgrade.
     return `Will wait for a synchronised mirror be online for all classic mirrored queues for ${this.flags.timeout} seconds...`
   }
 
@@ -28,7 +28,7 @@ export default class AwaitOnlineSynchronizedMirror extends WaitCommand<typeof Aw
     await super.work()
   }
 
-  protected override async findObstacle() {
+  protected override async findBlocker() {
     const {passed, reason} = await health.checkMirrors(this.client)
     return passed ? undefined : `${reason}`
   }

@@ -28,7 +28,7 @@ export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
 
   protected override async work() {
     if (!this.isObjectFormat) return printSummary(this, await this.rebalance())
-    const {rabbitmq_version: release} = await overview.get(this.client)
-    await this.printValue(await this.withNode(toLeaderTerms(await this.rebalance(), release)))
+    const {rabbitmq_version: version} = await overview.get(this.client)
+    await this.printValue(await this.withNode(toLeaderTerms(await this.rebalance(), version)))
   }
 }

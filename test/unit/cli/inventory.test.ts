@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {Command} from '@oclif/core/command'
 import {describe, expect, it} from 'vitest'
 import {ApiCommand} from '../../../src/cli/base/api.js'
-import {connection, general, meaningless, tableSwitches} from '../../../src/cli/parser/flags.js'
+import {connectionFlags, generalFlags, ignoredFlags, tableFlags} from '../../../src/cli/parser/flags.js'
 import {blockNetwork} from '../../helpers/network.js'
 import {root} from '../../helpers/paths.js'
 import {run} from '../../helpers/run.js'
@@ -172,9 +172,9 @@ describe.each(Object.values(commands))('$id', ({id, aliases, summary, descriptio
 describe('the options that every command takes', () => {
   /** The file begins with a comment about its source. */
   const original = readFileSync(join(root, 'test/data/original_options.txt'), 'utf8').split('\n')
-  const ofOriginal = {...general, ...meaningless, ...tableSwitches}
+  const ofOriginal = {...generalFlags, ...ignoredFlags, ...tableFlags}
 
-  for (const [name, flag] of Object.entries<{char?: string | undefined}>(connection)) {
+  for (const [name, flag] of Object.entries<{char?: string | undefined}>(connectionFlags)) {
     it(`include --${name}, which the original lacks, without a short form`, () => {
       expect(original).not.toContain(`--${name}`)
       expect(flag.char).toBeUndefined()

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {connection} from '../../../src/cli/parser/flags.js'
+import {connectionFlags} from '../../../src/cli/parser/flags.js'
 import {createEnvironmentLayer, type SettingKey, settingKeys} from '../../../src/config/layers.js'
 import {blockNetwork} from '../../helpers/network.js'
 import {pages} from '../../helpers/pages.js'
@@ -14,7 +14,7 @@ const all = [...settingKeys, ...apart]
 const flagOf = (key: string) => `--${key.replaceAll('_', '-')}`
 const variableOf = (key: string) => (key === 'node' ? 'RABBITMQ_NODENAME' : `RMQCTL_${key.toUpperCase()}`)
 
-const flags = new Set([...Object.keys(connection), 'timeout', 'vhost', 'node'].map((name) => `--${name}`))
+const flags = new Set([...Object.keys(connectionFlags), 'timeout', 'vhost', 'node'].map((name) => `--${name}`))
 /** Reads the setting from the environment. `1` is a valid value for numbers and switches too. */
 const isVariable = (key: string) =>
   apart.includes(key) || createEnvironmentLayer({[variableOf(key)]: '1'}).values[key as SettingKey] !== undefined
@@ -49,7 +49,7 @@ describe('docs/configuration.md', () => {
 
 it('the page about options lists each setting', async () => {
   const {stdout: block} = await run('help', 'options')
-  for (const name of Object.keys(connection)) expect(block).toContain(`--${name}`)
+  for (const name of Object.keys(connectionFlags)) expect(block).toContain(`--${name}`)
   // A setting without a flag is listed by its variable or its key.
   for (const key of settingKeys.filter((each) => !flags.has(flagOf(each)))) {
     expect(block).toContain(isVariable(key) ? `${variableOf(key)}, ${key}` : key)

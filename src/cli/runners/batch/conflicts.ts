@@ -1,36 +1,36 @@
-/** The objects that a command changes or needs. */
-export interface Claims {
+/** The objects that a command changes or depends on. */
+export interface ResourceAccess {
   /** Whether it only reads, may change anything, or touches only the objects that it names. */
-  reach: 'reads' | 'all' | 'named'
+  scope: 'reads' | 'all' | 'named'
   changes: readonly string[]
   /** Objects that must exist, and that no other command may change at the same time. */
-  needs: readonly string[]
+  dependencies: readonly string[]
 }
 
-type Words = readonly (string | undefined)[]
-type Rule = (vhost: string, words: Words) => Omit<Claims, 'reach'>
+type CommandArgs = readonly (string | undefined)[]
+type Rule = (vhost: string, args: CommandArgs) => Omit<ResourceAccess, 'scope'>
 
 const key = (...parts: readonly (string | undefined)[]) => JSON.stringify(parts)
 
-const user: Rule = (_, [name]) => ({changes: [key('user', name)], needs: []})
-const vhostOf = (name: string | undefined) => key('vhost', name)
-const namedVhost: Rule = (_, [name]) => ({changes: [vhostOf(name)], needs: []})
-const ownVhost: Rule = (vhost) => ({changes: [vhostOf(vhost)], needs: []})
+const user: Rule = (_, [name]) => ({changes: [key('user', name)], dependencies: []})
+const vhostKey = (name: string | undefined) => key('vhost', name)
+const namedVhost: Rule = (_, [name]) => ({changes: [vhostKey(name)], dependencies: []})
+const currentVhost: Rule = (vhost) => ({changes: [vhostKey(vhost)], dependencies: []})
 /** Permissions need both the user and the virtual host. */
 const grant: Rule = (vhost, [name]) => ({
   changes: [key('permissions', vhost, name)],
-  needs: [vhostOf(vhost), key('user', name)],
+  dependencies: [vhostKey(vhost), key('user', name)],
 })
 /** An object in a virtual host, named by the first arguments. */
 const inVhost =
   (kind: string, count = 1): Rule =>
-  (vhost, words) => ({changes: [key(kind, vhost, ...words.slice(0, count))], needs: [vhostOf(vhost)]})
-const ofCluster: Rule = (_, [name]) => ({changes: [key('global', name)], needs: []})
+  (vhost, args) => ({changes: [key(kind, vhost, ...args.slice(0, count))], dependencies: [vhostKey(vhost)]})
+const globalParameter: Rule = (_, [name]) => ({changes: [key('global', name)], dependencies: []})
 
 /** Policies of a virtual host keep their order: a queue that loses one gets the next one at once, which may drop messages. */
 const policies = inVhost('policies', 0)
-const parameter: Rule = (vhost, words) =>
-  words[0] === 'operator_policy' ? policies(vhost, words) : inVhost('parameter', 2)(vhost, words)
+const parameter: Rule = (vhost, args) =>
+  args[0] === 'operator_policy' ? policies(vhost, args) : inVhost('parameter', 2)(vhost, args)
 
 /** The commands that touch only the objects that they name. */
 const rules: Readonly<Record<string, Rule>> = {
@@ -48,10 +48,10 @@ const rules: Readonly<Record<string, Rule>> = {
   set_vhost_tags: namedVhost,
   enable_vhost_deletion_protection: namedVhost,
   disable_vhost_deletion_protection: namedVhost,
-  set_vhost_limits: ownVhost,
-  clear_vhost_limits: ownVhost,
-  trace_on: ownVhost,
-  trace_off: ownVhost,
+  set_vhost_limits: currentVhost,
+  clear_vhost_limits: currentVhost,
+  trace_on: currentVhost,
+  trace_off: currentVhost,
   set_permissions: grant,
   clear_permissions: grant,
   set_topic_permissions: grant,
@@ -64,28 +64,28 @@ const rules: Readonly<Record<string, Rule>> = {
   clear_parameter: parameter,
   delete_queue: inVhost('queue'),
   purge_queue: inVhost('queue'),
-  set_global_parameter: ofCluster,
-  clear_global_parameter: ofCluster,
+  set_global_parameter: globalParameter,
+  clear_global_parameter: globalParameter,
 }
 
 /** For a command that may change anything. */
-export const claimsOfAll: Claims = {reach: 'all', changes: [], needs: []}
+export const unrestrictedAccess: ResourceAccess = {scope: 'all', changes: [], dependencies: []}
 
 /** @param id the command's id, with its topic */
-export function claimsOf(id: string, vhost: string, words: Words): Claims {
+export function getResourceAccess(id: string, vhost: string, args: CommandArgs): ResourceAccess {
   const rule = Object.hasOwn(rules, id) ? rules[id] : undefined
-  if (rule) return {reach: 'named', ...rule(vhost, words)}
-  return /^(diagnostics:)?(list|check)_/.test(id) ? {...claimsOfAll, reach: 'reads'} : claimsOfAll
+  if (rule) return {scope: 'named', ...rule(vhost, args)}
+  return /^(diagnostics:)?(list|check)_/.test(id) ? {...unrestrictedAccess, scope: 'reads'} : unrestrictedAccess
 }
 
 /** Whether two commands must keep their order. */
-export function collide(one: Claims, other: Claims): boolean {
-  if (one.reach !== 'named' || other.reach !== 'named') return !(one.reach === 'reads' && other.reach === 'reads')
-  return changesFor(one, other) || changesFor(other, one)
+export function isConflicting(one: ResourceAccess, other: ResourceAccess): boolean {
+  if (one.scope !== 'named' || other.scope !== 'named') return !(one.scope === 'reads' && other.scope === 'reads')
+  return affects(one, other) || affects(other, one)
 }
 
-/** Whether one command changes an object that the other changes or needs. */
-function changesFor({changes}: Claims, other: Claims): boolean {
-  for (const name of changes) if (other.changes.includes(name) || other.needs.includes(name)) return true
+/** Whether one command changes an object that the other changes or depends on. */
+function affects({changes}: ResourceAccess, other: ResourceAccess): boolean {
+  for (const name of changes) if (other.changes.includes(name) || other.dependencies.includes(name)) return true
   return false
 }

@@ -8,18 +8,18 @@ import type {Connection} from '../../base/connection.js'
 import {RemovalCommand} from '../../base/removal.js'
 import {printHelp} from '../../help/index.js'
 import {findCommand} from '../../parser/find_command.js'
-import {connection, selectsObjects} from '../../parser/flags.js'
+import {connectionFlags, selectsObjects} from '../../parser/flags.js'
 import {type Invocation, lastValue, parseCommandLine} from '../../parser/invocation.js'
 import type {CommandConfig} from '../../parser/load.js'
 import {createCommand, loadCommand} from '../../parser/load.js'
-import {mask, nameWithoutSecrets} from '../../parser/masking.js'
-import {readOptions} from '../../parser/read_options.js'
+import {redactCommandLine, redactCommandName} from '../../parser/masking.js'
+import {parseCommandFlags} from '../../parser/read_options.js'
 import {runNested} from '../../parser/report_error.js'
-import {type Claims, claimsOf, claimsOfAll} from './conflicts.js'
-import type {Line} from './lines.js'
+import {getResourceAccess, type ResourceAccess, unrestrictedAccess} from './conflicts.js'
+import type {BatchLine} from './lines.js'
 
-/** What the commands of a batch take from the `batch` command itself. */
-export interface Batch {
+/** What the commands of a batch inherit from the `batch` command. */
+export interface BatchContext {
   context: Context
   invocation: Invocation
   connection: Connection
@@ -30,15 +30,15 @@ export interface Batch {
 }
 
 /** One command of a batch. */
-export class Job {
+export class BatchJob {
   readonly capture: Capture
-  /** Missing until the command has ended. */
+  /** `undefined` until the command has ended. */
   exitCode: number | undefined
 
   constructor(
     readonly line: number,
-    readonly claims: Claims,
-    /** Whether it changes something, so that its output only says that it did. */
+    readonly access: ResourceAccess,
+    /** Whether it makes a change, so that its output is only a confirmation. */
     readonly isChange: boolean,
     private readonly config: CommandConfig,
     private readonly start: (config: CommandConfig) => Promise<void>,
@@ -46,10 +46,9 @@ export class Job {
     this.capture = new Capture(config.context)
   }
 
-  /** The command line, with stars in the place of secrets. */
-  get shown(): readonly string[] {
-    const {words, command, nameLength} = this.config.invocation
-    return mask(words, command, nameLength)
+  get redactedArgv(): readonly string[] {
+    const {argv, command, nameLength} = this.config.invocation
+    return redactCommandLine(argv, command, nameLength)
   }
 
   async run(): Promise<void> {
@@ -58,47 +57,47 @@ export class Job {
   }
 }
 
-/** Options for the whole program, which a line of a batch cannot change. */
-const ofProgram = [...Object.keys(connection), 'script-name', 'aliases-file']
+/** Flags that a line of a batch cannot change. */
+const batchWideFlags = [...Object.keys(connectionFlags), 'script-name', 'aliases-file']
 
 /**
- * Reads a line of a batch as the program reads its command line, and checks it without asking the broker.
+ * Parses a line of a batch like a command line, and validates it without contacting the broker.
  *
  * @throws ToolError
  */
-export async function prepareJob({number, words}: Line, batch: Batch): Promise<Job> {
+export async function prepareJob({number, argv}: BatchLine, batch: BatchContext): Promise<BatchJob> {
   const {context} = batch
-  const found = await findCommand(context, await parseCommandLine(words), batch.invocation)
-  const {command, name, options} = found
-  if (!command) throw new ToolError(`there is no command '${nameWithoutSecrets(name, words)}'`, 'usage')
+  const unparsed = await findCommand(context, await parseCommandLine(argv), batch.invocation)
+  const {command, name, options} = unparsed
+  if (!command) throw new ToolError(`there is no command '${redactCommandName(name, argv)}'`, 'usage')
   if (command.id === batch.invocation.name) throw new ToolError('a batch cannot contain another batch', 'usage')
-  const foreign = ofProgram.find((option) => options.has(option))
-  if (foreign) throw new ToolError(`--${foreign} applies to the whole batch, not to one line`, 'usage')
+  const batchWideFlag = batchWideFlags.find((flag) => options.has(flag))
+  if (batchWideFlag) throw new ToolError(`--${batchWideFlag} applies to the whole batch, not to one line`, 'usage')
 
-  const Class = await loadCommand(found.manifest, command.id)
-  const invocation = withQuiet(await readOptions(found, Class, context.env), batch)
+  const Class = await loadCommand(unparsed.manifest, command.id)
+  const invocation = withQuiet(await parseCommandFlags(unparsed, Class, context.env), batch)
   if (invocation.options.has('to'))
     throw new ToolError('--to names another cluster, but all lines of a batch use the same one', 'usage')
   const vhost = lastValue(invocation.options, 'vhost') ?? batch.connection.settings.vhost
-  // With --match or --where, nobody knows yet which objects it will change.
+  // With --match or --where, the objects that it will change are not known yet.
   const isNamed = !selectsObjects(Class, invocation.options)
-  const claims = isNamed ? claimsOf(command.id, vhost, invocation.args) : claimsOfAll
+  const access = isNamed ? getResourceAccess(command.id, vhost, invocation.args) : unrestrictedAccess
   if (invocation.options.get('help') === true)
-    return new Job(number, claims, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
+    return new BatchJob(number, access, false, {invocation, context}, ({context}) => printHelp(context.io, invocation))
   if (Class.viaReason !== undefined || (batch.connection.settings.isViaAlways && Class.prototype instanceof ApiCommand))
     throw new ToolError("a batch cannot run commands that need the node's own tool", 'usage')
   const recording = batch.recording && {recorder: batch.recording.recorder}
   const create = (config: CommandConfig) => createCommand(Class, {...config, recording, parent: batch.connection})
   // The check sees the same kind of streams as the run.
   await create({invocation, context: new Capture(context).context}).checkCommandLine()
-  // The command is created again when its turn comes: while thousands wait, their words take the least memory.
+  // The command is created again when it starts, so that thousands of waiting jobs use little memory.
   const isChange =
     Class.effect === 'write' && [ActionCommand, RemovalCommand].some((Base) => Class.prototype instanceof Base)
-  return new Job(number, claims, isChange, {invocation, context}, (config) => create(config).start())
+  return new BatchJob(number, access, isChange, {invocation, context}, (config) => create(config).start())
 }
 
-/** A quiet batch has quiet commands. */
-function withQuiet(invocation: Invocation, {quiet, silent}: Batch): Invocation {
+/** Passes -q and -s of the batch on to a command. */
+function withQuiet(invocation: Invocation, {quiet, silent}: BatchContext): Invocation {
   if (!quiet && !silent) return invocation
   const options = new Map(invocation.options)
   if (quiet) options.set('quiet', true)

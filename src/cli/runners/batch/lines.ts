@@ -1,7 +1,7 @@
 /** A line of a batch with a command. */
-export interface Line {
+export interface BatchLine {
   number: number
-  words: string[]
+  argv: string[]
 }
 
 /** An invalid line. The message quotes nothing of the line, which may contain secrets. */
@@ -10,55 +10,57 @@ export interface InvalidLine {
   message: string
 }
 
-/** Splits the text of a batch into lines and words. Empty lines and comments are left out. */
-export function splitLines(text: string): {lines: Line[]; invalid: InvalidLine[]} {
-  const lines: Line[] = []
+/** Splits the text of a batch into lines and arguments. Empty lines and comments are skipped. */
+export function splitLines(text: string): {lines: BatchLine[]; invalid: InvalidLine[]} {
+  const lines: BatchLine[] = []
   const invalid: InvalidLine[] = []
   for (const [index, content] of text.split(/\r?\n/).entries()) {
     const number = index + 1
-    const words = split(content)
-    if (typeof words === 'string') invalid.push({number, message: words})
-    else if (words.length > 0) lines.push({number, words})
+    const argv = splitLine(content)
+    if (typeof argv === 'string') invalid.push({number, message: argv})
+    else if (argv.length > 0) lines.push({number, argv})
   }
   return {lines, invalid}
 }
 
-/** Blanks, a text in quotes, an escaped character, or plain text. A single quote or backslash is left if nothing closes it. */
-const part = /[ \t]+|'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^ \t'"\\]+|./gsu
+/**
+ * Whitespace, quoted text, an escaped character, or plain text. An unclosed quote or a final backslash matches alone.
+ */
+const lexemePattern = /[ \t]+|'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^ \t'"\\]+|./gsu
 
-/** Splits a line as a shell would. @returns the words, or the error */
-function split(line: string): string[] | string {
-  const words: {text: string; bare: string}[] = []
-  let isWithin = false
-  for (const [text] of line.matchAll(part)) {
+/** Splits a line as a shell would. @returns the arguments, or an error message */
+function splitLine(line: string): string[] | string {
+  const argv: {text: string; bare: string}[] = []
+  let isInArg = false
+  for (const [text] of line.matchAll(lexemePattern)) {
     const isBlank = /^[ \t]/.test(text)
-    if (!isWithin && text.startsWith('#')) break
-    if (!isWithin && !isBlank) words.push({text: '', bare: ''})
-    isWithin = !isBlank
-    const word = words.at(-1)
-    if (isBlank || !word) continue
+    if (!isInArg && text.startsWith('#')) break
+    if (!isInArg && !isBlank) argv.push({text: '', bare: ''})
+    isInArg = !isBlank
+    const arg = argv.at(-1)
+    if (isBlank || !arg) continue
     if (text === "'" || text === '"') return 'a quote is not closed'
-    if (text === '\\') return forShell('a backslash at the end')
+    if (text === '\\') return describeShellSyntax('a backslash at the end')
     const isBare = !/^['"\\]/.test(text)
     const expanded = isBare ? text : text.startsWith('"') ? text.replace(/\\./gs, '') : ''
-    if (/\$[\w{]/.test(expanded)) return forShell('a variable')
-    if (/\$\(|`/.test(expanded)) return forShell('a command within a word')
-    word.text += isBare ? text : unquoted(text)
+    if (/\$[\w{]/.test(expanded)) return describeShellSyntax('a variable')
+    if (/\$\(|`/.test(expanded)) return describeShellSyntax('a command within a word')
+    arg.text += isBare ? text : unquote(text)
     // Text in quotes is never an operator.
-    word.bare += isBare ? text : 'x'
+    arg.bare += isBare ? text : 'x'
   }
-  const [operator] = words.flatMap(({bare}) => operatorOf.exec(bare) ?? [])
-  return operator ? forShell(`the operator ${operator}`) : words.map(({text}) => text)
+  const [operator] = argv.flatMap(({bare}) => operatorPattern.exec(bare) ?? [])
+  return operator ? describeShellSyntax(`the operator ${operator}`) : argv.map(({text}) => text)
 }
 
-/** Operators of a shell. Within a word they are ordinary characters: `^(a|b)$`, `<rabbit@one.1.2.3>`. */
-const operatorOf = /^(?:[|&;]+>?|\d*>[>&]?|<+(?!.*>$))|[|&;]+$/
+/** Shell operators. Within an argument they are ordinary characters: `^(a|b)$`, `<rabbit@one.1.2.3>`. */
+const operatorPattern = /^(?:[|&;]+>?|\d*>[>&]?|<+(?!.*>$))|[|&;]+$/
 
-const unquoted = (text: string) =>
+const unquote = (text: string) =>
   text.startsWith('\\')
     ? text.slice(1)
     : text.startsWith("'")
       ? text.slice(1, -1)
       : text.slice(1, -1).replace(/\\([$`"\\])/g, '$1')
 
-const forShell = (what: string) => `${what} works only in a shell: put it in single quotes`
+const describeShellSyntax = (syntax: string) => `${syntax} works only in a shell: put it in single quotes`

@@ -2,7 +2,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {readTextFileSync} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
 import type {Io} from '../../../output/io.js'
-import {type Batch, type Job, prepareJob} from './jobs.js'
+import {type BatchContext, type BatchJob, prepareJob} from './jobs.js'
 import {type InvalidLine, splitLines} from './lines.js'
 
 /** Reads the text of a batch from a file, or from stdin for `-`. @throws ToolError (65) */
@@ -16,9 +16,9 @@ export async function readBatch(io: Io, file: string): Promise<string> {
 }
 
 /** Checks all commands of a batch. @throws ToolError (64) that names each invalid line */
-export async function prepareJobs(text: string, batch: Batch): Promise<Job[]> {
+export async function prepareJobs(text: string, batch: BatchContext): Promise<BatchJob[]> {
   const {lines, invalid} = splitLines(text)
-  const jobs: Job[] = []
+  const jobs: BatchJob[] = []
   for (const line of lines) {
     try {
       jobs.push(await prepareJob(line, batch))
@@ -28,18 +28,18 @@ export async function prepareJobs(text: string, batch: Batch): Promise<Job[]> {
     }
   }
   if (invalid.length === 0) return jobs
-  throw new ToolError(`nothing was run: ${list(invalid)}`, 'usage')
+  throw new ToolError(`nothing was run: ${formatInvalidLines(invalid)}`, 'usage')
 }
 
-function list(invalid: readonly InvalidLine[]): string {
+function formatInvalidLines(invalid: readonly InvalidLine[]): string {
   const sorted = invalid.toSorted((a, b) => a.number - b.number)
-  const shown = sorted.slice(0, 20).map(
+  const messages = sorted.slice(0, 20).map(
     ({number, message}) =>
       `line ${number}: ${message
         .trim()
         .replace(/\s*\n\s*/g, ' ')
         .replace(/\.$/, '')}`,
   )
-  if (sorted.length > shown.length) shown.push(`and ${sorted.length - shown.length} more lines`)
-  return `${shown.join('; ')}.`
+  if (sorted.length > messages.length) messages.push(`and ${sorted.length - messages.length} more lines`)
+  return `${messages.join('; ')}.`
 }

@@ -2,31 +2,31 @@ import {atom, binaryTerm, type Row} from '../../../lib/erlang/term.js'
 import {exitCodes, ToolError, toExitName} from '../../../lib/errors.js'
 import {shellJoin} from '../../../lib/shell_quote.js'
 import type {Io} from '../../../output/io.js'
-import type {Job} from './jobs.js'
+import type {BatchJob} from './jobs.js'
 
 /** The result of a command as a row. A command that did not run has no exit code. */
-export const toRow = ({line, shown, exitCode, capture}: Job): Row => [
+export const toRow = ({line, redactedArgv: labels, exitCode, capture}: BatchJob): Row => [
   ['line', line],
-  ['command', shellJoin(shown)],
+  ['command', shellJoin(labels)],
   ['exit_code', exitCode ?? atom('nil')],
   ['stdout', binaryTerm(capture.bytes)],
   ['stderr', capture.stderr],
 ]
 
 /** Prints the output of the commands in their order. */
-export class Printer {
+export class BatchPrinter {
   #next = 0
   #isDue = false
   #out: Buffer[] = []
 
   constructor(
-    readonly jobs: readonly Job[],
+    readonly jobs: readonly BatchJob[],
     readonly io: Io,
-    /** Whether to leave out that changes have succeeded. */
+    /** Whether to omit the output of successful changes. */
     readonly isBrief = false,
   ) {}
 
-  /** Prints soon, together with other output: each write takes time. */
+  /** Schedules a flush, which combines the output of several commands in one write. */
   flushSoon(): void {
     if (this.#isDue) return
     this.#isDue = true
@@ -39,15 +39,15 @@ export class Printer {
     for (let job = this.jobs[this.#next]; job?.exitCode !== undefined; job = this.jobs[++this.#next]) {
       const {line, capture, exitCode, isChange} = job
       if (!this.isBrief || !isChange || exitCode !== exitCodes.success) this.#out.push(capture.bytes)
-      if (capture.stderr) this.#complain(capture.stderr)
+      if (capture.stderr) this.#writeError(capture.stderr)
       if (exitCode !== exitCodes.success)
-        this.#complain(`Line ${line} failed with code ${exitCode}: ${shellJoin(job.shown)}\n`)
+        this.#writeError(`Line ${line} failed with code ${exitCode}: ${shellJoin(job.redactedArgv)}\n`)
     }
     this.#writeOut()
   }
 
   /** Writes earlier output first, in case both streams go to the same terminal. */
-  #complain(text: string): void {
+  #writeError(text: string): void {
     this.#writeOut()
     this.io.writeRedacted(this.io.stderr, text)
   }
@@ -59,19 +59,19 @@ export class Printer {
 }
 
 /**
- * Makes the error for a batch that was not completed.
+ * Creates the error for a batch that was not completed.
  *
  * @param cause why it ended early, if not because a command failed
  */
-export function summarizeFailures(jobs: readonly Job[], cause?: string): ToolError | undefined {
+export function summarizeFailures(jobs: readonly BatchJob[], cause?: string): ToolError | undefined {
   const done = jobs.filter(({exitCode}) => exitCode === exitCodes.success)
   const failed = jobs.filter(({exitCode}) => exitCode !== undefined && exitCode !== exitCodes.success)
-  const left = jobs.filter(({exitCode}) => exitCode === undefined)
-  if (failed.length === 0 && left.length === 0) return undefined
+  const notRun = jobs.filter(({exitCode}) => exitCode === undefined)
+  if (failed.length === 0 && notRun.length === 0) return undefined
   const parts = [
-    ...(done.length > 0 ? [`done: ${linesOf(done)}`] : []),
-    ...(failed.length > 0 ? [`failed: ${linesOf(failed)}`] : []),
-    ...(left.length > 0 ? [`not run: ${linesOf(left)}`] : []),
+    ...(done.length > 0 ? [`done: ${formatLineRanges(done)}`] : []),
+    ...(failed.length > 0 ? [`failed: ${formatLineRanges(failed)}`] : []),
+    ...(notRun.length > 0 ? [`not run: ${formatLineRanges(notRun)}`] : []),
   ]
   const [first] = failed
   const exit = done.length > 0 || !first ? 'partial' : toExitName(first.exitCode ?? exitCodes.software)
@@ -79,7 +79,7 @@ export function summarizeFailures(jobs: readonly Job[], cause?: string): ToolErr
 }
 
 /** Such as `lines 1 to 4, 7`. */
-function linesOf(jobs: readonly Job[]): string {
+function formatLineRanges(jobs: readonly BatchJob[]): string {
   const numbers = jobs.map(({line}) => line)
   const ranges: [from: number, to: number][] = []
   for (const number of numbers) {
@@ -87,7 +87,7 @@ function linesOf(jobs: readonly Job[]): string {
     if (last && number === last[1] + 1) last[1] = number
     else ranges.push([number, number])
   }
-  const shown = ranges.slice(0, 20).map(([from, to]) => (from === to ? `${from}` : `${from} to ${to}`))
-  if (ranges.length > shown.length) shown.push('…')
-  return `${numbers.length === 1 ? 'line' : 'lines'} ${shown.join(', ')}`
+  const labels = ranges.slice(0, 20).map(([from, to]) => (from === to ? `${from}` : `${from} to ${to}`))
+  if (ranges.length > labels.length) labels.push('…')
+  return `${numbers.length === 1 ? 'line' : 'lines'} ${labels.join(', ')}`
 }

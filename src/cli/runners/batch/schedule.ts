@@ -1,14 +1,14 @@
-import {type Claims, collide} from './conflicts.js'
+import {isConflicting, type ResourceAccess} from './conflicts.js'
 
 export interface Schedule {
   /** How many jobs may run at the same time. */
   parallel: number
-  /** Is called before each job. Once it returns false, no more jobs start. */
+  /** Called before each job. Once it returns false, no more jobs start. */
   mayStart: () => boolean
 }
 
-/** Starts jobs in their order, each after those that it collides with, and waits until all are done. */
-export async function runAll<J extends {claims: Claims}>(
+/** Starts jobs in order, each after those that it conflicts with, and waits until all are done. */
+export async function runAll<J extends {access: ResourceAccess}>(
   jobs: readonly J[],
   {parallel, mayStart}: Schedule,
   run: (job: J) => Promise<void>,
@@ -16,10 +16,10 @@ export async function runAll<J extends {claims: Claims}>(
   const running = new Set<J>()
   const failures: unknown[] = []
   let wake = () => {}
-  const change = () => new Promise<void>((resolve) => (wake = resolve))
-  const isHeld = ({claims}: J) => {
+  const nextCompletion = () => new Promise<void>((resolve) => (wake = resolve))
+  const isBlocked = ({access}: J) => {
     if (running.size >= parallel) return true
-    for (const other of running) if (collide(claims, other.claims)) return true
+    for (const other of running) if (isConflicting(access, other.access)) return true
     return false
   }
   const start = async (job: J) => {
@@ -32,11 +32,11 @@ export async function runAll<J extends {claims: Claims}>(
     wake()
   }
   for (const job of jobs) {
-    while (isHeld(job)) await change()
+    while (isBlocked(job)) await nextCompletion()
     if (!mayStart() || failures.length > 0) break
     running.add(job)
     void start(job)
   }
-  while (running.size > 0) await change()
+  while (running.size > 0) await nextCompletion()
   if (failures.length > 0) throw failures[0]
 }

@@ -6,11 +6,11 @@ import {createCommand} from '../../parser/load.js'
 
 /** What a command would do, up to its first error. */
 export interface RecordingResult extends Recording {
-  /** The error, if one shows without changing anything. */
+  /** The first error that occurs without making a change. */
   error?: unknown
 }
 
-/** Runs a command without changing anything: requests that only read are sent, and all others are recorded. */
+/** Runs a command without changing anything: read-only requests are sent, and all others are only recorded. */
 export async function recordCommand(
   Class: CommandClass,
   {invocation, context}: CommandConfig,

@@ -1,11 +1,13 @@
 import type {Invocation} from '../../parser/invocation.js'
 
 /** The profiles that a command line or RMQCTL_PROFILE names, as they were typed. */
-export function askedProfiles({options}: Pick<Invocation, 'options'>, env: NodeJS.ProcessEnv): readonly string[] {
-  const given = options.get('profile')
-  return Array.isArray(given) ? given : (env.RMQCTL_PROFILE?.split(',') ?? [])
+export function getRequestedProfiles(
+  {options}: Pick<Invocation, 'options'>,
+  env: NodeJS.ProcessEnv,
+): readonly string[] {
+  const values = options.get('profile')
+  return Array.isArray(values) ? values : (env.RMQCTL_PROFILE?.split(',') ?? [])
 }
 
-/** Whether they stand for several clusters. */
-export const areSeveral = (asked: readonly string[]): boolean =>
-  asked.length > 1 || (asked[0] !== undefined && /[*?]|^!/.test(asked[0]))
+export const selectsSeveralProfiles = (patterns: readonly string[]): boolean =>
+  patterns.length > 1 || (patterns[0] !== undefined && /[*?]|^!/.test(patterns[0]))

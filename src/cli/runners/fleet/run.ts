@@ -15,10 +15,9 @@ import type {CommandConfig, Runnable} from '../../parser/load.js'
 import {type CommandClass, createCommand} from '../../parser/load.js'
 import {runNested} from '../../parser/report_error.js'
 import {matchProfiles} from './profiles.js'
-import {askedProfiles} from './requested_profiles.js'
+import {getRequestedProfiles} from './requested_profiles.js'
 
-/** Options that can be right for one cluster alone. */
-const ofOne = [
+const singleClusterFlags = [
   'url',
   'username',
   'password',
@@ -30,7 +29,10 @@ const ofOne = [
   'undo-file',
 ] as const
 
-/** Gives all clusters the same standard input, which is read when the first one needs it. Nobody can respond to several prompts. */
+/**
+ * Gives all clusters the same standard input, which is read when the first one needs it. A terminal cannot serve
+ * several prompts.
+ */
 function shareStdin(io: Io): () => Readable {
   let bytes: Promise<Buffer> | undefined
   async function* read() {
@@ -42,11 +44,11 @@ function shareStdin(io: Io): () => Readable {
 }
 
 /** A command line as it runs on one of several clusters. */
-class Member {
+class ClusterRun {
   readonly command: Runnable
-  /** Missing until the command has ended. */
+  /** `undefined` until the command has ended. */
   exitCode: number | undefined
-  /** What a list has found. */
+  /** The items of a list command. */
   items: object[] = []
 
   constructor(
@@ -69,69 +71,71 @@ class Member {
 }
 
 /**
- * Runs a command line on several clusters, each with its own address and login.
- * @throws UsageError for what has no meaning for several; ToolError (2) for a change without --yes, (3) if only some have failed
+ * Runs a command line on several clusters, each with its own URL and credentials.
+ *
+ * @throws UsageError for a command or flag that needs a single cluster; ToolError (2) for a change without --yes, (3)
+ *   if only some have failed
  */
 export async function runFleet(Class: CommandClass, {invocation, context}: CommandConfig): Promise<void> {
   const {io, env} = context
   const {options, name} = invocation
-  const single = ofOne.find((option) => options.has(option))
-  if (single) throw new UsageError(`--${single} is for one cluster: leave it out, or name a single profile`)
+  const singleClusterFlag = singleClusterFlags.find((flag) => options.has(flag))
+  if (singleClusterFlag)
+    throw new UsageError(`--${singleClusterFlag} is for one cluster: leave it out, or name a single profile`)
   if (Class.singleClusterReason !== undefined)
     throw new UsageError(`${name} works with one cluster at a time, since ${Class.singleClusterReason}`)
   const [file = '-'] = invocation.args
   if (Class.writesFile && file !== '-')
     throw new UsageError(`${file} has room for one cluster: use - for standard output, or name a single profile`)
-  const asked = askedProfiles(invocation, env)
-  const profiles = await matchProfiles(asked, context, lastValue(options, 'config'))
-  // With --match or --where, a command lists by itself what it would change.
-  const isListed = options.get('dry-run') === true || selectsObjects(Class, options)
-  const isChange = Class.effect === 'write' && !isListed
+  const patterns = getRequestedProfiles(invocation, env)
+  const profiles = await matchProfiles(patterns, context, lastValue(options, 'config'))
+  // With --match or --where, the command itself previews its changes.
+  const isPreview = options.get('dry-run') === true || selectsObjects(Class, options)
+  const isChange = Class.effect === 'write' && !isPreview
   if (isChange && options.get('yes') !== true)
     throw new ToolError(`nothing was changed: this is for ${profiles.join(', ')}. Add --yes to do it.`, 'differs')
-  // A variable must not send the login of one cluster to the others.
+  // A variable must not send the credentials of one cluster to the others.
   const isolated = omitClusterVariables(context)
   const openStdin = shareStdin(io)
-  const members = profiles.map((profile) => {
-    const own = {...invocation, options: new Map([...options, ['profile', [profile]]])}
-    return new Member(profile, new Capture(isolated, {target: io.stdout, openStdin}), Class, own)
+  const runs = profiles.map((profile) => {
+    const clusterInvocation = {...invocation, options: new Map([...options, ['profile', [profile]]])}
+    return new ClusterRun(profile, new Capture(isolated, {target: io.stdout, openStdin}), Class, clusterInvocation)
   })
-  await runAll(context, members)
-  await printAll(context, members, lastValue(options, 'formatter')?.toLowerCase())
-  const failure = summarize(members)
+  await runAll(context, runs)
+  await printAll(context, runs, lastValue(options, 'formatter')?.toLowerCase())
+  const failure = summarize(runs)
   if (failure) throw failure
 }
 
-async function runAll({io, shutdown}: Context, members: readonly Member[]): Promise<void> {
-  const ended = () => members.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
-  const release = shutdown.addHook(() => io.error(`Interrupted. Done: ${ended().join(', ') || 'none'}.`))
-  const describe = () => `${ended().length} of ${members.length} clusters have answered`
-  await io.withProgress({kind: 'work', describe}, () => consumeConcurrently([...members], (member) => member.run()))
-  release()
+async function runAll({io, shutdown}: Context, runs: readonly ClusterRun[]): Promise<void> {
+  const listFinished = () => runs.filter(({exitCode}) => exitCode !== undefined).map(({profile}) => profile)
+  const removeHook = shutdown.addHook(() => io.error(`Interrupted. Done: ${listFinished().join(', ') || 'none'}.`))
+  const describe = () => `${listFinished().length} of ${runs.length} clusters have answered`
+  await io.withProgress({kind: 'work', describe}, () => consumeConcurrently([...runs], (run) => run.run()))
+  removeHook()
 }
 
-/** Lists become one list. Everything else is printed for each cluster, as for one. */
-async function printAll(context: Context, members: readonly Member[], format?: string): Promise<void> {
+/** Merges lists into one. Other output is printed per cluster. */
+async function printAll(context: Context, runs: readonly ClusterRun[], format?: string): Promise<void> {
   const {io} = context
-  const first = members.find(({exitCode}) => exitCode === exitCodes.success)
+  const first = runs.find(({exitCode}) => exitCode === exitCodes.success)
   if (first?.command instanceof ListCommand)
-    await first.command.printTogether(
+    await first.command.printMerged(
       context,
-      members.flatMap(({items}) => items),
+      runs.flatMap(({items}) => items),
     )
-  else if (format === 'json')
-    io.writeRedacted(io.stdout, `${await stringify(await Promise.all(members.map(toObject)))}\n`)
-  else if (!(members[0]?.command instanceof ListCommand))
-    for (const {profile, capture} of members) {
+  else if (format === 'json') io.writeRedacted(io.stdout, `${await stringify(await Promise.all(runs.map(toObject)))}\n`)
+  else if (!(runs[0]?.command instanceof ListCommand))
+    for (const {profile, capture} of runs) {
       const {bytes} = capture
       if (bytes.length > 0) io.printBytes(Buffer.concat([Buffer.from(`${profile}:\n`), bytes]))
     }
-  for (const {profile, capture} of members)
+  for (const {profile, capture} of runs)
     for (const line of capture.stderr.replaceAll(/^Error:(\n| )/gm, '').split('\n'))
       if (line !== '') io.error(`${profile}: ${line}`)
 }
 
-async function toObject({profile, exitCode = 0, capture}: Member) {
+async function toObject({profile, exitCode = 0, capture}: ClusterRun) {
   return {profile, exit: exitCode, result: await toResult(capture.bytes)}
 }
 
@@ -147,18 +151,20 @@ async function toResult(output: Buffer): Promise<Json> {
   }
 }
 
-/** The common code if all have failed alike, and otherwise 3. Differences alone are no failure. */
-function summarize(members: readonly Member[]): ToolError | undefined {
-  const codes = new Set(members.map(({exitCode = 0}) => exitCode))
+/**
+ * The exit code is the common one if all clusters have the same, and otherwise 3. Differences alone are not a failure.
+ */
+function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
+  const codes = new Set(runs.map(({exitCode = 0}) => exitCode))
   const [first = 0] = codes
   if (codes.size === 1 && first === exitCodes.success) return undefined
-  const failed = members.filter(({exitCode}) => exitCode !== exitCodes.success)
-  const isUntouched = codes.size === 1 && first === exitCodes.differs
+  const failed = runs.filter(({exitCode}) => exitCode !== exitCodes.success)
+  const isUnchanged = codes.size === 1 && first === exitCodes.differs
   const isDiffering =
-    isUntouched || failed.every(({exitCode, capture}) => exitCode === exitCodes.differs && capture.stderr === '')
+    isUnchanged || failed.every(({exitCode, capture}) => exitCode === exitCodes.differs && capture.stderr === '')
   const exitCode = codes.size === 1 ? first : isDiffering ? exitCodes.differs : exitCodes.partial
   const text = isDiffering
     ? ''
-    : `${failed.length} of ${members.length} clusters failed: ${failed.map(({profile}) => profile).join(', ')}.`
+    : `${failed.length} of ${runs.length} clusters failed: ${failed.map(({profile}) => profile).join(', ')}.`
   return new ToolError(text, toExitName(exitCode), {exitCode, layout: isDiffering ? 'bare' : 'inline'})
 }

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
 
-import {split} from '../../../../src/cli/parser/aliases.js'
+import {splitAlias} from '../../../../src/cli/parser/aliases.js'
 import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
@@ -56,11 +56,11 @@ describe('the words of an alias', () => {
     ['a "" b', ['a', '', 'b']],
     ['a ""', ['a']],
   ] as [string, string[]][]) {
-    it(`are ${JSON.stringify(words)} for ${text || 'nothing'}`, () => expect(split(text)).toEqual(words))
+    it(`are ${JSON.stringify(words)} for ${text || 'nothing'}`, () => expect(splitAlias(text)).toEqual(words))
   }
 
   for (const text of ['"a', "a 'b", String.raw`"a\"`]) {
-    it(`cannot be read if a quote is open: ${text}`, () => expect(split(text)).toBeUndefined())
+    it(`cannot be read if a quote is open: ${text}`, () => expect(splitAlias(text)).toBeUndefined())
   }
 })
 

@@ -5,8 +5,8 @@ import fc from 'fast-check'
 import nock from 'nock'
 import {afterEach, expect, it} from 'vitest'
 
-import {globals as flags} from '../../../../src/cli/parser/flags.js'
-import type {Entry} from '../../../../src/cli/parser/manifest.js'
+import {globalFlags as flags} from '../../../../src/cli/parser/flags.js'
+import type {ManifestEntry} from '../../../../src/cli/parser/manifest.js'
 import {useFakeClock} from '../../../helpers/clock.js'
 import {notFound} from '../../../helpers/management.js'
 import {arbitraryName} from '../../../helpers/names.js'
@@ -81,7 +81,7 @@ const fitting: Record<string, fc.Arbitrary<string>> = {
   file,
 }
 
-type Option = Pick<Entry['flags'][string], 'name' | 'char' | 'type'>
+type Option = Pick<ManifestEntry['flags'][string], 'name' | 'char' | 'type'>
 
 const fit = ({name, char, type}: Option) =>
   fc
@@ -102,7 +102,7 @@ const anyOf = (options: Option[]) => {
 }
 
 /** Makes a command line with options and arguments that may be valid. */
-function lineOf({id, aliases, args, flags}: Entry) {
+function lineOf({id, aliases, args, flags}: ManifestEntry) {
   const options = Object.values({...globals, ...flags} as Record<string, Option>)
   const chosen = anyOf(options.filter(({name}) => !apartOptions.includes(name)))
   const count = Object.keys(args).length

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {connectionWords} from '../../../../src/cli/parser/connection_args.js'
+import {toConnectionArgs} from '../../../../src/cli/parser/connection_args.js'
 
 describe('the options that lead another command to the same broker', () => {
   it.each([
@@ -13,6 +13,6 @@ describe('the options that lead another command to the same broker', () => {
     [{insecure: false}, '--no-insecure'],
     [{password: ['s3cret'], token: ['s3cret'], url: ['http://alice:s3cret@a/x']}, '--url http://a/x'],
   ])('are, of %j: %s', (options, words) => {
-    expect(connectionWords(new Map(Object.entries(options))).join(' ')).toBe(words)
+    expect(toConnectionArgs(new Map(Object.entries(options))).join(' ')).toBe(words)
   })
 })

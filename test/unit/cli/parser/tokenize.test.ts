@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {describe, expect, it} from 'vitest'
 import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
-import {readValues} from '../../../../src/cli/parser/values.js'
+import {parseValues} from '../../../../src/cli/parser/values.js'
 import {management, mockVhostCreationChecks, notFound} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run} from '../../../helpers/run.js'
@@ -145,7 +145,7 @@ describe('the values of a command line', () => {
   ] as const) {
     it(`are read from ${JSON.stringify(typed)}`, async () => {
       const Class = {args: {word: Args.string({multiple: true})}, flags: switches}
-      const values = await readValues(await parseTokens(tokenize(typed), switches), Class)
+      const values = await parseValues(await parseTokens(tokenize(typed), switches), Class)
       const absent = {quiet: false, silent: false, help: false, headers: true}
       expect(values).toMatchObject({flags: {...absent, ...flags}, args: words.length > 0 ? {word: words} : {}})
     })

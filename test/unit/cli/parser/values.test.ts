@@ -7,9 +7,9 @@ import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 import fc from 'fast-check'
 import {describe, expect, it} from 'vitest'
 
-import {globals, tableSwitches} from '../../../../src/cli/parser/flags.js'
+import {globalFlags, tableFlags} from '../../../../src/cli/parser/flags.js'
 import {parseTokens, tokenize} from '../../../../src/cli/parser/tokenize.js'
-import {readValues} from '../../../../src/cli/parser/values.js'
+import {parseValues} from '../../../../src/cli/parser/values.js'
 
 const folder = fileURLToPath(new URL('../../../../src/commands', import.meta.url))
 const files = readdirSync(folder, {recursive: true, encoding: 'utf8'}).filter((file) => file.endsWith('.ts'))
@@ -62,7 +62,7 @@ function argumentsOf(args: ArgInput): fc.Arbitrary<string[]> {
 describe('the values of options and arguments', () => {
   it.each(files)('are those that oclif reads: %s', async (file) => {
     const Class = (await import(join(folder, file))).default as {args: ArgInput; flags: FlagInput}
-    const flags: FlagInput = {...globals, ...tableSwitches, ...Class.flags}
+    const flags: FlagInput = {...globalFlags, ...tableFlags, ...Class.flags}
     const args = Object.fromEntries(
       Object.entries(Class.args).map(([name, arg]) => [name, {...arg, ignoreStdin: true}]),
     )
@@ -75,7 +75,7 @@ describe('the values of options and arguments', () => {
         const plain = [...options.flatMap((part) => part.plain), '--', ...words]
         const parsed = await Parser.parse(plain, {args, flags})
         expect(scanned.invalid).toEqual([])
-        const values = await readValues(scanned, Class)
+        const values = await parseValues(scanned, Class)
         expect(values.args).toEqual(parsed.args)
         // oclif leaves out a switch that is off.
         const isOff = ([name, value]: [string, unknown]) => value === false && parsed.flags[name] === undefined

@@ -2,8 +2,8 @@ import {dirname} from 'node:path'
 
 import {describe, expect, it} from 'vitest'
 
-import {connection, consent, general} from '../../../../src/cli/parser/flags.js'
-import {withoutVariable} from '../../../../src/cli/parser/variables.js'
+import {connectionFlags, generalFlags, yesFlag} from '../../../../src/cli/parser/flags.js'
+import {flagsWithoutVariable} from '../../../../src/cli/parser/variables.js'
 import {settingKeys} from '../../../../src/config/layers.js'
 import {pages} from '../../../helpers/pages.js'
 import {runProcess, useSharedProcess} from '../../../helpers/process.js'
@@ -82,8 +82,8 @@ describe('RMQCTL_DRY_RUN', () => {
 })
 
 describe('the variable of each global option', () => {
-  const options = Object.keys({...general, ...connection, ...consent})
-  const absent: readonly string[] = withoutVariable
+  const options = Object.keys({...generalFlags, ...connectionFlags, ...yesFlag})
+  const absent: readonly string[] = flagsWithoutVariable
   const others: Record<string, string> = {node: 'RABBITMQ_NODENAME', 'aliases-file': 'RABBITMQ_CLI_ALIASES_FILE'}
   const variableOf = (option: string) => others[option] ?? `RMQCTL_${option.toUpperCase().replaceAll('-', '_')}`
 

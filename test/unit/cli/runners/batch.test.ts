@@ -2,7 +2,7 @@ import {setImmediate} from 'node:timers/promises'
 
 import {describe, expect, it} from 'vitest'
 
-import {claimsOf, collide} from '../../../../src/cli/runners/batch/conflicts.js'
+import {getResourceAccess, isConflicting} from '../../../../src/cli/runners/batch/conflicts.js'
 import {splitLines} from '../../../../src/cli/runners/batch/lines.js'
 import {runAll} from '../../../../src/cli/runners/batch/schedule.js'
 
@@ -68,7 +68,7 @@ describe('the lines of a batch', () => {
 })
 
 describe('two commands of a batch', () => {
-  const claims = ([id = '', vhost = '/', ...words]: readonly string[]) => claimsOf(id, vhost, words)
+  const claims = ([id = '', vhost = '/', ...words]: readonly string[]) => getResourceAccess(id, vhost, words)
 
   for (const [one, other, ordered] of [
     [['add_user', '/', 'a'], ['add_user', '/', 'b'], false],
@@ -93,8 +93,8 @@ describe('two commands of a batch', () => {
     [['constructor', '/'], ['add_user', '/', 'a'], true],
   ] as const) {
     it(`${one.join(' ')} and ${other.join(' ')} ${ordered ? 'keep their order' : 'may run at the same time'}`, () => {
-      expect(collide(claims(one), claims(other))).toBe(ordered)
-      expect(collide(claims(other), claims(one))).toBe(ordered)
+      expect(isConflicting(claims(one), claims(other))).toBe(ordered)
+      expect(isConflicting(claims(other), claims(one))).toBe(ordered)
     })
   }
 })
@@ -102,7 +102,7 @@ describe('two commands of a batch', () => {
 describe('the schedule of a batch', () => {
   const job = (name: string, ...changes: string[]) => ({
     name,
-    claims: {reach: 'named', changes, needs: []} as const,
+    access: {scope: 'named', changes, dependencies: []} as const,
   })
 
   it('starts jobs in their order, up to the limit, each after those that touch the same object', async () => {
