@@ -6,7 +6,6 @@ import {nodeSettingReason} from '../cli/via/reasons.js'
 export default class ActivateFreeDiskSpaceMonitoring extends ViaCommand<typeof ActivateFreeDiskSpaceMonitoring> {
   static override summary = 'Resume monitoring the free disk space of the node'
   static override aliases = ['diagnostics:activate_free_disk_space_monitoring']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['disk-alarms']
   static override viaReason = nodeSettingReason

@@ -15,7 +15,6 @@ export default class ActivateStreamConsumer extends ViaCommand<typeof ActivateSt
   static override flags = {...streamReferenceFlags, ...vhost}
 
   protected override validate() {
-    super.validate()
     assertStreamReference(this.flags)
   }
 }

@@ -14,7 +14,6 @@ export default class AddSigningKey extends ViaCommand<typeof AddSigningKey> {
   static override flags = signingKeyFlags
 
   protected override validate() {
-    super.validate()
     assertSigningKey(this.flags)
   }
 }

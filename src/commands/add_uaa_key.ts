@@ -14,7 +14,6 @@ export default class AddUaaKey extends ViaCommand<typeof AddUaaKey> {
   static override flags = signingKeyFlags
 
   protected override validate() {
-    super.validate()
     assertSigningKey(this.flags)
   }
 }

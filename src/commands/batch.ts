@@ -40,13 +40,8 @@ export default class Batch extends ApiCommand<typeof Batch> {
   protected override async prepare() {
     await super.prepare()
     const {invocation, context, connection, flags, recording} = this
-    this.jobs = await prepareJobs(await readBatch(this.io, this.args.file), {
-      invocation,
-      context,
-      connection,
-      recording,
-      ...flags,
-    })
+    const text = await readBatch(this.io, this.args.file)
+    this.jobs = await prepareJobs(text, {invocation, context, connection, recording, ...flags})
   }
 
   protected override banner() {
@@ -69,15 +64,12 @@ export default class Batch extends ApiCommand<typeof Batch> {
       this.io.warn('Waiting for the running commands. Interrupt again to stop at once.'),
     )
     let hasFailed = false
-    await runAll(
-      jobs,
-      {parallel: flags.parallel, mayStart: () => !signal.aborted && (flags['keep-going'] || !hasFailed)},
-      async (job) => {
-        await job.run()
-        hasFailed ||= job.exitCode !== exitCodes.success
-        if (isText) printer.flushSoon()
-      },
-    )
+    const mayStart = () => !signal.aborted && (flags['keep-going'] || !hasFailed)
+    await runAll(jobs, {parallel: flags.parallel, mayStart}, async (job) => {
+      await job.run()
+      hasFailed ||= job.exitCode !== exitCodes.success
+      if (isText) printer.flushSoon()
+    })
     if (isText) printer.flush()
     else await this.printRedactedRows(jobs.map(toRow))
     if (isBrief && !this.isQuiet) this.io.log(this.progress())

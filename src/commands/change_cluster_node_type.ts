@@ -13,7 +13,6 @@ export default class ChangeClusterNodeType extends ViaCommand<typeof ChangeClust
   static override args = {type: Args.string({required: true, description: 'Type of the node: disc or ram'})}
 
   protected override validate() {
-    super.validate()
     if (!['disc', 'disk', 'ram'].includes(this.args.type))
       throw UsageError.badArgument('The node type must be either disc or ram.')
   }

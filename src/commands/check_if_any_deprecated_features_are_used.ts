@@ -10,7 +10,6 @@ export default class CheckIfAnyDeprecatedFeaturesAreUsed extends CheckCommand<
   static override summary = 'Fail if a deprecated feature is in use'
   static override aliases = ['diagnostics:check_if_any_deprecated_features_are_used']
   static override examples = ['<%= config.bin %> <%= command.id %> --quiet']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['feature-flags', 'monitoring']
   static override access = 'the management tag'
   static override flags = timeout

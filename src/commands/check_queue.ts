@@ -1,14 +1,12 @@
 import * as Args from '@oclif/core/args'
-import * as Flags from '@oclif/core/flags'
 import {CheckCommand} from '../cli/base/check.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
+import {repeatable, timeout, vhost} from '../cli/parser/flags.js'
 import {parseCondition, Selection} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {ignoreNotFound} from '../client/api/broker_errors.js'
 import * as queues from '../client/api/queues.js'
 
-const limitFlag = (summary: string) =>
-  Flags.string({multiple: true, multipleNonGreedy: true, helpValue: '<column=number>', summary})
+const limitFlag = (summary: string) => repeatable({helpValue: '<column=number>', summary})
 
 const fail = (message: string) => ({passed: false, message: `Error: ${message}`, object: {result: 'error', message}})
 
@@ -23,7 +21,6 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     '<%= config.bin %> <%= command.id %> -p orders invoices state=running --max messages=1000',
   ]
   static override ignoresDryRun = true
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['queues']
   static override access = 'the management tag and access to the virtual host'
   static override args = {

@@ -3,7 +3,6 @@ import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ClearAuthBackendCache extends ViaCommand<typeof ClearAuthBackendCache> {
   static override summary = 'Clear the cache of authentication results'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Auth Backend Cache plugin'
   static override guides = ['auth-cache-backend']
   static override viaReason = runsCodeReason

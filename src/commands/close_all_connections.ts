@@ -53,12 +53,8 @@ export default class CloseAllConnections extends ActionCommand<typeof CloseAllCo
     await this.preferVia('may not list connections opened in the last few seconds')
     const names = await connections.listOpen(this.client, global ? {node} : {vhost})
     const selected = global || limit === 0 ? names : names.slice(0, limit)
-    await connections.closeAll(
-      this.client,
-      selected,
-      await prepareCloseReason(this.client, this.args.explanation),
-      this.flags['per-connection-delay'],
-    )
+    const reason = await prepareCloseReason(this.client, this.args.explanation)
+    await connections.closeAll(this.client, selected, reason, this.flags['per-connection-delay'])
     // A failed request for the note must not fail the command after the connections were closed.
     const user = await session.whoami(this.client).catch(() => undefined)
     if (user && !session.canMonitor(user))

@@ -21,10 +21,7 @@ export default class CloseAllUserConnections extends ActionCommand<typeof CloseA
   }
 
   protected override async perform() {
-    await connections.closeForUser(
-      this.client,
-      this.args.username,
-      await prepareCloseReason(this.client, this.args.explanation),
-    )
+    const reason = await prepareCloseReason(this.client, this.args.explanation)
+    await connections.closeForUser(this.client, this.args.username, reason)
   }
 }

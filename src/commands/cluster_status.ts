@@ -27,6 +27,6 @@ export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
   protected override async work() {
     const report = new ClusterReport(await cluster.getStatus(this.client))
     if (report.gaps.length > 0) await this.preferVia(describeGaps(report))
-    await printReport(this.io, report, this.formatterName, (term) => this.printValue(term))
+    await printReport(this, report)
   }
 }

@@ -6,7 +6,6 @@ import {nodeSettingReason} from '../cli/via/reasons.js'
 export default class DeactivateFreeDiskSpaceMonitoring extends ViaCommand<typeof DeactivateFreeDiskSpaceMonitoring> {
   static override summary = 'Stop monitoring the free disk space of the node'
   static override aliases = ['diagnostics:deactivate_free_disk_space_monitoring']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['disk-alarms']
   static override viaReason = nodeSettingReason

@@ -12,7 +12,6 @@ import {printLocalResult} from '../cli/base/print.js'
 import type {EncryptionMethod} from '../cli/flags/ciphers.js'
 import {extractCiphertext} from '../cli/flags/ciphers.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 export default class Decode extends BaseCommand<typeof Decode> {
   static override summary = 'Decrypt a value from advanced.config'
@@ -26,7 +25,7 @@ export default class Decode extends BaseCommand<typeof Decode> {
     passphrase,
   }
   static override flags = encryptionFlags
-  static override defaultFormatter: FormatterName = 'erlang'
+  static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override access = 'no broker'
 
@@ -39,9 +38,7 @@ export default class Decode extends BaseCommand<typeof Decode> {
   }
 
   protected override async work() {
-    const {args, flags: method} = this
-    const result = await runCipher(this, {args, method, messages: decryptionMessages, convert})
-    await printLocalResult(this, result)
+    await printLocalResult(this, await runCipher(this, this.args, this.flags, decryptionMessages, convert))
   }
 }
 

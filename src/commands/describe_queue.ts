@@ -23,7 +23,6 @@ export default class DescribeQueue extends ApiCommand<typeof DescribeQueue> {
     'the management tag and access to the virtual host; the monitoring tag to see all applications'
   static override args = {queue: Args.string({required: true, description: 'Name of the queue'})}
   static override flags = {...vhost, ...timeout}
-  static override defaultFormatter = 'string' as const
   static override effect = 'read' as const
 
   protected override async work() {

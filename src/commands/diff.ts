@@ -67,15 +67,11 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const {flags, client, explicitVhost} = this
     const options = {context: this.context, vhost: explicitVhost, defaultVhost: flags.vhost, overrides: flags.override}
     if (flags.from === undefined) return Comparison.fromFiles(client, this.files, options, toScopeOptions(flags))
-    const source = connect(this.io, await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context), {
-      idleMs: 0,
-    })
+    const settings = await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context)
+    const source = connect(this.io, settings, {idleMs: 0})
     try {
-      const desired = await toDesiredState(
-        source.url,
-        toExport('', await fetchUserDefinedItems(source, explicitVhost)),
-        options,
-      )
+      const definitions = toExport('', await fetchUserDefinedItems(source, explicitVhost))
+      const desired = await toDesiredState(source.url, definitions, options)
       const scope = {prune: true, pruneUsers: true, pruneVhosts: explicitVhost === undefined}
       return await Comparison.fromDesiredState(client, desired, scope, new ItemFilter(flags.only))
     } finally {
@@ -97,14 +93,8 @@ export default class Diff extends ApiCommand<typeof Diff> {
       this.io.warn(
         `Note: a run that replaced '${unfinished.name}' was interrupted. Nothing is lost: the next apply finishes it first.`,
       )
-    await this.printResultAs(
-      renderPlan(
-        this.io.stdout,
-        comparison,
-        flags.from === undefined ? listRequiredFlags(comparison.plan) : [],
-        this.isQuiet,
-      ),
-    )
+    const requiredFlags = flags.from === undefined ? listRequiredFlags(comparison.plan) : []
+    await this.printResultAs(renderPlan(this.io.stdout, comparison, requiredFlags, this.isQuiet))
     if (isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
       this.io.warn('Note: add --prune to see what is on the broker and not in the files.')
     if (changes.length > 0 && !this.isObjectFormat)

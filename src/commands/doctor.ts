@@ -106,11 +106,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       const persistent = findings.filter(({objects}) => !objects.every(({name}) => mayBeInUse(name)))
       const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))
       // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
+      const all = [...(await findInterrupted(client, snapshot, vhost)), ...persistent]
       return {
-        findings: prependCommandFlags(
-          [...(await findInterrupted(client, snapshot, vhost)), ...persistent],
-          toConnectionArgs(this.invocation.options),
-        ),
+        findings: prependCommandFlags(all, toConnectionArgs(this.invocation.options)),
         hidden: [...snapshot.hidden, ...(isPartial ? ['virtual hosts without permissions'] : [])],
       }
     } finally {

@@ -10,7 +10,6 @@ import {
 } from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
 import {atom, Tuple} from '../lib/erlang/term.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 export default class Encode extends BaseCommand<typeof Encode> {
   static override summary = 'Encrypt a value for advanced.config'
@@ -24,7 +23,7 @@ export default class Encode extends BaseCommand<typeof Encode> {
     passphrase,
   }
   static override flags = encryptionFlags
-  static override defaultFormatter: FormatterName = 'erlang'
+  static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override access = 'no broker'
 
@@ -37,8 +36,7 @@ export default class Encode extends BaseCommand<typeof Encode> {
   }
 
   protected override async work() {
-    const {args, flags: method} = this
-    const result = await runCipher(this, {args, method, messages: encryptionMessages, convert: encryptTerm})
+    const result = await runCipher(this, this.args, this.flags, encryptionMessages, encryptTerm)
     await printLocalResult(this, new Tuple([atom('encrypted'), result]))
   }
 }

@@ -9,7 +9,6 @@ import {
   validateCipher,
 } from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {
   static override summary = 'Encrypt a value for rabbitmq.conf'
@@ -25,7 +24,7 @@ export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValu
     passphrase,
   }
   static override flags = encryptionFlags
-  static override defaultFormatter: FormatterName = 'erlang'
+  static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override access = 'no broker'
 
@@ -38,8 +37,7 @@ export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValu
   }
 
   protected override async work() {
-    const {args, flags: method} = this
-    const result = await runCipher(this, {args, method, messages: encryptionMessages, convert: encryptTerm})
+    const result = await runCipher(this, this.args, this.flags, encryptionMessages, encryptTerm)
     if (this.flags.formatter === undefined) this.io.log(`encrypted:${result}`)
     else await printLocalResult(this, result)
   }

@@ -1,7 +1,6 @@
 import {ApiCommand} from '../cli/base/api.js'
 import * as environment from '../client/api/environment.js'
 import {charlistsToBinaries, parseTerm} from '../lib/erlang/parse.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 export default class Environment extends ApiCommand<typeof Environment> {
   static override summary = 'Print the application environment of a node as Erlang terms'
@@ -11,7 +10,7 @@ export default class Environment extends ApiCommand<typeof Environment> {
   static override guides = ['configure', 'monitoring']
   static override limitation = 'works only for the node that answers, and only from 3.9.27, 3.10.13 and 3.11.5 on'
   static override access = 'the administrator tag'
-  static override defaultFormatter: FormatterName = 'erlang'
+  static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override actsOnNode = true
 

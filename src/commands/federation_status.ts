@@ -21,7 +21,7 @@ export default class FederationStatus extends ApiCommand<typeof FederationStatus
     ...vhost,
     'only-down': Flags.boolean({summary: 'List only links that are down'}),
   }
-  static override defaultFormatter: FormatterName = 'erlang'
+  static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override actsOnNode = true
 

@@ -4,7 +4,6 @@ import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ForceGc extends ViaCommand<typeof ForceGc> {
   static override summary = 'Run garbage collection on all processes of the node'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['memory-use']
   static override viaReason = runsCodeReason

@@ -14,7 +14,6 @@ export default class HipeCompile extends ViaCommand<typeof HipeCompile> {
   }
 
   protected override validate() {
-    super.validate()
     if (this.args.directory.trim() === '') throw UsageError.badArgument('Target directory path cannot be blank')
   }
 }

@@ -18,7 +18,6 @@ export default class JoinCluster extends ViaCommand<typeof JoinCluster> {
   }
 
   protected override validate() {
-    super.validate()
     if (this.flags.disc && this.flags.ram) throw UsageError.badArgument('The node type must be either disc or ram.')
   }
 }

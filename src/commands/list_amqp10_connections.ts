@@ -3,14 +3,14 @@ import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/fl
 import {protocolColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-import {type Columns, fields, fromAtoms, unavailable} from '../output/columns.js'
+import {type Columns, fields, fromAtoms, splitNames, unavailable} from '../output/columns.js'
 
 type Connection = connections.Connection
 
-const commonColumns = [
+const commonColumns = splitNames(
   'auth_mechanism host frame_max timeout user state recv_oct recv_cnt send_oct send_cnt ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash peer_cert_issuer peer_cert_subject peer_cert_validity node',
-].flatMap((line) => line.split(' '))
+)
 
 const columnSets: PluginColumnSets = {
   legacy: {all: ['pid', ...commonColumns], defaults: ['pid']},
@@ -40,6 +40,7 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
     ...unavailable({host: 'conn_name'}),
   } satisfies Columns<Connection>
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
 
   protected override banner() {
     return 'Listing AMQP 1.0 connections ...'
@@ -51,9 +52,5 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
 
   protected override items(requiredFields: string[]) {
     return connections.listAmqp10(this.client, requiredFields)
-  }
-
-  protected override sortKey({name}: Connection) {
-    return toNaturalSortKey(name)
   }
 }

@@ -26,7 +26,6 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
     routing_key: column<Binding>(['routing_key'], (binding) => binding.routing_key),
     arguments: column<Binding>(['arguments'], (binding) => amqpTable(binding.arguments)),
   } satisfies Columns<Binding>
-  static override defaultColumns = Object.keys(ListBindings.columns)
   static override key = ['source', 'destination', 'destination_type', 'routing_key', 'properties_key']
 
   protected override banner() {

@@ -6,7 +6,6 @@ export default class ListChannelInterceptors extends ViaCommand<typeof ListChann
   static override summary = 'List the channel interceptors in their order'
   static override usage = 'list_channel_interceptors [--no-table-headers]'
   static override aliases = ['diagnostics:list_channel_interceptors']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['plugins']
   static override viaReason = runtimeStateReason

@@ -28,6 +28,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
   static override access = "the management tag; the monitoring tag to see other users' channels"
   static override args = columnArgs
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
   static override columns = {
     ...fields<Channel>()('name', 'number', 'user', 'vhost', 'transactional', 'confirm', 'consumer_count'),
     ...fields<Channel>()('messages_unacknowledged', 'messages_unconfirmed', 'messages_uncommitted'),
@@ -64,9 +65,5 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
     if (!requiredFields.includes('user_provided_name')) return channels.list(this.client, requiredFields)
     const items = await channels.list(this.client, [...requiredFields, 'connection_details.name'])
     return withClientNames(this.client, items, ({connection_details: connection}) => connection?.name)
-  }
-
-  protected override sortKey({name}: Channel) {
-    return toNaturalSortKey(name)
   }
 }

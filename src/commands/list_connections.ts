@@ -4,9 +4,7 @@ import {amqpConnectionColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 
-type Connection = connections.Connection
-
-export default class ListConnections extends ListCommand<typeof ListConnections, Connection> {
+export default class ListConnections extends ListCommand<typeof ListConnections, connections.Connection> {
   static override summary = 'List AMQP connections and their properties'
   static override description =
     'List AMQP connections and their properties. Stream, MQTT and STOMP connections are not included, nor are those of the broker itself'
@@ -21,6 +19,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   static override args = columnArgs
   static override flags = timeout
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
   static override columns = amqpConnectionColumns
   static override defaultColumns = ['user', 'peer_host', 'peer_port', 'state']
 
@@ -30,9 +29,5 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
 
   protected override items(requiredFields: string[]) {
     return connections.list(this.client, requiredFields)
-  }
-
-  protected override sortKey({name}: Connection) {
-    return toNaturalSortKey(name)
   }
 }

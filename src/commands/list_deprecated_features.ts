@@ -2,7 +2,6 @@ import * as Flags from '@oclif/core/flags'
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import * as features from '../client/api/features.js'
 import {type Columns, fields, fromAtoms} from '../output/columns.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 type Feature = features.DeprecatedFeature
 
@@ -15,7 +14,7 @@ export default class ListDeprecatedFeatures extends ListCommand<typeof ListDepre
   static override access = 'the management tag'
   static override args = columnArgs
   static override flags = {used: Flags.boolean({summary: 'List only features in use'})}
-  static override defaultFormatter: FormatterName = 'pretty_table'
+  static override defaultFormatter = 'pretty_table' as const
   static override columns = {
     ...fields<Feature>(fromAtoms)('name', 'deprecation_phase', 'state', 'provided_by'),
     ...fields<Feature>()('desc', 'doc_url'),

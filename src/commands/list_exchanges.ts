@@ -3,9 +3,7 @@ import {timeout, vhost} from '../cli/parser/flags.js'
 import {exchangeColumns} from '../cli/views/exchanges.js'
 import * as exchanges from '../client/api/exchanges.js'
 
-type Exchange = exchanges.Exchange
-
-export default class ListExchanges extends ListCommand<typeof ListExchanges, Exchange> {
+export default class ListExchanges extends ListCommand<typeof ListExchanges, exchanges.Exchange> {
   static override summary = 'List exchanges and their properties'
   static override aliases = ['diagnostics:list_exchanges']
   static override usage = 'list_exchanges [--vhost <vhost>] [--no-table-headers] [<column> ...]'

@@ -20,7 +20,6 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
     ...fields<Parameter>(fromAtoms)('name'),
     ...fields<Parameter>()('value'),
   } satisfies Columns<Parameter>
-  static override defaultColumns = Object.keys(ListGlobalParameters.columns)
 
   protected override banner() {
     return 'Listing global runtime parameters ...'

@@ -2,17 +2,15 @@ import {BaseCommand} from '../cli/base/base.js'
 import {printLocalResult} from '../cli/base/print.js'
 import {listUsableHashes} from '../cli/flags/ciphers.js'
 import {atoms} from '../lib/erlang/term.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 export default class ListHashes extends BaseCommand<typeof ListHashes> {
   static override summary = 'List the hashes that encode and decode support'
   static override description =
     'List the hashes that encode and decode support. They come from Node.js: NODE_OPTIONS=--openssl-legacy-provider adds legacy ones'
   static override aliases = ['diagnostics:list_hashes']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['configure#configuration-encryption']
-  static override defaultFormatter: FormatterName = 'erlang'
+  static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override access = 'no broker'
 

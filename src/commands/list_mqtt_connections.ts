@@ -3,21 +3,20 @@ import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/fl
 import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
+import {splitNames} from '../output/columns.js'
 
-type Connection = connections.Connection
-
-const legacyColumns = [
+const legacyColumns = splitNames(
   'host port peer_host peer_port protocol channels channel_max frame_max client_properties ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash conn_name connection_state connection consumer_tags unacked_pubs awaiting_ack',
   'awaiting_seqno message_id client_id clean_sess will_msg exchange ssl_login_name retainer_pid user vhost',
-].flatMap((line) => line.split(' '))
+)
 
 const columnSets: PluginColumnSets = {
   legacy: {all: legacyColumns, defaults: ['client_id', 'conn_name']},
   current: nativeMqttColumnSet,
 }
 
-export default class ListMqttConnections extends ListCommand<typeof ListMqttConnections, Connection> {
+export default class ListMqttConnections extends ListCommand<typeof ListMqttConnections, connections.Connection> {
   static override summary = 'List MQTT connections'
   static override aliases = ['diagnostics:list_mqtt_connections']
   static override usage = 'list_mqtt_connections [<column> ...]'
@@ -31,6 +30,7 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   static override nameColumn = 'conn_name'
   static override columns = mqttColumns
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
 
   protected override banner() {
     return 'Listing MQTT connections ...'
@@ -42,9 +42,5 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
 
   protected override items(requiredFields: string[]) {
     return connections.listByProtocol(this.client, /^MQTT /, requiredFields)
-  }
-
-  protected override sortKey({name}: Connection) {
-    return toNaturalSortKey(name)
   }
 }

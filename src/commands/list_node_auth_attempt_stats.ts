@@ -3,7 +3,6 @@ import {ApiCommand} from '../cli/base/api.js'
 import * as attempts from '../client/api/auth_attempts.js'
 import {TermMap, termMap} from '../lib/erlang/term.js'
 import {fields, toRow} from '../output/columns.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 const counts = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'] as const
 const columns = fields<attempts.AuthAttemptCounts>()('remote_address', 'username', ...counts)
@@ -18,7 +17,7 @@ export default class ListNodeAuthAttemptStats extends ApiCommand<typeof ListNode
   static override flags = {
     'by-source': Flags.boolean({summary: 'List attempts by client address and user name, if the node tracks these'}),
   }
-  static override defaultFormatter: FormatterName = 'table'
+  static override defaultFormatter = 'table' as const
   static override effect = 'read' as const
   static override actsOnNode = true
 

@@ -13,7 +13,6 @@ export default class ListOperatorPolicies extends ListCommand<typeof ListOperato
   static override access = 'the management tag and access to the virtual host'
   static override flags = {...vhost, ...timeout}
   static override columns = policyColumns
-  static override defaultColumns = Object.keys(policyColumns)
 
   protected override banner() {
     return `Listing operator policy overrides for vhost "${this.flags.vhost}" ...`

@@ -2,7 +2,7 @@ import {ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as parameters from '../client/api/parameters.js'
 import {stringify} from '../lib/json.js'
-import {type Columns, fields} from '../output/columns.js'
+import {fields} from '../output/columns.js'
 
 /** The value is printed as JSON text. */
 type Parameter = Omit<parameters.Parameter, 'value'> & {value: string}
@@ -16,8 +16,7 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   static override guides = ['parameters']
   static override access = 'the policymaker tag and access to the virtual host'
   static override flags = {...vhost, ...timeout}
-  static override columns = fields<Parameter>()('component', 'name', 'value') satisfies Columns<Parameter>
-  static override defaultColumns = Object.keys(ListParameters.columns)
+  static override columns = fields<Parameter>()('component', 'name', 'value')
   static override key = ['component', 'name']
 
   protected override banner() {

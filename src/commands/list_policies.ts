@@ -13,7 +13,6 @@ export default class ListPolicies extends ListCommand<typeof ListPolicies, Liste
   static override access = 'the management tag and access to the virtual host'
   static override flags = {...vhost, ...timeout}
   static override columns = policyColumns
-  static override defaultColumns = Object.keys(policyColumns)
 
   protected override banner() {
     return `Listing policies for vhost "${this.flags.vhost}" ...`

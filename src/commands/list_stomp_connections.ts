@@ -4,15 +4,15 @@ import {protocolColumns, unavailableColumns} from '../cli/views/connections.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {toAddressTerm} from '../lib/erlang/address.js'
-import {type Columns, column, fields, unavailable} from '../output/columns.js'
+import {type Columns, column, fields, splitNames, unavailable} from '../output/columns.js'
 
 type Connection = connections.Connection
 
-const all = [
+const all = splitNames(
   'conn_name connection connection_state session_id channel version implicit_connect auth_login auth_mechanism',
   'peer_addr host port peer_host peer_port protocol channels channel_max frame_max client_properties ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash',
-].flatMap((line) => line.split(' '))
+)
 const set = {all, defaults: ['session_id', 'conn_name']}
 
 const columnSets: PluginColumnSets = {legacy: set, current: set}
@@ -39,6 +39,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
     ...unavailableColumns('implicit_connect'),
   } satisfies Columns<Connection>
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
 
   protected override banner() {
     return 'Listing STOMP connections ...'
@@ -50,9 +51,5 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
 
   protected override items(requiredFields: string[]) {
     return connections.listByProtocol(this.client, /^STOMP /, requiredFields)
-  }
-
-  protected override sortKey({name}: Connection) {
-    return toNaturalSortKey(name)
   }
 }

@@ -5,16 +5,15 @@ import type {Connection} from '../client/api/connections.js'
 import * as streams from '../client/api/streams.js'
 import {isBrokerAtLeast} from '../client/api/versions.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
-import {type Columns, column, displayAs, fields} from '../output/columns.js'
-import type {FormatterName} from '../output/formatters/index.js'
+import {type Columns, column, displayAs, fields, splitNames} from '../output/columns.js'
 
 type Item = Connection & {subscriptions?: number}
 
-const all = [
+const all = splitNames(
   'conn_name pid node port peer_port host peer_cert_issuer peer_cert_subject peer_cert_validity peer_host user vhost',
   'subscriptions ssl ssl_cipher ssl_hash ssl_key_exchange ssl_protocol connection_state auth_mechanism heartbeat',
   'frame_max client_properties connected_at',
-].flatMap((line) => line.split(' '))
+)
 
 const columnSets: PluginColumnSets = {
   legacy: {all: all.filter((name) => !['pid', 'node'].includes(name)), defaults: ['conn_name']},
@@ -32,7 +31,7 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
   static override flags = verboseFlag
-  static override defaultFormatter: FormatterName = 'pretty_table'
+  static override defaultFormatter = 'pretty_table' as const
   static override nameColumn = 'conn_name'
   static override columns = {
     ...connectionColumns,
@@ -42,6 +41,7 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
     heartbeat: column<Item>(['timeout'], ({timeout}) => timeout ?? null),
   } satisfies Columns<Item>
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
 
   protected override async chooseColumns(requested?: string[]) {
     const names = await choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
@@ -58,9 +58,5 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
     if (!requiredFields.includes('subscriptions')) return connections
     const counts = await streams.countSubscriptions(this.client)
     return connections.map((connection) => ({...connection, subscriptions: counts.get(connection.name) ?? 0}))
-  }
-
-  protected override sortKey({name}: Item) {
-    return toNaturalSortKey(name)
   }
 }

@@ -6,7 +6,6 @@ import * as streams from '../client/api/streams.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import type {Row} from '../lib/erlang/term.js'
 import {type Columns, column, fields, fromAtoms} from '../output/columns.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 type Consumer = streams.StreamConsumer
 
@@ -30,7 +29,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override access = "the management tag; the monitoring tag to see other users' consumers"
   static override args = columnArgs
   static override flags = {...vhost, ...verboseFlag}
-  static override defaultFormatter: FormatterName = 'pretty_table'
+  static override defaultFormatter = 'pretty_table' as const
   static override columns = {
     ...fields<Consumer>()('subscription_id', 'offset', 'offset_lag', 'credits', 'active', 'properties'),
     ...fields<Consumer>(fromAtoms)('activity_status'),
@@ -39,6 +38,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   } satisfies Columns<Consumer>
   static override key = ['connection_details.name', 'subscription_id']
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
 
   protected override banner() {
     return 'Listing stream consumers ...'
@@ -50,10 +50,6 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
 
   protected override items(requiredFields: string[]) {
     return streams.listConsumers(this.client, this.flags.vhost, requiredFields)
-  }
-
-  protected override sortKey(item: Consumer) {
-    return toNaturalSortKey(super.sortKey(item))
   }
 
   protected override async printItems(items: readonly Consumer[], rowOf: (item: Consumer) => Row) {

@@ -1,6 +1,7 @@
 import {columnArgs} from '../cli/base/list.js'
 import {columnNames, ViaCommand} from '../cli/base/via.js'
-import {assertStreamReference, streamReferenceFlags, verboseFlag} from '../cli/flags/node_flags.js'
+import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_flags.js'
+import {verboseFlag} from '../cli/flags/plugin_columns.js'
 import {vhost} from '../cli/parser/flags.js'
 
 export default class ListStreamGroupConsumers extends ViaCommand<typeof ListStreamGroupConsumers> {
@@ -18,6 +19,5 @@ export default class ListStreamGroupConsumers extends ViaCommand<typeof ListStre
 
   protected override validate() {
     assertStreamReference(this.flags)
-    super.validate()
   }
 }

@@ -6,7 +6,6 @@ import * as streams from '../client/api/streams.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import type {Row} from '../lib/erlang/term.js'
 import {type Columns, column, fields} from '../output/columns.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 type Publisher = streams.StreamPublisher
 
@@ -29,7 +28,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   static override access = "the management tag; the monitoring tag to see other users' publishers"
   static override args = columnArgs
   static override flags = {...vhost, ...verboseFlag}
-  static override defaultFormatter: FormatterName = 'pretty_table'
+  static override defaultFormatter = 'pretty_table' as const
   static override columns = {
     ...fields<Publisher>()('publisher_id', 'reference'),
     messages_published: column<Publisher>(['published'], ({published}) => published),
@@ -39,6 +38,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
   } satisfies Columns<Publisher>
   static override key = ['connection_details.name', 'publisher_id']
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
 
   protected override banner() {
     return 'Listing stream publishers ...'
@@ -50,10 +50,6 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
 
   protected override items(requiredFields: string[]) {
     return streams.listPublishers(this.client, this.flags.vhost, requiredFields)
-  }
-
-  protected override sortKey(item: Publisher) {
-    return toNaturalSortKey(super.sortKey(item))
   }
 
   protected override async printItems(items: readonly Publisher[], rowOf: (item: Publisher) => Row) {

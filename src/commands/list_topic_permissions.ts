@@ -1,11 +1,9 @@
 import {ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as permissions from '../client/api/permissions.js'
-import {type Columns, fields} from '../output/columns.js'
+import {fields} from '../output/columns.js'
 
-type Grant = permissions.TopicGrant
-
-export default class ListTopicPermissions extends ListCommand<typeof ListTopicPermissions, Grant> {
+export default class ListTopicPermissions extends ListCommand<typeof ListTopicPermissions, permissions.TopicGrant> {
   static override summary = 'List the topic permissions in a virtual host'
   static override aliases = ['diagnostics:list_topic_permissions']
   static override usage = 'list_topic_permissions [--vhost <vhost>] [--no-table-headers]'
@@ -14,8 +12,7 @@ export default class ListTopicPermissions extends ListCommand<typeof ListTopicPe
   static override guides = ['access-control']
   static override access = 'the administrator tag'
   static override flags = {...vhost, ...timeout}
-  static override columns = fields<Grant>()('user', 'exchange', 'write', 'read') satisfies Columns<Grant>
-  static override defaultColumns = Object.keys(ListTopicPermissions.columns)
+  static override columns = fields<permissions.TopicGrant>()('user', 'exchange', 'write', 'read')
   static override key = ['user', 'exchange']
 
   protected override banner() {

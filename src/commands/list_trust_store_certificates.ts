@@ -4,7 +4,6 @@ import {runtimeStateReason} from '../cli/via/reasons.js'
 export default class ListTrustStoreCertificates extends ViaCommand<typeof ListTrustStoreCertificates> {
   static override summary = 'List the certificates in the trust store'
   static override aliases = ['diagnostics:list_trust_store_certificates']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Trust Store plugin'
   static override guides = ['ssl']
   static override viaReason = runtimeStateReason

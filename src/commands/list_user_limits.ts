@@ -3,7 +3,7 @@ import {ListCommand} from '../cli/base/list.js'
 import {stringifyLimits, type WithStringifiedLimits} from '../cli/views/limits.js'
 import * as limits from '../client/api/limits.js'
 import {stringify} from '../lib/json.js'
-import {type Columns, fields} from '../output/columns.js'
+import {fields} from '../output/columns.js'
 
 type Item = WithStringifiedLimits<limits.UserLimits>
 
@@ -26,8 +26,7 @@ export default class ListUserLimits extends ListCommand<typeof ListUserLimits, I
     }),
     global: Flags.boolean({summary: 'List the limits of all users'}),
   }
-  static override columns = fields<Item>()('user', 'limits') satisfies Columns<Item>
-  static override defaultColumns = ['user', 'limits']
+  static override columns = fields<Item>()('user', 'limits')
   static override key = 'user'
 
   protected override banner() {

@@ -2,11 +2,9 @@ import * as Args from '@oclif/core/args'
 import {ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as permissions from '../client/api/permissions.js'
-import {type Columns, fields} from '../output/columns.js'
+import {fields} from '../output/columns.js'
 
-type Grant = permissions.Grant
-
-export default class ListUserPermissions extends ListCommand<typeof ListUserPermissions, Grant> {
+export default class ListUserPermissions extends ListCommand<typeof ListUserPermissions, permissions.Grant> {
   static override summary = "List a user's permissions in all virtual hosts"
   static override aliases = ['diagnostics:list_user_permissions']
   static override usage = 'list_user_permissions [--no-table-headers] <username>'
@@ -16,8 +14,7 @@ export default class ListUserPermissions extends ListCommand<typeof ListUserPerm
   static override access = 'the administrator tag'
   static override args = {username: Args.string({required: true, description: 'User whose permissions to list'})}
   static override flags = timeout
-  static override columns = fields<Grant>()('vhost', 'configure', 'write', 'read') satisfies Columns<Grant>
-  static override defaultColumns = ['vhost', 'configure', 'write', 'read']
+  static override columns = fields<permissions.Grant>()('vhost', 'configure', 'write', 'read')
   static override key = 'vhost'
 
   protected override banner() {

@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as permissions from '../client/api/permissions.js'
-import {type Columns, fields} from '../output/columns.js'
+import {fields} from '../output/columns.js'
 
 type Grant = permissions.TopicGrant
 
@@ -23,8 +23,7 @@ export default class ListUserTopicPermissions extends ListCommand<typeof ListUse
     // Unlike in all other lists, rabbitmqctl prints no column names here by default.
     'table-headers': Flags.boolean({allowNo: true, default: false, summary: 'Print the column names'}),
   }
-  static override columns = fields<Grant>()('vhost', 'exchange', 'write', 'read') satisfies Columns<Grant>
-  static override defaultColumns = Object.keys(ListUserTopicPermissions.columns)
+  static override columns = fields<Grant>()('vhost', 'exchange', 'write', 'read')
   static override key = ['vhost', 'exchange']
 
   protected override banner() {

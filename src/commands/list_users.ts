@@ -3,9 +3,7 @@ import {timeout} from '../cli/parser/flags.js'
 import {userColumns} from '../cli/views/users.js'
 import * as users from '../client/api/users.js'
 
-type User = users.User
-
-export default class ListUsers extends ListCommand<typeof ListUsers, User> {
+export default class ListUsers extends ListCommand<typeof ListUsers, users.User> {
   static override summary = 'List users and their tags'
   static override aliases = ['diagnostics:list_users']
   static override usage = 'list_users [--no-table-headers]'

@@ -4,7 +4,7 @@ import {vhost} from '../cli/parser/flags.js'
 import {stringifyLimits, type WithStringifiedLimits} from '../cli/views/limits.js'
 import * as limits from '../client/api/limits.js'
 import {stringify} from '../lib/json.js'
-import {type Columns, fields} from '../output/columns.js'
+import {fields} from '../output/columns.js'
 
 type Item = WithStringifiedLimits<limits.VhostLimits>
 
@@ -20,8 +20,7 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits,
   static override guides = ['vhosts']
   static override access = 'the management tag and access to the virtual host'
   static override flags = {...vhost, global: Flags.boolean({summary: 'List the limits of all virtual hosts'})}
-  static override columns = fields<Item>()('vhost', 'limits') satisfies Columns<Item>
-  static override defaultColumns = ['vhost', 'limits']
+  static override columns = fields<Item>()('vhost', 'limits')
   static override key = 'vhost'
 
   protected override banner() {

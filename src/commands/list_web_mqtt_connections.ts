@@ -4,11 +4,9 @@ import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 
-type Connection = connections.Connection
-
 const columnSets: PluginColumnSets = {legacy: nativeMqttColumnSet, current: nativeMqttColumnSet}
 
-export default class ListWebMqttConnections extends ListCommand<typeof ListWebMqttConnections, Connection> {
+export default class ListWebMqttConnections extends ListCommand<typeof ListWebMqttConnections, connections.Connection> {
   static override summary = 'List MQTT connections over WebSockets'
   static override aliases = ['diagnostics:list_web_mqtt_connections']
   static override usage = 'list_web_mqtt_connections [<column> ...]'
@@ -21,6 +19,7 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override flags = verboseFlag
   static override columns = mqttColumns
   static override isStreamed = true
+  static override toSortKey = toNaturalSortKey
 
   protected override banner() {
     return 'Listing Web MQTT connections ...'
@@ -32,9 +31,5 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
 
   protected override items(requiredFields: string[]) {
     return connections.listByProtocol(this.client, /^Web MQTT /, requiredFields)
-  }
-
-  protected override sortKey({name}: Connection) {
-    return toNaturalSortKey(name)
   }
 }

@@ -53,19 +53,14 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
   }
 
   protected override async perform() {
-    const {
-      vhost,
-      count: maxCount = Number.POSITIVE_INFINITY,
-      'to-exchange': toExchange,
-      'to-vhost': toVhost = vhost,
-    } = this.flags
-    const {'allow-data-loss': isLossAllowed} = this.flags
+    const {vhost, count = Number.POSITIVE_INFINITY, 'allow-data-loss': isLossAllowed} = this.flags
+    const {'to-exchange': toExchange, 'to-vhost': toVhost = vhost} = this.flags
     const {source: name, destination: to} = this.args
     if (name === to && vhost === toVhost && !toExchange)
       throw new UsageError('the source and the destination are the same queue')
     const source = await fetchMoveSource(this.client, {vhost, name})
     const ready = await fetchMovableCount(this.client, source)
-    const total = Math.min(ready, maxCount)
+    const total = Math.min(ready, count)
     if (source.mayDropOnRequeue && total < ready && !isLossAllowed)
       throw new ToolError(
         `nothing was moved: messages of '${name}' have been delivered so often that the broker may drop those behind the first ${total}. Move all, without --count, or add --allow-data-loss.`,

@@ -10,7 +10,6 @@ const advice = 'Use one of the options covered in https://www.rabbitmq.com/monit
 export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> {
   static override summary = 'Run the deprecated health check of a node; does nothing from 3.13 on'
   static override aliases = ['diagnostics:node_health_check']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Deprecated'
   static override guides = ['monitoring']
   static override limitation = 'the API has this check up to 3.12; from 3.13 on it does nothing, as in the original'

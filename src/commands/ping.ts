@@ -17,11 +17,7 @@ export default class Ping extends ApiCommand<typeof Ping> {
   static override flags = timeout
   static override defaultTimeout = 60
   static override effect = 'read' as const
-
-  protected override async prepare() {
-    await super.prepare()
-    this.flags.node ??= await this.node()
-  }
+  static override actsOnNode = true
 
   /** The banner comes first, so `work` checks the node instead. */
   protected override async assertNode() {}

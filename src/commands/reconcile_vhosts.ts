@@ -4,7 +4,6 @@ import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ReconcileVhosts extends ViaCommand<typeof ReconcileVhosts> {
   static override summary = 'Start virtual hosts on all nodes where they are not running'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Virtual hosts'
   static override guides = ['vhosts']
   static override viaReason = runsCodeReason

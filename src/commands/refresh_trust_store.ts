@@ -3,7 +3,6 @@ import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class RefreshTrustStore extends ViaCommand<typeof RefreshTrustStore> {
   static override summary = 'Reload the certificates of the trust store'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Trust Store plugin'
   static override guides = ['ssl']
   static override viaReason = runsCodeReason

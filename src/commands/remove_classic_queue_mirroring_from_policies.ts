@@ -6,7 +6,6 @@ export default class RemoveClassicQueueMirroringFromPolicies extends ActionComma
   typeof RemoveClassicQueueMirroringFromPolicies
 > {
   static override summary = 'Remove classic queue mirroring from all policies and operator policies'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['ha']
   static override limitation = 'policies are changed one by one; if one fails, the rest stay unchanged'

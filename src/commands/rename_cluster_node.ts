@@ -15,7 +15,6 @@ export default class RenameClusterNode extends ViaCommand<typeof RenameClusterNo
   }
 
   protected override validate() {
-    super.validate()
     const names = this.args.node
     if (names.length < 2) throw UsageError.notEnoughArguments()
     if (names.length % 2 === 1)

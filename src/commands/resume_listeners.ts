@@ -3,7 +3,6 @@ import {listenersReason} from '../cli/via/reasons.js'
 
 export default class ResumeListeners extends ViaCommand<typeof ResumeListeners> {
   static override summary = 'Accept client connections again'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['networking']
   static override viaReason = listenersReason

@@ -3,7 +3,6 @@ import {nodeFilesReason} from '../cli/via/reasons.js'
 
 export default class RotateLogs extends ViaCommand<typeof RotateLogs> {
   static override summary = "Rotate the node's logs; fails from 3.10 on, where they rotate by themselves"
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Nodes'
   static override guides = ['logging']
   static override viaReason = nodeFilesReason

@@ -17,7 +17,6 @@ export default class SetChannelInterceptorPriorities extends ViaCommand<typeof S
   static override flags = timeout
 
   protected override validate() {
-    super.validate()
     const args = this.args.pair
     if (args.length % 2 === 1)
       throw UsageError.badArgument('Interceptors and priorities must be provided as <interceptor> <priority> pairs')

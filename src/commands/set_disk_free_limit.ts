@@ -19,7 +19,6 @@ export default class SetDiskFreeLimit extends ViaCommand<typeof SetDiskFreeLimit
   }
 
   protected override validate() {
-    super.validate()
     assertDiskLimit(this.args.limit, this.args.fraction)
   }
 }

@@ -26,12 +26,8 @@ export default class SetParameter extends ActionCommand<typeof SetParameter> {
   }
 
   protected override async perform() {
-    const {component_name: component, name, value} = this.args
-    await parameters.set(this.client, {
-      vhost: this.flags.vhost,
-      component,
-      name,
-      value: await parseJsonArgument(this.io, value),
-    })
+    const {component_name: component, name} = this.args
+    const value = await parseJsonArgument(this.io, this.args.value)
+    await parameters.set(this.client, {vhost: this.flags.vhost, component, name, value})
   }
 }

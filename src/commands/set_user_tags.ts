@@ -21,16 +21,12 @@ export default class SetUserTags extends ActionCommand<typeof SetUserTags> {
   }
   static override errorTexts = userErrorTexts
 
-  private get tags(): string[] {
-    return this.args.tag ?? []
-  }
-
   protected override banner() {
-    return `Setting tags for user "${this.args.username}" to [${this.tags.join(', ')}] ...`
+    return `Setting tags for user "${this.args.username}" to [${this.args.tag?.join(', ') ?? ''}] ...`
   }
 
   protected override async perform() {
     await this.prefetchNode()
-    await users.setTags(this.client, this.args.username, this.tags)
+    await users.setTags(this.client, this.args.username, this.args.tag ?? [])
   }
 }

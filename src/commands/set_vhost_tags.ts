@@ -24,15 +24,11 @@ export default class SetVhostTags extends ActionCommand<typeof SetVhostTags> {
     }),
   }
 
-  private get tags(): string[] {
-    return this.args.tag ?? []
-  }
-
   protected override banner() {
-    return `Setting tags for virtual host "${this.args.vhost}" to [${this.tags.join(', ')}] ...`
+    return `Setting tags for virtual host "${this.args.vhost}" to [${this.args.tag?.join(', ') ?? ''}] ...`
   }
 
   protected override async perform() {
-    await vhosts.update(this.client, this.args.vhost, {tags: this.tags})
+    await vhosts.update(this.client, this.args.vhost, {tags: this.args.tag ?? []})
   }
 }

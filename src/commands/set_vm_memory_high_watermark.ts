@@ -16,7 +16,6 @@ export default class SetVmMemoryHighWatermark extends ViaCommand<typeof SetVmMem
   }
 
   protected override validate() {
-    super.validate()
     assertWatermark(this.args.fraction, this.args.value)
   }
 }

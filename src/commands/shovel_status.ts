@@ -5,7 +5,6 @@ import * as overview from '../client/api/overview.js'
 import * as session from '../client/api/session.js'
 import * as shovels from '../client/api/shovels.js'
 import {compareBytes} from '../lib/byte_order.js'
-import type {FormatterName} from '../output/formatters/index.js'
 
 export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
   static override summary = 'List shovels with their states, sources and destinations'
@@ -17,7 +16,7 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
   static override access = 'the monitoring tag and permissions on the virtual hosts of the shovels'
   static override ignoresExtraArgs = true
   static override flags = vhost
-  static override defaultFormatter: FormatterName = 'table'
+  static override defaultFormatter = 'table' as const
   static override effect = 'read' as const
   static override actsOnNode = true
 

@@ -49,7 +49,7 @@ export default class Status extends ApiCommand<typeof Status> {
   protected override async work() {
     const report = new StatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
     if (report.gaps.length > 0) await this.preferVia(describeGaps(report))
-    await printReport(this.io, report, this.formatterName, (term) => this.printValue(term))
+    await printReport(this, report)
   }
 
   private async fetchMajorVersion() {

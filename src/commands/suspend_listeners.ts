@@ -3,7 +3,6 @@ import {listenersReason} from '../cli/via/reasons.js'
 
 export default class SuspendListeners extends ViaCommand<typeof SuspendListeners> {
   static override summary = 'Stop accepting client connections'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Operations'
   static override guides = ['networking']
   static override viaReason = listenersReason

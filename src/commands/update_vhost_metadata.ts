@@ -43,15 +43,11 @@ export default class UpdateVhostMetadata extends ActionCommand<typeof UpdateVhos
 
   protected override async perform() {
     const {description, tags, 'default-queue-type': type, 'protected-from-deletion': isProtected} = this.flags
-    await vhosts.updateMetadata(
-      this.client,
-      this.args.vhost,
-      {
-        ...(description !== undefined && {description}),
-        ...(tags !== undefined && {tags: parseTags(tags)}),
-        ...(type !== undefined && {default_queue_type: type}),
-      },
-      isProtected,
-    )
+    const metadata = {
+      ...(description !== undefined && {description}),
+      ...(tags !== undefined && {tags: parseTags(tags)}),
+      ...(type !== undefined && {default_queue_type: type}),
+    }
+    await vhosts.updateMetadata(this.client, this.args.vhost, metadata, isProtected)
   }
 }

@@ -6,7 +6,6 @@ import {ToolError, UsageError} from '../lib/errors.js'
 export default class Version extends ApiCommand<typeof Version> {
   static override summary = 'Print the version of the broker and, in rmqctl, of rmqctl itself'
   static override aliases = ['diagnostics:version', 'plugins:version']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Help'
   static override access = 'the management tag'
   static override defaultTimeout = 10

@@ -20,7 +20,6 @@ export default class Wait extends ViaCommand<typeof Wait> {
   }
 
   protected override validate() {
-    super.validate()
     const {pidfile} = this.args
     const {pid} = this.flags
     if (pid === undefined && pidfile === undefined) throw new UsageError('"No pid or pidfile specified"')

@@ -90,6 +90,9 @@ export function parseColumnNames(columns: Readonly<Record<string, unknown>>, arg
   return names
 }
 
+/** Splits lines of column names that are separated by spaces. */
+export const splitNames = (...lines: string[]): string[] => lines.flatMap((line) => line.split(' ').filter(Boolean))
+
 export const toRow = <R>(columns: Columns<R>, names: readonly string[], item: R): Row =>
   names.map((name) => [name, columns[name]?.read(item) ?? null])
 

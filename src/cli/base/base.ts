@@ -64,6 +64,7 @@ type Values = Record<string, unknown>
  */
 export abstract class BaseCommand<T extends typeof Command> extends Command {
   static override baseFlags = baseFlags
+  static override examples: Command.Example[] = ['<%= config.bin %> <%= command.id %>']
   /** Required. RMQCTL_DRY_RUN skips a command that writes, and it needs --yes on several clusters. */
   static effect: Effect
   /** The heading below which `help` lists the command. */

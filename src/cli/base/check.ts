@@ -17,6 +17,7 @@ export interface CheckResult {
 /** A health check, which reports its result through the exit code. With -s it prints no output. */
 export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<T> {
   static override effect: Effect = 'read'
+  static override section = 'Monitoring, observability and health checks'
   static override actsOnNode = true
   static override exits: typeof ApiCommand.exits = {unavailable: 'The check failed, or the broker did not answer'}
 

@@ -1,9 +1,9 @@
 import type {Term} from '../../lib/erlang/term.js'
-import type {FormatterName} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import {formatSections, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
+import type {Printer} from './print.js'
 
 /** The status of a node or a cluster, in its three output forms. */
 export interface NodeReport {
@@ -19,20 +19,16 @@ export interface NodeReport {
 
 export const describeGaps = ({gaps}: NodeReport): string => `does not tell ${gaps.join(', nor ')}`
 
-/** @param printValue prints a term in the requested format */
-export async function printReport(
-  io: Io,
-  report: NodeReport,
-  format: FormatterName,
-  printValue: (term: Term) => Promise<void>,
-): Promise<void> {
+export async function printReport(printer: Printer, report: NodeReport): Promise<void> {
+  const {io} = printer.context
+  const format = printer.formatterName
   const isText = format === 'string' || format === 'table'
   if (isText && io.stdout.isInteractive) return printInteractive(io, report.sections)
   if (report.gaps.length > 0) io.warn(`Warning: the management API ${describeGaps(report)}.`)
-  if (format === 'json' || format === 'yaml') await printValue(report.object)
-  else if (format === 'erlang') await printValue(report.term)
+  if (format === 'json' || format === 'yaml') await printer.printValue(report.object)
+  else if (format === 'erlang') await printer.printValue(report.term)
   else if (isText) printSections(io, report.sections)
-  else await printValue(formatSections(report.sections))
+  else await printer.printValue(formatSections(report.sections))
 }
 
 function printSections(io: Io, sections: readonly Section[]): void {

@@ -91,18 +91,16 @@ export function validateCipher(
   if (iterations <= 0) throw UsageError.badArgument(messages.iterations)
 }
 
-interface CipherOperation {
-  args: CipherArgs
-  method: EncryptionMethod
-  messages: CipherMessages
-  /** Encrypts or decrypts the value. */
-  convert: (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>
-}
+/** Encrypts or decrypts the value. */
+type Convert = (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>
 
 /** Encrypts or decrypts a value. Missing arguments are read from standard input. @throws ToolError (69) */
 export async function runCipher(
   {context, isQuiet}: Printer,
-  {args, method, messages, convert}: CipherOperation,
+  args: CipherArgs,
+  method: EncryptionMethod,
+  messages: CipherMessages,
+  convert: Convert,
 ): Promise<Term> {
   assertUsable(method)
   const provided = [args.value, args.passphrase].filter((arg) => arg !== undefined)

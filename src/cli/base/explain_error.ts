@@ -11,8 +11,7 @@ export interface ErrorContext {
   stderr: Output
   texts: ErrorTexts
   verifyWith: string | undefined
-  /** `undefined` if the command failed before it had a client. */
-  client: HttpClient | undefined
+  client: HttpClient
   /** The flag, variable or key that names the node. */
   nodeSource: string | undefined
   isObjectFormat: boolean
@@ -26,12 +25,11 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   const unknown = UnknownOutcome.findInCauses(error)
   if (unknown) return withRetryAdvice(error as ToolError, unknown, context)
   if (isTimeout(error)) return timeoutError()
-  if (!(error instanceof ToolError) && client && client.recentRequests.length > 0)
-    return toUnexpectedResponse(error, client)
+  if (!(error instanceof ToolError) && client.recentRequests.length > 0) return toUnexpectedResponse(error, client)
   if (error instanceof NodeNotRunning) return withNodeAdvice(error, context)
   if (!(error instanceof BrokerError)) return error
   const converted = await toRabbitmqctlError(error, context)
-  const isMisspelt = error instanceof VhostNotFound && client && context.stderr.isInteractive && !context.isObjectFormat
+  const isMisspelt = error instanceof VhostNotFound && context.stderr.isInteractive && !context.isObjectFormat
   return isMisspelt ? vhosts.withNameSuggestion(client, error.subject, converted) : converted
 }
 

@@ -23,9 +23,12 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   static override defaultFormatter: FormatterName = 'table'
   static sharedFlags = listFlags
   static columns: Columns<never> = {}
-  static defaultColumns: string[] = []
+  /** By default, all columns. */
+  static defaultColumns?: string[]
   /** The field or fields to sort the rows by. */
   static key: string | string[] = 'name'
+  /** Converts the value of `key` to the text that is compared. */
+  static toSortKey = (text: string) => text
   /** The column that --match applies to. */
   static nameColumn = 'name'
   /**
@@ -59,7 +62,8 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   protected override validate(): void {
     if (this.isAllVhosts && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts exclude each other')
-    this.requestedColumns = this.readColumns()
+    const {column: args = []} = this.args as {column?: string[]}
+    this.requestedColumns = args.length > 0 ? parseColumnNames(this.columns, args) : undefined
     const {sort} = this.listFlags
     if (sort !== undefined && parseColumnNames(this.columns, [sort]).length !== 1)
       throw new UsageError('--sort takes one column')
@@ -107,7 +111,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
 
   /** The columns to print. @param requested the columns on the command line, if any */
   protected async chooseColumns(requested?: string[]): Promise<string[]> {
-    const {defaultColumns, interactiveColumns = defaultColumns} = this.statics
+    const {columns, defaultColumns = Object.keys(columns), interactiveColumns = defaultColumns} = this.statics
     return requested ?? (this.formatterName === 'aligned' ? interactiveColumns : defaultColumns)
   }
 
@@ -156,11 +160,8 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   private async applySortAndLimit(items: readonly R[]): Promise<readonly R[]> {
     const {sort, reverse, limit} = this.listFlags
     if (sort === undefined && !reverse && limit === undefined) return items
-    return (await import('./arrange.js')).sortAndLimit(
-      items,
-      sort === undefined ? undefined : this.columns[sort],
-      this.listFlags,
-    )
+    const {sortAndLimit} = await import('./arrange.js')
+    return sortAndLimit(items, sort === undefined ? undefined : this.columns[sort], this.listFlags)
   }
 
   private async itemsInAllVhosts(fields: string[]): Promise<R[]> {
@@ -192,7 +193,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   protected abstract items(fields: string[]): Promise<R[]>
 
   /** The text to sort an item by. */
-  protected sortKey(item: R): string {
+  private sortKey(item: R): string {
     const {key} = this.statics
     return typeof key === 'string'
       ? String(getNestedField(key, item) ?? '')
@@ -201,7 +202,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
 
   private sortByKey(items: readonly R[]): R[] {
     const vhostPrefix = (item: R) => (this.isAllVhosts ? `${(item as {vhost?: string}).vhost}\0` : '')
-    const keys = items.map((item) => vhostPrefix(item) + this.sortKey(item))
+    const keys = items.map((item) => vhostPrefix(item) + this.statics.toSortKey(this.sortKey(item)))
     const compare = selectByteComparator(keys)
     const order = items.map((_, index) => index)
     order.sort((one, other) => compare(keys[one] as string, keys[other] as string))
@@ -210,13 +211,6 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
 
   protected row(names: readonly string[], item: R) {
     return toRow(this.columns, names, item as never)
-  }
-
-  private readColumns(): string[] | undefined {
-    const {columns} = this
-    const args = (this.args as {column?: string[]}).column ?? []
-    const names = parseColumnNames(columns, args)
-    return args.length > 0 ? names : undefined
   }
 
   /** Names the columns that the API lacks, as the end of a sentence. */

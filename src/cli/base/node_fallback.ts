@@ -10,15 +10,12 @@ export class NodeFallback {
   isAvailable = true
   /** Why the management API is unreachable, as a clause. */
   #outage: string | undefined
-  readonly #planCall: (reason: string) => Promise<ViaCall>
 
   /** @param planCall builds the tool's command line, and throws a ToolError if the tool cannot run the command */
   constructor(
     private readonly io: Io,
-    planCall: (reason: string) => Promise<ViaCall>,
-  ) {
-    this.#planCall = planCall
-  }
+    private readonly planCall: (reason: string) => Promise<ViaCall>,
+  ) {}
 
   /**
    * Sends one request before the command prints, reads or changes anything, after which it could not be handed over.
@@ -37,7 +34,7 @@ export class NodeFallback {
   async plan(reason: string, client?: HttpClient): Promise<ViaCall | undefined> {
     if (!this.isAvailable || client?.changes.hasStarted) return undefined
     try {
-      return await this.#planCall(reason)
+      return await this.planCall(reason)
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
       this.io.warn(`Note: the node's own tool cannot do it: ${error.message}`)

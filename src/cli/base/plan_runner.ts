@@ -158,11 +158,8 @@ export class PlanRunner {
         'dataError',
       )
     const definitions = await buildUndoDefinitions(this.command.client, changes)
-    await writeDefinitionsText(
-      this.command.context,
-      file,
-      await serializeDefinitions(definitions, /\.json$/i.test(file)),
-    )
+    const text = await serializeDefinitions(definitions, /\.json$/i.test(file))
+    await writeDefinitionsText(this.command.context, file, text)
   }
 
   /** @throws ToolError (2) before anything is changed */

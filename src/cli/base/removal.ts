@@ -86,14 +86,12 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
     const {BulkRemoval} = await import('./selected.js')
     const {client, flags, statics, targets} = this
     return new BulkRemoval<R>({
-      ...{
-        client,
-        targets,
-        selection,
-        columns: statics.columns,
-        defaultColumns: statics.defaultColumns,
-        wording: statics.wording,
-      },
+      client,
+      targets,
+      selection,
+      columns: statics.columns,
+      defaultColumns: statics.defaultColumns,
+      wording: statics.wording,
       vhost: statics.flags?.vhost ? flags.vhost : undefined,
       formatTable: async (rows: Row[]) => (await loadFormatter('aligned')).formatRows(rows, this.formatOptions),
       print: (result) => this.printResultAs(result),

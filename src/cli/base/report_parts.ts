@@ -1,4 +1,5 @@
 import {isAtLeast} from '../../client/api/versions.js'
+import {splitNames} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import type {Manifest} from '../parser/manifest.js'
 
@@ -49,8 +50,6 @@ export const listVhostParts = (version: string): ReportPart[] => [
   {id: 'list_global_parameters'},
   {id: 'list_parameters'},
 ]
-
-const splitNames = (...lines: string[]) => lines.flatMap((line) => line.split(' ').filter(Boolean))
 
 const listQueueColumns = (version: string) =>
   splitNames(

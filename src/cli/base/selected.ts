@@ -51,10 +51,8 @@ export class BulkRemoval<R> {
   constructor(private readonly options: BulkRemovalOptions<R>) {}
 
   /** Prints the matching objects. */
-  async list(): Promise<SelectionSnapshot<R>> {
-    const snapshot = await this.takeSnapshot(this.options.defaultColumns)
-    await this.printMatches(snapshot)
-    return snapshot
+  async list(): Promise<void> {
+    await this.printMatches(await this.takeSnapshot(this.options.defaultColumns))
   }
 
   /**

@@ -2,6 +2,8 @@
 
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import type {InferredFlags} from '@oclif/core/interfaces'
+import {repeatable} from '../parser/flags.js'
 
 export const definitionFileArgs = {
   file: Args.string({
@@ -12,9 +14,7 @@ export const definitionFileArgs = {
 }
 
 export const overrideFlag = {
-  override: Flags.string({
-    multiple: true,
-    multipleNonGreedy: true,
+  override: repeatable({
     helpValue: '<file>',
     summary:
       'A file whose objects replace members of those in the other files, such as the settings of one environment',
@@ -28,22 +28,13 @@ export const scopeFlags = {
   'prune-vhosts': Flags.boolean({
     summary: 'Also delete virtual hosts that the files do not list, with all that is in them',
   }),
-  only: Flags.string({
-    multiple: true,
-    multipleNonGreedy: true,
+  only: repeatable({
     helpValue: '<kind[/pattern]>',
     summary: "Handle a part of the files, such as policies or 'queues/^billing'",
   }),
 }
 
-interface ScopeFlags {
-  prune: boolean
-  'prune-users': boolean
-  'prune-vhosts': boolean
-  only?: string[] | undefined
-}
-
-export const toScopeOptions = (flags: ScopeFlags) => ({
+export const toScopeOptions = (flags: InferredFlags<typeof scopeFlags>) => ({
   prune: flags.prune,
   pruneUsers: flags['prune-users'],
   pruneVhosts: flags['prune-vhosts'],

@@ -35,8 +35,6 @@ export const durationFlag = {
   }),
 }
 
-export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
-
 export const unitFlag = {unit: Flags.string({hidden: true, helpValue: '<unit>'})}
 
 export const streamReferenceFlags = {
@@ -45,12 +43,6 @@ export const streamReferenceFlags = {
 }
 
 /** RabbitMQ's CLI tools require both flags. */
-export function assertStreamReference({
-  stream,
-  reference,
-}: {
-  stream?: string | undefined
-  reference?: string | undefined
-}) {
+export function assertStreamReference({stream, reference}: Record<'stream' | 'reference', string | undefined>) {
   if (stream === undefined || reference === undefined) throw UsageError.notEnoughArguments()
 }

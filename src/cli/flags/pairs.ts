@@ -1,10 +1,10 @@
 import * as Flags from '@oclif/core/flags'
 import {UsageError} from '../../lib/errors.js'
 import {type Json, parseUserJson} from '../../lib/json.js'
+import {repeatable} from '../parser/flags.js'
 
 /** Defines a repeatable flag that takes `name=value`. */
-export const pairsFlag = (summary: string) =>
-  Flags.string({multiple: true, multipleNonGreedy: true, helpValue: '<name=value>', summary})
+export const pairsFlag = (summary: string) => repeatable({helpValue: '<name=value>', summary})
 
 /** Flags of the commands that declare a queue or an exchange. */
 export const declarationFlags = {
@@ -26,13 +26,8 @@ export async function parsePairs(flagName: string, assignments: readonly string[
     if (separatorIndex < 1)
       throw new UsageError(`--${flagName} takes name=value, and not ${JSON.stringify(assignment)}`)
     const text = assignment.slice(separatorIndex + 1)
-    pairs.push([
-      assignment.slice(0, separatorIndex),
-      await parseUserJson(text).then(
-        (value) => value as Json,
-        () => text,
-      ),
-    ])
+    const value = await parseUserJson(text).catch(() => text)
+    pairs.push([assignment.slice(0, separatorIndex), value as Json])
   }
   return Object.fromEntries(pairs)
 }

@@ -70,10 +70,8 @@ async function parseProperties({header, property = [], transient}: PublishFlags)
     const separatorIndex = assignment.indexOf('=')
     if (separatorIndex < 1)
       throw new ToolError(`--property takes name=value, and not ${JSON.stringify(assignment)}.`, 'usage')
-    return [
-      assignment.slice(0, separatorIndex),
-      parseProperty(assignment.slice(0, separatorIndex), assignment.slice(separatorIndex + 1)),
-    ] as const
+    const name = assignment.slice(0, separatorIndex)
+    return [name, parseProperty(name, assignment.slice(separatorIndex + 1))] as const
   })
   return {
     ...(!transient && {delivery_mode: persistentDeliveryMode}),

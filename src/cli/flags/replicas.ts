@@ -1,3 +1,4 @@
+import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 
 import {UsageError} from '../../lib/errors.js'
@@ -14,6 +15,17 @@ export function assertMembership(name: string | undefined): void {
   if (name !== undefined && !['promotable', 'voter', 'non_voter'].includes(name))
     throw new UsageError(`"voter status '${name}' is not recognised."`)
 }
+
+/** @throws UsageError for an unknown strategy */
+export function assertStrategy(strategy: string): void {
+  if (strategy !== 'all' && strategy !== 'even') throw new UsageError(`"strategy '${strategy}' is not recognised."`)
+}
+
+export const strategyArg = (plural: 'queues' | 'streams') =>
+  Args.string({
+    required: true,
+    description: `Matching ${plural} to grow: all, or even for those with an even number of replicas`,
+  })
 
 export const patternFlags = {
   'vhost-pattern': Flags.string({

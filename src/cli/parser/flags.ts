@@ -1,6 +1,10 @@
 import * as Flags from '@oclif/core/flags'
 import type {ArgInput, FlagInput} from '@oclif/core/interfaces'
 
+/** Defines a flag that may be repeated, with one value each time. */
+export const repeatable = (help: {helpValue: string; summary: string}) =>
+  Flags.string({multiple: true, multipleNonGreedy: true, ...help})
+
 /** Flags that every command takes, with the names and short forms of rabbitmqctl. */
 export const generalFlags = {
   node: Flags.string({char: 'n', helpValue: '<node>', summary: 'Node to act on'}),
@@ -38,9 +42,7 @@ export const ignoredFlags = {
  * The endpoint and the credentials. These extensions have no short forms, and no name that RabbitMQ's CLI tools use.
  */
 export const connectionFlags = {
-  url: Flags.string({
-    multiple: true,
-    multipleNonGreedy: true,
+  url: repeatable({
     helpValue: '<url>',
     summary: 'URL of the management API, for example https://mq:15671; repeat it for other nodes of the same cluster',
   }),
@@ -78,9 +80,7 @@ export const connectionFlags = {
     summary: "Allow passwords on the command line of the node's tools",
   }),
   config: Flags.string({helpValue: '<file>', summary: 'Configuration file with profiles (TOML)'}),
-  profile: Flags.string({
-    multiple: true,
-    multipleNonGreedy: true,
+  profile: repeatable({
     helpValue: '<name>',
     summary:
       "Profile to use; a pattern such as 'prod-*' runs the command on several clusters, without those of '!prod-test'",
@@ -143,9 +143,7 @@ export const watchFlag = {
 /** Selects objects: in a list, or instead of a name. */
 export const selectionFlags = {
   match: Flags.string({helpValue: '<regexp>', summary: 'Only those whose name matches'}),
-  where: Flags.string({
-    multiple: true,
-    multipleNonGreedy: true,
+  where: repeatable({
     helpValue: '<condition>',
     summary: "Only those that meet it, such as consumers=0 or 'memory>100MB'; can be repeated, and all must be met",
   }),

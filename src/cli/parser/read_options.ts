@@ -21,17 +21,18 @@ export async function parseCommandFlags(
   env: NodeJS.ProcessEnv,
 ): Promise<Invocation> {
   if (Class.wrapsCommand && invocation.args.length > 0) return {...invocation, options: new Map()}
-  const tokens = invocation.tool.isCompatibilityMode
+  const {isCompatibilityMode} = invocation.tool
+  const tokens = isCompatibilityMode
     ? invocation.tokens
     : expandFlagAliases(invocation.tokens, getFlagDefinitions(Class))
   const {options: globalOptions} = tokens === invocation.tokens ? invocation : await parseTokens(tokens, globalFlags)
   const formatter = lastValue(globalOptions, 'formatter')?.toLowerCase()
   const isTable = (formatter ?? Class.defaultFormatter) === 'table'
-  const definitions = invocation.tool.isCompatibilityMode
+  const definitions = isCompatibilityMode
     ? getCompatibleFlagDefinitions(Class, isTable)
     : getFlagDefinitions(Class, isTable)
   const {args, options: all, invalid} = await parseTokens(tokens, definitions)
-  if (!invocation.tool.isCompatibilityMode) assertValuePresent(invalid, definitions)
+  if (!isCompatibilityMode) assertValuePresent(invalid, definitions)
   if (invalid.length > 0) throw createInvalidFlagsError(invocation, invalid)
   // `--no-quiet` means the same as no `--quiet`.
   const options = new Map([...all].filter(([name, value]) => value !== false || mayBeNegated(definitions[name])))
@@ -39,7 +40,7 @@ export async function parseCommandFlags(
   if (options.get('help') !== true) {
     if (formatter !== undefined && !formatterNames.includes(formatter as FormatterName))
       throw new UsageError(`unknown formatter '${formatter}', use one of ${formatterNames.join(', ')}`)
-    if (!invocation.tool.isCompatibilityMode) assertNodeIsNotCount(options, definitions)
+    if (!isCompatibilityMode) assertNodeIsNotCount(options, definitions)
     assertSingleMatch(tokens, options)
     assertArgCount(Class, commandArgs, options)
     if (isDryRunByVariable(Class, env)) options.set('dry-run', true)

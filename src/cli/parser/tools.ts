@@ -33,14 +33,9 @@ export function identifyTool(path: string): Tool {
   const name = basename(path).replace(/\.\w+$/, '')
   // It has a separate parser, in src/cli/rabbitmqadmin/.
   if (name === 'rabbitmqadmin') return {isCompatibilityMode: true, name, topic: '', subtopics: []}
-  return isRabbitmqTool(name)
-    ? {isCompatibilityMode: true, name, topic: topics[name], subtopics: []}
-    : {
-        isCompatibilityMode: false,
-        name: 'rmqctl',
-        topic: '',
-        subtopics: [...Object.values(topics).slice(1), ...Object.keys(extensionTopics)],
-      }
+  if (isRabbitmqTool(name)) return {isCompatibilityMode: true, name, topic: topics[name], subtopics: []}
+  const subtopics = [...Object.values(topics).slice(1), ...Object.keys(extensionTopics)]
+  return {isCompatibilityMode: false, name: 'rmqctl', topic: '', subtopics}
 }
 
 export const describeTopic = (topic: string): string => extensionTopics[topic] ?? `Commands of ${getToolName(topic)}`

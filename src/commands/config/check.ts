@@ -7,7 +7,6 @@ export default class Check extends ConfigCommand<typeof Check> {
   static override summary = 'Check all settings of all profiles'
   static override description =
     'Check the keys, types, URLs, files and programs of all profiles or of one, and who can read and write the configuration file. Contacts no broker and runs no program'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override exits = {config: 'A setting cannot be used'}
   static override args = {profile: Args.string({description: 'Profile to check (default: all)'})}
   static override effect = 'read' as const

@@ -1,4 +1,3 @@
-import * as Flags from '@oclif/core/flags'
 import {ConfigCommand} from '../../cli/base/config.js'
 import {
   parseSettings,
@@ -7,6 +6,7 @@ import {
   settingFlags,
   validateSettings,
 } from '../../cli/flags/profile_settings.js'
+import {repeatable} from '../../cli/parser/flags.js'
 import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
 import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
@@ -21,12 +21,7 @@ export default class Edit extends ConfigCommand<typeof Edit> {
   static override args = settingArgs
   static override flags = {
     ...settingFlags,
-    unset: Flags.string({
-      multiple: true,
-      multipleNonGreedy: true,
-      helpValue: '<key>',
-      summary: 'Setting to remove; can be repeated',
-    }),
+    unset: repeatable({helpValue: '<key>', summary: 'Setting to remove; can be repeated'}),
   }
   static override effect = 'write' as const
 
@@ -38,18 +33,13 @@ export default class Edit extends ConfigCommand<typeof Edit> {
   }
 
   protected override async prepare() {
+    const {profile} = this.args
     const {ask, 'dry-run': isDryRun} = this.flags
     await this.prepareEdit((profiles) => this.assertProfileExists(profiles))
     if (ask !== undefined && !isDryRun)
-      this.changes = await promptAndAddSecret(this.context, this.changes, ask, this.args.profile)
-    const table = (await this.profiles()).tables.get(this.args.profile)
-    const warnings = await validateSettings(
-      this.context,
-      this.changes,
-      isTable(table) ? table : {},
-      this.args.profile,
-      this.file,
-    )
+      this.changes = await promptAndAddSecret(this.context, this.changes, ask, profile)
+    const table = (await this.profiles()).tables.get(profile)
+    const warnings = await validateSettings(this.context, this.changes, isTable(table) ? table : {}, profile, this.file)
     if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 

@@ -2,12 +2,10 @@ import {ConfigCommand} from '../../cli/base/config.js'
 import {locateConfig} from '../../config/profiles.js'
 import {findExplicitConfig} from '../../config/sources.js'
 import {termMap} from '../../lib/erlang/term.js'
-import type {FormatterName} from '../../output/formatters/index.js'
 
 export default class Path extends ConfigCommand<typeof Path> {
   static override summary = 'Print the path of the configuration file, whether it exists or not'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
-  static override defaultFormatter: FormatterName = 'string'
+  static override defaultFormatter = 'string' as const
   static override effect = 'read' as const
 
   protected override async work() {

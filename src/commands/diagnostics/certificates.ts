@@ -2,7 +2,6 @@ import {ViaCommand} from '../../cli/base/via.js'
 
 export default class Certificates extends ViaCommand<typeof Certificates> {
   static override summary = "Show the certificates of the node's TLS listeners"
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['configure', 'ssl']
   static override viaReason = 'the management API shows where the certificate files are, but not what is in them'

@@ -6,7 +6,6 @@ import * as health from '../../client/api/health.js'
 export default class CheckAlarms extends CheckCommand<typeof CheckAlarms> {
   static override summary = 'Fail if a resource alarm is in effect in the cluster'
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['alarms', 'monitoring']
   static override access = 'the management tag; the monitoring tag to see which node has an alarm'
   static override flags = timeout

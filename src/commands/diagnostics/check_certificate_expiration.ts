@@ -11,7 +11,6 @@ const units = ['days', 'weeks', 'months', 'years']
 export default class CheckCertificateExpiration extends CheckCommand<typeof CheckCertificateExpiration> {
   static override summary = "Fail if a certificate of the node's listeners expires soon"
   static override examples = ['<%= config.bin %> <%= command.id %> --within 10 --unit days']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['ssl', 'networking']
   static override access = 'the management tag'
   static override flags = {

@@ -13,7 +13,6 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
     `<%= config.bin %> <%= command.id %> --vhost orders '^billing'`,
     `<%= config.bin %> <%= command.id %> --across-all-vhosts '.*'`,
   ]
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'quorum-queues']
   static override access = 'the management tag'
   static override args = {

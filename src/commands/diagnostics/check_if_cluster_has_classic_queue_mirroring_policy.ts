@@ -11,7 +11,6 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends CheckC
   static override summary = 'Fail if a policy or an operator policy mirrors classic queues'
   static override aliases = ['queues:check_if_cluster_has_classic_queue_mirroring_policy']
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['ha']
   static override access = 'the administrator tag'
   static override flags = timeout

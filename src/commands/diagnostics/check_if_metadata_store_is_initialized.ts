@@ -6,7 +6,6 @@ import * as health from '../../client/api/health.js'
 export default class CheckIfMetadataStoreIsInitialized extends CheckCommand<typeof CheckIfMetadataStoreIsInitialized> {
   static override summary = "Fail if the node's metadata store is not ready yet"
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'metadata-store']
   static override access = 'the management tag'
   static override flags = timeout

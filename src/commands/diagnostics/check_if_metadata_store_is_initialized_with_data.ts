@@ -8,7 +8,6 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends CheckComm
 > {
   static override summary = "Fail if the node's metadata store is not ready yet or has no data"
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'metadata-store']
   static override access = 'the management tag'
   static override flags = timeout

@@ -7,7 +7,6 @@ export default class CheckIfNewQuorumQueueReplicasHaveFinishedInitialSync extend
 > {
   static override summary = 'Fail if new replicas of quorum queues are still catching up'
   static override aliases = ['queues:check_if_new_quorum_queue_replicas_have_finished_initial_sync']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'quorum-queues']
   static override viaReason = runtimeStateReason

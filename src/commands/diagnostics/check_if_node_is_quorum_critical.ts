@@ -8,7 +8,6 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
   static override summary = 'Fail if queues or streams would lose their quorum without the node'
   static override aliases = ['queues:check_if_node_is_quorum_critical']
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['quorum-queues', 'upgrade']
   static override limitation = 'the check fails for a node in maintenance mode, because such a node does not answer'
   static override access = 'the management tag'

@@ -11,7 +11,6 @@ import {machineReadableFormatters} from '../../output/formatters/index.js'
 export default class CheckPortConnectivity extends CheckCommand<typeof CheckPortConnectivity> {
   static override summary = 'Fail if this machine cannot connect to every port that the node listens on'
   static override examples = ['<%= config.bin %> <%= command.id %> --address 10.0.0.7']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['networking', 'monitoring']
   static override limitation =
     "connects from this machine to the host in the node's name, as the original does; if this machine cannot reach that host, use --address"

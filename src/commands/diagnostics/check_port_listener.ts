@@ -8,7 +8,6 @@ import {UsageError} from '../../lib/errors.js'
 export default class CheckPortListener extends CheckCommand<typeof CheckPortListener> {
   static override summary = 'Fail if the node does not listen on a port'
   static override examples = ['<%= config.bin %> <%= command.id %> 5672']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'networking']
   static override access = 'the monitoring tag'
   static override args = {port: Args.string({required: true, description: 'Port to check'})}

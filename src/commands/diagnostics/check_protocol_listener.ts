@@ -9,7 +9,6 @@ import {compareBytes} from '../../lib/byte_order.js'
 export default class CheckProtocolListener extends CheckCommand<typeof CheckProtocolListener> {
   static override summary = 'Fail if the node has no listener for a protocol'
   static override examples = ['<%= config.bin %> <%= command.id %> amqps']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'networking']
   static override access = 'the monitoring tag'
   static override args = {

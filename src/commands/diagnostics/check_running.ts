@@ -6,8 +6,6 @@ import * as nodes from '../../client/api/nodes.js'
 
 export default class CheckRunning extends CheckCommand<typeof CheckRunning> {
   static override summary = 'Fail if RabbitMQ is not fully booted on the node'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override limitation = 'a node that is down looks the same as a node on which only RabbitMQ was stopped'
   static override access = 'the monitoring tag'

@@ -6,7 +6,6 @@ import * as vhosts from '../../client/api/vhosts.js'
 export default class CheckVirtualHosts extends CheckCommand<typeof CheckVirtualHosts> {
   static override summary = 'Fail if a virtual host is down on the node'
   static override examples = ['<%= config.bin %> <%= command.id %> --silent']
-  static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring', 'vhosts']
   static override access = 'the management tag; the monitoring tag to check another node than the one that answers'
   static override flags = timeout

@@ -18,7 +18,6 @@ export default class CipherSuites extends ViaCommand<typeof CipherSuites> {
   }
 
   protected override validate() {
-    super.validate()
     const {format = 'openssl'} = this.flags
     if (!['openssl', 'erlang', 'map'].includes(format))
       throw UsageError.badArgument('Format should be either openssl, erlang or map')

@@ -3,7 +3,6 @@ import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class CommandLineArguments extends ViaCommand<typeof CommandLineArguments> {
   static override summary = "Show the command-line arguments of the node's runtime"
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['runtime']
   static override viaReason = runtimeStateReason

@@ -4,7 +4,6 @@ import {runtimeStateReason} from '../../cli/via/reasons.js'
 export default class CoordinatorStatus extends ViaCommand<typeof CoordinatorStatus> {
   static override summary = 'Show the Raft state of the stream coordinator'
   static override aliases = ['streams:coordinator_status']
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['streams', 'monitoring']
   static override viaReason = runtimeStateReason

@@ -4,7 +4,6 @@ import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class DiscoverPeers extends ViaCommand<typeof DiscoverPeers> {
   static override summary = 'Run the peer discovery of the node and list the nodes it finds'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['cluster-formation']
   static override viaReason = runsCodeReason

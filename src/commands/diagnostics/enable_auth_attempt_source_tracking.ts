@@ -3,7 +3,6 @@ import {nodeSettingReason} from '../../cli/via/reasons.js'
 
 export default class EnableAuthAttemptSourceTracking extends ViaCommand<typeof EnableAuthAttemptSourceTracking> {
   static override summary = 'Count login attempts by client address'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['monitoring']
   static override viaReason = nodeSettingReason

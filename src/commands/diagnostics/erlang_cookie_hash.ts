@@ -3,7 +3,6 @@ import {timeout} from '../../cli/parser/flags.js'
 
 export default class ErlangCookieHash extends ViaCommand<typeof ErlangCookieHash> {
   static override summary = "Print the MD5 hash of the node's Erlang cookie"
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['clustering', 'cli']
   static override viaReason = 'the management API does not reveal the Erlang cookie'

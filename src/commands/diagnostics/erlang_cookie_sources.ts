@@ -8,7 +8,6 @@ export default class ErlangCookieSources extends BaseCommand<typeof ErlangCookie
   static override summary = "Show where RabbitMQ's own tools look for the Erlang cookie on this machine"
   static override description =
     "Show where RabbitMQ's own tools look for the Erlang cookie on this machine. This tool needs no cookie and contacts no broker"
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['cli#erlang-cookie', 'clustering#erlang-cookie']
   static override flags = timeout

@@ -6,7 +6,6 @@ import {runtimeStateReason} from '../../cli/via/reasons.js'
 export default class ListNetworkInterfaces extends ViaCommand<typeof ListNetworkInterfaces> {
   static override summary = "List the network interfaces of the node's machine"
   static override usage = 'list_network_interfaces'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['networking']
   static override viaReason = runtimeStateReason

@@ -8,7 +8,6 @@ import * as matching from '../../client/api/matching_policies.js'
 import {TermMap, termMap} from '../../lib/erlang/term.js'
 import {ToolError} from '../../lib/errors.js'
 import {toRow} from '../../output/columns.js'
-import type {FormatterName} from '../../output/formatters/index.js'
 
 export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPoliciesThatMatch> {
   static override summary = 'List the policies that match a queue or an exchange, starting with the one that applies'
@@ -28,7 +27,7 @@ export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPolicie
       summary: 'Type of the object: queue or exchange (default: queue)',
     }),
   }
-  static override defaultFormatter: FormatterName = 'pretty_table'
+  static override defaultFormatter = 'pretty_table' as const
   static override effect = 'read' as const
 
   protected override banner() {

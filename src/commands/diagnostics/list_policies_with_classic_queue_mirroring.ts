@@ -10,13 +10,11 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   static override summary = 'List the policies that mirror classic queues, in all virtual hosts'
   static override aliases = ['queues:list_policies_with_classic_queue_mirroring']
   static override usage = 'list_policies_with_classic_queue_mirroring [--no-table-headers]'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['ha']
   static override access = 'the administrator tag'
   static override flags = timeout
   static override columns = mirroringPolicyColumns
-  static override defaultColumns = Object.keys(mirroringPolicyColumns)
   static override key = ['vhost', 'name']
 
   protected override banner() {

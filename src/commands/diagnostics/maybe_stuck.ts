@@ -4,7 +4,6 @@ import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class MaybeStuck extends ViaCommand<typeof MaybeStuck> {
   static override summary = 'Find processes on the node that may be stuck'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['runtime']
   static override viaReason = runsCodeReason

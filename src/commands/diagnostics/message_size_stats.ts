@@ -4,8 +4,6 @@ import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class MessageSizeStats extends ViaCommand<typeof MessageSizeStats> {
   static override summary = 'Show how many messages there were of each size'
-  static override usage = 'message_size_stats'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['monitoring']
   static override viaReason = runtimeStateReason

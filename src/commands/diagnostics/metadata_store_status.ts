@@ -3,7 +3,6 @@ import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class MetadataStoreStatus extends ViaCommand<typeof MetadataStoreStatus> {
   static override summary = 'Show the Raft state of the metadata store'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['metadata-store']
   static override viaReason = runtimeStateReason

@@ -4,7 +4,6 @@ import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class OsEnv extends ViaCommand<typeof OsEnv> {
   static override summary = 'Show the RabbitMQ environment variables of the node'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['configure']
   static override viaReason = runtimeStateReason

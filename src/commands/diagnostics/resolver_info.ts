@@ -5,7 +5,6 @@ import {runtimeStateReason} from '../../cli/via/reasons.js'
 export default class ResolverInfo extends ViaCommand<typeof ResolverInfo> {
   static override summary = "Show how the node's runtime resolves host names"
   static override usage = 'resolver_info'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Configuration and Environment'
   static override guides = ['networking']
   static override viaReason = runtimeStateReason

@@ -4,7 +4,6 @@ import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class TlsVersions extends ViaCommand<typeof TlsVersions> {
   static override summary = 'List the TLS versions that the node supports'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Monitoring, observability and health checks'
   static override guides = ['ssl']
   static override viaReason = runtimeStateReason

@@ -74,11 +74,8 @@ export default class Start extends MigrationCommand<typeof Start> {
       const user = await writeMigrationMarker(old, client, this.flags['make-user'])
       const vhostNames = new Set(queues.map(({vhost}) => vhost))
       const credentials = user === undefined ? undefined : await ensureShovelUser(old.client, user, vhostNames, links)
-      await createLinks(
-        {old: old.client, new: client},
-        queues,
-        await old.createUriBuilder(this.flags['from-amqp'], credentials),
-      )
+      const buildUri = await old.createUriBuilder(this.flags['from-amqp'], credentials)
+      await createLinks({old: old.client, new: client}, queues, buildUri)
     }
     const [stuck] = await waitForLinks(client, await listLinks(client))
     if (stuck)

@@ -13,7 +13,6 @@ export default class Directories extends ViaCommand<typeof Directories> {
   static override flags = pluginModeFlags
 
   protected override validate() {
-    super.validate()
     assertSingleMode(this.flags)
     if (this.flags.online === false && !this.flags.offline)
       throw UsageError.badArgument('Cannot set online and offline to false')

@@ -15,7 +15,6 @@ export default class Disable extends ViaCommand<typeof Disable> {
   static override flags = {all: Flags.boolean({summary: 'Disable all plugins'}), ...pluginModeFlags}
 
   protected override validate() {
-    super.validate()
     assertPluginSelection(this.args.plugin, this.flags)
   }
 }

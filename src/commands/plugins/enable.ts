@@ -15,7 +15,6 @@ export default class Enable extends ViaCommand<typeof Enable> {
   static override flags = {all: Flags.boolean({summary: 'Enable all plugins'}), ...pluginModeFlags}
 
   protected override validate() {
-    super.validate()
     assertPluginSelection(this.args.plugin, this.flags)
   }
 }

@@ -1,6 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../../cli/base/api.js'
+import {printMessage} from '../../cli/base/print.js'
+import {assertSingleMode} from '../../cli/flags/node_flags.js'
 import {pluginDelayLimitation} from '../../cli/views/plugins.js'
 import * as plugins from '../../client/api/plugins.js'
 import {termMap} from '../../lib/erlang/term.js'
@@ -24,7 +26,7 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
 
   protected override validate() {
     const {online, offline} = this.flags
-    if (online && offline) throw UsageError.badArgument('Cannot set both online and offline')
+    assertSingleMode(this.flags)
     if (online === false && !offline) throw UsageError.badArgument('Cannot set online and offline to false')
     if (offline)
       throw new MissingFromApi('the management API cannot read the enabled plugins file', 'leave out --offline')
@@ -39,16 +41,14 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
     const {node} = this.flags
     const active = await plugins.listRunning(this.client, `${node}`)
     const missing = this.args.plugin.filter((name) => !active.includes(name))
-    if (missing.length === 0)
-      return this.printSuccess(capitalize(`${describePlugins(this.args.plugin)} enabled on node ${node}`))
+    if (missing.length === 0) {
+      const message = capitalize(`${describePlugins(this.args.plugin)} enabled on node ${node}`)
+      return printMessage(this, message, {message, result: 'ok'})
+    }
     const message = `${capitalize(`${describePlugins(missing)} not enabled on node ${node}. `)}Enabled plugins and dependencies: ${active.join(', ')}`
     if (!this.isObjectFormat) throw new ToolError(message, 'unavailable', {layout: 'block'})
     const text = await this.formatValue(termMap({message, result: 'error'}))
     throw new ToolError(text.trimEnd(), 'unavailable', {layout: 'bare'})
-  }
-
-  private printSuccess(message: string) {
-    return this.printValue(this.isObjectFormat ? termMap({message, result: 'ok'}) : message)
   }
 }
 

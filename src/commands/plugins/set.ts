@@ -14,7 +14,6 @@ export default class SetPlugins extends ViaCommand<typeof SetPlugins> {
   static override flags = pluginModeFlags
 
   protected override validate() {
-    super.validate()
     assertSingleMode(this.flags)
   }
 }

@@ -1,10 +1,16 @@
 import * as Args from '@oclif/core/args'
 import {ListCommand} from '../../cli/base/list.js'
-import {assertMembership, errorsOnlyFlag, membershipFlag, patternFlags} from '../../cli/flags/replicas.js'
+import {
+  assertMembership,
+  assertStrategy,
+  errorsOnlyFlag,
+  membershipFlag,
+  patternFlags,
+  strategyArg,
+} from '../../cli/flags/replicas.js'
 import {filterFailedChanges, replicaChangeColumns} from '../../cli/views/replica_changes.js'
 import {compileBytePattern} from '../../client/api/byte_pattern.js'
 import * as replicas from '../../client/api/replicas.js'
-import {UsageError} from '../../lib/errors.js'
 
 export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChange> {
   static override summary = 'Add a replica on a node to every matching quorum queue'
@@ -19,14 +25,10 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
   static override verifyWith = 'queues quorum_status'
   static override args = {
     node: Args.string({required: true, description: 'Node to put replicas on'}),
-    strategy: Args.string({
-      required: true,
-      description: 'Matching queues to grow: all, or even for those with an even number of replicas',
-    }),
+    strategy: strategyArg('queues'),
   }
   static override flags = {...patternFlags, ...membershipFlag, ...errorsOnlyFlag}
   static override columns = replicaChangeColumns
-  static override defaultColumns = Object.keys(replicaChangeColumns)
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 
@@ -35,8 +37,7 @@ export default class Grow extends ListCommand<typeof Grow, replicas.ReplicaChang
 
   protected override validate() {
     super.validate()
-    const {strategy} = this.args
-    if (strategy !== 'all' && strategy !== 'even') throw new UsageError(`"strategy '${strategy}' is not recognised."`)
+    assertStrategy(this.args.strategy)
     assertMembership(this.flags.membership)
   }
 

@@ -1,6 +1,13 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
-import {assertMembership, errorsOnlyFlag, membershipFlag, patternFlags} from '../../cli/flags/replicas.js'
+import {
+  assertMembership,
+  assertStrategy,
+  errorsOnlyFlag,
+  membershipFlag,
+  patternFlags,
+  strategyArg,
+} from '../../cli/flags/replicas.js'
 import {replicasReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
@@ -14,17 +21,13 @@ export default class GrowToCount extends ViaCommand<typeof GrowToCount> {
   static override viaReason = replicasReason
   static override args = {
     node_count: Args.string({required: true, description: 'Number of replicas that each queue should have'}),
-    strategy: Args.string({
-      required: true,
-      description: 'Matching queues to grow: all, or even for those with an even number of replicas',
-    }),
+    strategy: strategyArg('queues'),
   }
   static override flags = {...patternFlags, ...membershipFlag, ...errorsOnlyFlag}
 
   protected override validate() {
-    super.validate()
-    const {strategy, node_count: count} = this.args
-    if (strategy !== 'all' && strategy !== 'even') throw new UsageError(`"strategy '${strategy}' is not recognised."`)
+    const {node_count: count} = this.args
+    assertStrategy(this.args.strategy)
     if (Number(count) <= 0) throw new UsageError(`"node count '${count}' must be greater than 0."`)
     assertMembership(this.flags.membership)
   }

@@ -16,7 +16,6 @@ export default class Peek extends ViaCommand<typeof Peek> {
   static override flags = {...vhost, ...timeout}
 
   protected override validate() {
-    super.validate()
     if (!(Number.parseInt(this.args.position, 10) > 0))
       throw new UsageError('"position value must be a positive integer"')
   }

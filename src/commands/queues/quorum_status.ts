@@ -6,7 +6,6 @@ import * as overview from '../../client/api/overview.js'
 import * as status from '../../client/api/quorum_status.js'
 import {supportsAllRaftTypes} from '../../client/api/replicas.js'
 import {atom, type Term} from '../../lib/erlang/term.js'
-import type {FormatterName} from '../../output/formatters/index.js'
 
 export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
   static override summary = 'Show the Raft state of the replicas of a quorum queue'
@@ -21,7 +20,7 @@ export default class QuorumStatus extends ApiCommand<typeof QuorumStatus> {
   static override flags = vhost
   static override effect = 'read' as const
   static override actsOnNode = true
-  static override defaultFormatter: FormatterName = 'pretty_table'
+  static override defaultFormatter = 'pretty_table' as const
 
   /** Up to 4.2 the banner of rabbitmq-queues says "quorum queue". */
   private supportsAllRaftTypes = true

@@ -6,7 +6,6 @@ import {toLeaderRows, toLeaderTerms} from '../../cli/views/leaders.js'
 import * as leaders from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
 import {MissingFromApi, ToolError} from '../../lib/errors.js'
-import type {FormatterName} from '../../output/formatters/index.js'
 
 export default class Rebalance extends ApiCommand<typeof Rebalance> {
   static override summary = 'Distribute the leaders of replicated queues evenly across the nodes'
@@ -29,7 +28,7 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
   static override flags = patternFlags
   static override effect = 'write' as const
   static override actsOnNode = true
-  static override defaultFormatter: FormatterName = 'pretty_table'
+  static override defaultFormatter = 'pretty_table' as const
 
   protected override validate() {
     const {'vhost-pattern': vhostPattern, 'queue-pattern': queuePattern} = this.flags

@@ -20,7 +20,6 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
   static override args = {node: Args.string({required: true, description: 'Node to remove replicas from'})}
   static override flags = errorsOnlyFlag
   static override columns = replicaChangeColumns
-  static override defaultColumns = Object.keys(replicaChangeColumns)
   static override key = ['vhost', 'name']
   static override effect = 'write' as const
 

@@ -59,11 +59,9 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
 
   protected override async perform() {
     const {name} = this.args
-    const partitions = superStreams.buildPartitions(
-      name,
-      getBindingKeys(this.flags),
-      !(await releases.isBrokerAtLeast(this.client, '3.13')),
-    )
+    const bindingKeys = getBindingKeys(this.flags)
+    const isLegacy = !(await releases.isBrokerAtLeast(this.client, '3.13'))
+    const partitions = superStreams.buildPartitions(name, bindingKeys, isLegacy)
     await superStreams.create(this.client, this.flags.vhost, name, partitions, this.flags)
     return `Super stream ${name} has been created`
   }

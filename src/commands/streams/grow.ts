@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
 import {ViaCommand} from '../../cli/base/via.js'
-import {errorsOnlyFlag, patternFlags} from '../../cli/flags/replicas.js'
+import {assertStrategy, errorsOnlyFlag, patternFlags, strategyArg} from '../../cli/flags/replicas.js'
 import {replicasReason} from '../../cli/via/reasons.js'
-import {UsageError} from '../../lib/errors.js'
 
 export default class Grow extends ViaCommand<typeof Grow> {
   static override summary = 'Add a replica on a node to every matching stream'
@@ -14,16 +13,11 @@ export default class Grow extends ViaCommand<typeof Grow> {
   static override viaReason = replicasReason
   static override args = {
     node: Args.string({required: true, description: 'Node to put replicas on'}),
-    strategy: Args.string({
-      required: true,
-      description: 'Matching streams to grow: all, or even for those with an even number of replicas',
-    }),
+    strategy: strategyArg('streams'),
   }
   static override flags = {...patternFlags, ...errorsOnlyFlag}
 
   protected override validate() {
-    super.validate()
-    const {strategy} = this.args
-    if (strategy !== 'all' && strategy !== 'even') throw new UsageError(`"strategy '${strategy}' is not recognised."`)
+    assertStrategy(this.args.strategy)
   }
 }

@@ -6,7 +6,6 @@ import * as streams from '../../client/api/streams.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {atom, type Row} from '../../lib/erlang/term.js'
 import {UsageError} from '../../lib/errors.js'
-import type {FormatterName} from '../../output/formatters/index.js'
 
 const types = ['all', 'offset', 'writer'] as const
 
@@ -25,7 +24,7 @@ export default class ListStreamTracking extends ApiCommand<typeof ListStreamTrac
     offset: Flags.boolean({summary: 'List only consumer offsets'}),
     writer: Flags.boolean({summary: 'List only publishing ids'}),
   }
-  static override defaultFormatter: FormatterName = 'pretty_table'
+  static override defaultFormatter = 'pretty_table' as const
   static override effect = 'read' as const
 
   protected override validate() {

@@ -13,7 +13,6 @@ export default class ResetOffset extends ViaCommand<typeof ResetOffset> {
   static override flags = {...streamReferenceFlags, ...vhost}
 
   protected override validate() {
-    super.validate()
     assertStreamReference(this.flags)
   }
 }

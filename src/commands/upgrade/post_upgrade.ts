@@ -3,18 +3,15 @@ import {printSummary} from '../../cli/base/print.js'
 import {toLeaderRows, toLeaderTerms} from '../../cli/views/leaders.js'
 import * as leaders from '../../client/api/leaders.js'
 import * as overview from '../../client/api/overview.js'
-import type {FormatterName} from '../../output/formatters/index.js'
 
 export default class PostUpgrade extends ApiCommand<typeof PostUpgrade> {
   static override summary = 'Run the tasks that follow an upgrade: distribute queue leaders across the nodes'
-  static override examples = ['<%= config.bin %> <%= command.id %>']
   static override section = 'Upgrade'
   static override guides = ['upgrade']
   static override limitation =
     'the API does not report when it has finished, so the counts are printed once no leader moves any more'
   static override access = 'the administrator tag'
   static override verifyWith = 'list_queues name leader'
-  static override defaultFormatter: FormatterName = 'string'
   static override effect = 'write' as const
   static override actsOnNode = true
 

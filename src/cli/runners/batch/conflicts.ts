@@ -85,7 +85,5 @@ export function isConflicting(one: ResourceAccess, other: ResourceAccess): boole
 }
 
 /** Whether one command changes an object that the other changes or depends on. */
-function affects({changes}: ResourceAccess, other: ResourceAccess): boolean {
-  for (const name of changes) if (other.changes.includes(name) || other.dependencies.includes(name)) return true
-  return false
-}
+const affects = ({changes}: ResourceAccess, other: ResourceAccess): boolean =>
+  changes.some((name) => other.changes.includes(name) || other.dependencies.includes(name))

@@ -33,13 +33,10 @@ export async function prepareJobs(text: string, batch: BatchContext): Promise<Ba
 
 function formatInvalidLines(invalid: readonly InvalidLine[]): string {
   const sorted = invalid.toSorted((a, b) => a.number - b.number)
-  const messages = sorted.slice(0, 20).map(
-    ({number, message}) =>
-      `line ${number}: ${message
-        .trim()
-        .replace(/\s*\n\s*/g, ' ')
-        .replace(/\.$/, '')}`,
-  )
+  const toOneLine = (text: string) => text.trim().replace(/\s*\n\s*/g, ' ')
+  const messages = sorted
+    .slice(0, 20)
+    .map(({number, message}) => `line ${number}: ${toOneLine(message).replace(/\.$/, '')}`)
   if (sorted.length > messages.length) messages.push(`and ${sorted.length - messages.length} more lines`)
   return `${messages.join('; ')}.`
 }

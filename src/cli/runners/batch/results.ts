@@ -80,14 +80,13 @@ export function summarizeFailures(jobs: readonly BatchJob[], cause?: string): To
 
 /** Such as `lines 1 to 4, 7`. */
 function formatLineRanges(jobs: readonly BatchJob[]): string {
-  const numbers = jobs.map(({line}) => line)
   const ranges: [from: number, to: number][] = []
-  for (const number of numbers) {
+  for (const {line: number} of jobs) {
     const last = ranges.at(-1)
     if (last && number === last[1] + 1) last[1] = number
     else ranges.push([number, number])
   }
   const labels = ranges.slice(0, 20).map(([from, to]) => (from === to ? `${from}` : `${from} to ${to}`))
   if (ranges.length > labels.length) labels.push('…')
-  return `${numbers.length === 1 ? 'line' : 'lines'} ${labels.join(', ')}`
+  return `${jobs.length === 1 ? 'line' : 'lines'} ${labels.join(', ')}`
 }

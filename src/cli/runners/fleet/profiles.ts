@@ -32,11 +32,7 @@ export async function matchProfiles(
 
 const stripNegation = (pattern: string) => pattern.replace(/^!/, '')
 
-const toRegExp = (pattern: string) =>
-  new RegExp(
-    `^${pattern
-      .replaceAll(/[\\^$.+()[\]{}|]/g, '\\$&')
-      .replaceAll('*', '.*')
-      .replaceAll('?', '.')}$`,
-    'su',
-  )
+function toRegExp(pattern: string): RegExp {
+  const escaped = pattern.replaceAll(/[\\^$.+()[\]{}|]/g, '\\$&')
+  return new RegExp(`^${escaped.replaceAll('*', '.*').replaceAll('?', '.')}$`, 'su')
+}
