@@ -1,7 +1,6 @@
-import {ViaCommand} from '../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
 import {assertStreamReference, streamReferenceFlags} from '../cli/flags/node_flags.js'
 import {vhost} from '../cli/parser/flags.js'
-import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ActivateStreamConsumer extends ViaCommand<typeof ActivateStreamConsumer> {
   static override summary = 'Elect a new active consumer for a stream consumer group'

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
-import {clusterMembershipReason} from '../cli/via/reasons.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class ChangeClusterNodeType extends ViaCommand<typeof ChangeClusterNodeType> {

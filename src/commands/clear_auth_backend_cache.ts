@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {runsCodeReason} from '../cli/via/reasons.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
 
 export default class ClearAuthBackendCache extends ViaCommand<typeof ClearAuthBackendCache> {
   static override summary = 'Clear the cache of authentication results'

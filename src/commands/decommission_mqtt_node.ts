@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
-import {clusterMembershipReason} from '../cli/via/reasons.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
 
 export default class DecommissionMqttNode extends ViaCommand<typeof DecommissionMqttNode> {
   static override summary = 'Remove a node from the group that tracks MQTT client IDs'

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
-import {runsCodeReason} from '../cli/via/reasons.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
 
 export default class Eval extends ViaCommand<typeof Eval> {
   static override summary = 'Evaluate an Erlang expression on the node'

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
-import {runsCodeReason} from '../cli/via/reasons.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
 
 export default class EvalFile extends ViaCommand<typeof EvalFile> {
   static override summary = 'Evaluate a file of Erlang expressions on the node'

@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {nodeFilesReason} from '../cli/via/reasons.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
 
 export default class ForceBoot extends ViaCommand<typeof ForceBoot> {
   static override summary = 'Let a node start next time without waiting for the other members'

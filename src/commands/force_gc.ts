@@ -1,6 +1,5 @@
-import {ViaCommand} from '../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ForceGc extends ViaCommand<typeof ForceGc> {
   static override summary = 'Run garbage collection on all processes of the node'

@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {clusterMembershipReason} from '../cli/via/reasons.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
 
 export default class ForceReset extends ViaCommand<typeof ForceReset> {
   static override summary = 'Reset a stopped node without asking its cluster'

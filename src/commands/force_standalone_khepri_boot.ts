@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {nodeFilesReason} from '../cli/via/reasons.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
 
 export default class ForceStandaloneKhepriBoot extends ViaCommand<typeof ForceStandaloneKhepriBoot> {
   static override summary = 'Turn a stopped cluster member into a cluster of its own'

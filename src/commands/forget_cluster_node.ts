@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../cli/base/via.js'
-import {clusterMembershipReason} from '../cli/via/reasons.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
 
 export default class ForgetClusterNode extends ViaCommand<typeof ForgetClusterNode> {
   static override summary = 'Remove a stopped node from the cluster'

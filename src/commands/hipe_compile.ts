@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
-import {nodeFilesReason} from '../cli/via/reasons.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class HipeCompile extends ViaCommand<typeof HipeCompile> {

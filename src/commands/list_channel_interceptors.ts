@@ -1,6 +1,5 @@
-import {ViaCommand} from '../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {runtimeStateReason} from '../cli/via/reasons.js'
 
 export default class ListChannelInterceptors extends ViaCommand<typeof ListChannelInterceptors> {
   static override summary = 'List the channel interceptors in their order'

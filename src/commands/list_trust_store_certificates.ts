@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {runtimeStateReason} from '../cli/via/reasons.js'
+import {runtimeStateReason, ViaCommand} from '../cli/base/via.js'
 
 export default class ListTrustStoreCertificates extends ViaCommand<typeof ListTrustStoreCertificates> {
   static override summary = 'List the certificates in the trust store'

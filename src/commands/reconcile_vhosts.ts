@@ -1,6 +1,5 @@
-import {ViaCommand} from '../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {runsCodeReason} from '../cli/via/reasons.js'
 
 export default class ReconcileVhosts extends ViaCommand<typeof ReconcileVhosts> {
   static override summary = 'Start virtual hosts on all nodes where they are not running'

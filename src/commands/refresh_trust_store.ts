@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {runsCodeReason} from '../cli/via/reasons.js'
+import {runsCodeReason, ViaCommand} from '../cli/base/via.js'
 
 export default class RefreshTrustStore extends ViaCommand<typeof RefreshTrustStore> {
   static override summary = 'Reload the certificates of the trust store'

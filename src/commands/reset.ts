@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {clusterMembershipReason} from '../cli/via/reasons.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
 
 export default class Reset extends ViaCommand<typeof Reset> {
   static override summary = 'Reset a stopped node and remove it from its cluster'

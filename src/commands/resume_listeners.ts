@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {listenersReason} from '../cli/via/reasons.js'
+import {listenersReason, ViaCommand} from '../cli/base/via.js'
 
 export default class ResumeListeners extends ViaCommand<typeof ResumeListeners> {
   static override summary = 'Accept client connections again'

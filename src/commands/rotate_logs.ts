@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {nodeFilesReason} from '../cli/via/reasons.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
 
 export default class RotateLogs extends ViaCommand<typeof RotateLogs> {
   static override summary = "Rotate the node's logs; fails from 3.10 on, where they rotate by themselves"

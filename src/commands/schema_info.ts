@@ -1,7 +1,6 @@
 import {columnArgs} from '../cli/base/list.js'
-import {columnNames, ViaCommand} from '../cli/base/via.js'
+import {columnNames, runtimeStateReason, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {runtimeStateReason} from '../cli/via/reasons.js'
 
 export default class SchemaInfo extends ViaCommand<typeof SchemaInfo> {
   static override summary = 'List the tables of the Mnesia database'

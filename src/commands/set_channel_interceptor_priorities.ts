@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {nodeSettingReason} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class SetChannelInterceptorPriorities extends ViaCommand<typeof SetChannelInterceptorPriorities> {

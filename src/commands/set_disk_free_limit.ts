@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
 import {assertDiskLimit} from '../cli/flags/thresholds.js'
-import {nodeSettingReason} from '../cli/via/reasons.js'
 
 export default class SetDiskFreeLimit extends ViaCommand<typeof SetDiskFreeLimit> {
   static override summary = 'Set how much disk space must stay free, until the node restarts'

@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
-import {nodeSettingReason} from '../cli/via/reasons.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
 import {ToolError} from '../lib/errors.js'
 
 const levels = ['debug', 'info', 'warning', 'error', 'critical', 'none']

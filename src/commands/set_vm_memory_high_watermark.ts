@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
+import {nodeSettingReason, ViaCommand} from '../cli/base/via.js'
 import {assertWatermark} from '../cli/flags/thresholds.js'
-import {nodeSettingReason} from '../cli/via/reasons.js'
 
 export default class SetVmMemoryHighWatermark extends ViaCommand<typeof SetVmMemoryHighWatermark> {
   static override summary = 'Set how much memory the node may use, until it restarts'

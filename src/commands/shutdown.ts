@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../cli/base/via.js'
+import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {nodeLifecycleReason} from '../cli/via/reasons.js'
 
 export default class Shutdown extends ViaCommand<typeof Shutdown> {
   static override summary = 'Stop the node and its runtime, and wait until the process has ended'

@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {nodeLifecycleReason} from '../cli/via/reasons.js'
+import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.js'
 
 export default class StartApp extends ViaCommand<typeof StartApp> {
   static override summary = 'Start RabbitMQ in a runtime that is already running'

@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {nodeLifecycleReason} from '../cli/via/reasons.js'
+import {nodeLifecycleReason, ViaCommand} from '../cli/base/via.js'
 
 export default class StopApp extends ViaCommand<typeof StopApp> {
   static override summary = 'Stop RabbitMQ but keep the runtime running'

@@ -1,5 +1,4 @@
-import {ViaCommand} from '../cli/base/via.js'
-import {listenersReason} from '../cli/via/reasons.js'
+import {listenersReason, ViaCommand} from '../cli/base/via.js'
 
 export default class SuspendListeners extends ViaCommand<typeof SuspendListeners> {
   static override summary = 'Stop accepting client connections'

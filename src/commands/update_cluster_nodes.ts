@@ -1,6 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../cli/base/via.js'
-import {clusterMembershipReason} from '../cli/via/reasons.js'
+import {clusterMembershipReason, ViaCommand} from '../cli/base/via.js'
 
 export default class UpdateClusterNodes extends ViaCommand<typeof UpdateClusterNodes> {
   static override summary = "Update the node's list of cluster members from a running member (before RabbitMQ 4.0)"

@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../cli/base/via.js'
+import {nodeFilesReason, ViaCommand} from '../cli/base/via.js'
 import {timeout} from '../cli/parser/flags.js'
-import {nodeFilesReason} from '../cli/via/reasons.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class Wait extends ViaCommand<typeof Wait> {

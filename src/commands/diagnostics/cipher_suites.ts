@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtimeStateReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class CipherSuites extends ViaCommand<typeof CipherSuites> {

@@ -1,5 +1,4 @@
-import {ViaCommand} from '../../cli/base/via.js'
-import {runtimeStateReason} from '../../cli/via/reasons.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
 
 export default class CommandLineArguments extends ViaCommand<typeof CommandLineArguments> {
   static override summary = "Show the command-line arguments of the node's runtime"

@@ -1,8 +1,7 @@
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../../cli/base/via.js'
+import {followsNodeReason, ViaCommand} from '../../cli/base/via.js'
 import {durationFlag} from '../../cli/flags/node_flags.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {followsNodeReason} from '../../cli/via/reasons.js'
 
 export default class ConsumeEventStream extends ViaCommand<typeof ConsumeEventStream> {
   static override summary = "Follow the node's internal events, one JSON object per line"

@@ -1,6 +1,5 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class DiscoverPeers extends ViaCommand<typeof DiscoverPeers> {
   static override summary = 'Run the peer discovery of the node and list the nodes it finds'

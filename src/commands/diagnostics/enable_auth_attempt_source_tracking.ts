@@ -1,5 +1,4 @@
-import {ViaCommand} from '../../cli/base/via.js'
-import {nodeSettingReason} from '../../cli/via/reasons.js'
+import {nodeSettingReason, ViaCommand} from '../../cli/base/via.js'
 
 export default class EnableAuthAttemptSourceTracking extends ViaCommand<typeof EnableAuthAttemptSourceTracking> {
   static override summary = 'Count login attempts by client address'

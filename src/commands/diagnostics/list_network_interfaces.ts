@@ -1,7 +1,6 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
 import {offlineFlag} from '../../cli/flags/node_flags.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class ListNetworkInterfaces extends ViaCommand<typeof ListNetworkInterfaces> {
   static override summary = "List the network interfaces of the node's machine"

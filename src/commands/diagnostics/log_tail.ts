@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../../cli/base/via.js'
+import {nodeFilesReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {nodeFilesReason} from '../../cli/via/reasons.js'
 
 export default class LogTail extends ViaCommand<typeof LogTail> {
   static override summary = "Print the last lines of the node's log"

@@ -1,7 +1,6 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {followsNodeReason, ViaCommand} from '../../cli/base/via.js'
 import {durationFlag} from '../../cli/flags/node_flags.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {followsNodeReason} from '../../cli/via/reasons.js'
 
 export default class LogTailStream extends ViaCommand<typeof LogTailStream> {
   static override summary = "Follow the node's log"

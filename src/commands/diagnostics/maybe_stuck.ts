@@ -1,6 +1,5 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class MaybeStuck extends ViaCommand<typeof MaybeStuck> {
   static override summary = 'Find processes on the node that may be stuck'

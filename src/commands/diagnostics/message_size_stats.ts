@@ -1,6 +1,5 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class MessageSizeStats extends ViaCommand<typeof MessageSizeStats> {
   static override summary = 'Show how many messages there were of each size'

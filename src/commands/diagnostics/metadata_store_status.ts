@@ -1,5 +1,4 @@
-import {ViaCommand} from '../../cli/base/via.js'
-import {runtimeStateReason} from '../../cli/via/reasons.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
 
 export default class MetadataStoreStatus extends ViaCommand<typeof MetadataStoreStatus> {
   static override summary = 'Show the Raft state of the metadata store'

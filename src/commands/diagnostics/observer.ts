@@ -1,6 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../../cli/base/via.js'
-import {runsCodeReason} from '../../cli/via/reasons.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
 
 export default class Observer extends ViaCommand<typeof Observer> {
   static override summary = 'Monitor the node interactively in the terminal'

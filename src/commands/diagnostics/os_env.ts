@@ -1,6 +1,5 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout} from '../../cli/parser/flags.js'
-import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class OsEnv extends ViaCommand<typeof OsEnv> {
   static override summary = 'Show the RabbitMQ environment variables of the node'

@@ -1,5 +1,4 @@
-import {ViaCommand} from '../../cli/base/via.js'
-import {runsCodeReason} from '../../cli/via/reasons.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
 
 export default class RemoteShell extends ViaCommand<typeof RemoteShell> {
   static override summary = 'Open an Erlang shell on the node'

@@ -1,6 +1,5 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {runtimeStateReason, ViaCommand} from '../../cli/base/via.js'
 import {offlineFlag} from '../../cli/flags/node_flags.js'
-import {runtimeStateReason} from '../../cli/via/reasons.js'
 
 export default class ResolverInfo extends ViaCommand<typeof ResolverInfo> {
   static override summary = "Show how the node's runtime resolves host names"

@@ -1,6 +1,5 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {pluginsFileReason, ViaCommand} from '../../cli/base/via.js'
 import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import {pluginsFileReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class Directories extends ViaCommand<typeof Directories> {

@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../../cli/base/via.js'
+import {pluginsFileReason, ViaCommand} from '../../cli/base/via.js'
 import {assertPluginSelection, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import {pluginsFileReason} from '../../cli/via/reasons.js'
 
 export default class Disable extends ViaCommand<typeof Disable> {
   static override summary = 'Disable plugins'

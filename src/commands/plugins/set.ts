@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
+import {pluginsFileReason, ViaCommand} from '../../cli/base/via.js'
 import {assertSingleMode, pluginModeFlags} from '../../cli/flags/node_flags.js'
-import {pluginsFileReason} from '../../cli/via/reasons.js'
 
 export default class SetPlugins extends ViaCommand<typeof SetPlugins> {
   static override summary = 'Enable the given plugins and disable all others'

@@ -1,6 +1,5 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
 import {errorsOnlyFlag, patternFlags} from '../../cli/flags/replicas.js'
-import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class ForceCheckpoint extends ViaCommand<typeof ForceCheckpoint> {
   static override summary = 'Write a checkpoint for every matching quorum queue'

@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.js'
 import {
   assertMembership,
   assertStrategy,
@@ -8,7 +8,6 @@ import {
   patternFlags,
   strategyArg,
 } from '../../cli/flags/replicas.js'
-import {replicasReason} from '../../cli/via/reasons.js'
 import {UsageError} from '../../lib/errors.js'
 
 export default class GrowToCount extends ViaCommand<typeof GrowToCount> {

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.js'
 import {timeout, vhost} from '../../cli/parser/flags.js'
-import {replicasReason} from '../../cli/via/reasons.js'
 
 export default class AddReplica extends ViaCommand<typeof AddReplica> {
   static override summary = 'Add a replica of a stream on a node'

@@ -60,8 +60,8 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
   protected override async perform() {
     const {name} = this.args
     const bindingKeys = getBindingKeys(this.flags)
-    const isLegacy = !(await releases.isBrokerAtLeast(this.client, '3.13'))
-    const partitions = superStreams.buildPartitions(name, bindingKeys, isLegacy)
+    const useLegacyQuotes = !(await releases.isBrokerAtLeast(this.client, '3.13'))
+    const partitions = superStreams.buildPartitions(name, bindingKeys, useLegacyQuotes)
     await superStreams.create(this.client, this.flags.vhost, name, partitions, this.flags)
     return `Super stream ${name} has been created`
   }

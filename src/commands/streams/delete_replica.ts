@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {replicasReason} from '../../cli/via/reasons.js'
 
 export default class DeleteReplica extends ViaCommand<typeof DeleteReplica> {
   static override summary = 'Remove the replica of a stream from a node'

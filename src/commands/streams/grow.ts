@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.js'
 import {assertStrategy, errorsOnlyFlag, patternFlags, strategyArg} from '../../cli/flags/replicas.js'
-import {replicasReason} from '../../cli/via/reasons.js'
 
 export default class Grow extends ViaCommand<typeof Grow> {
   static override summary = 'Add a replica on a node to every matching stream'

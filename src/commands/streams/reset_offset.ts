@@ -1,7 +1,6 @@
-import {ViaCommand} from '../../cli/base/via.js'
+import {runsCodeReason, ViaCommand} from '../../cli/base/via.js'
 import {assertStreamReference, streamReferenceFlags} from '../../cli/flags/node_flags.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {runsCodeReason} from '../../cli/via/reasons.js'
 
 export default class ResetOffset extends ViaCommand<typeof ResetOffset> {
   static override summary = 'Reset the stored offset of a stream consumer to zero'

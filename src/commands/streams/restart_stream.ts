@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import {ViaCommand} from '../../cli/base/via.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.js'
 import {vhost} from '../../cli/parser/flags.js'
-import {replicasReason} from '../../cli/via/reasons.js'
 
 export default class RestartStream extends ViaCommand<typeof RestartStream> {
   static override summary = 'Elect a new leader for a stream'

@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
-import {ViaCommand} from '../../cli/base/via.js'
+import {replicasReason, ViaCommand} from '../../cli/base/via.js'
 import {errorsOnlyFlag} from '../../cli/flags/replicas.js'
-import {replicasReason} from '../../cli/via/reasons.js'
 
 export default class Shrink extends ViaCommand<typeof Shrink> {
   static override summary = 'Remove the replicas of all streams from a node'

@@ -1,5 +1,4 @@
-import {ViaCommand} from '../../cli/base/via.js'
-import {maintenanceReason} from '../../cli/via/reasons.js'
+import {maintenanceReason, ViaCommand} from '../../cli/base/via.js'
 
 export default class Drain extends ViaCommand<typeof Drain> {
   static override summary = 'Put a node into maintenance mode: close its connections and move its leaders away'

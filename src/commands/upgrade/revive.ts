@@ -1,5 +1,4 @@
-import {ViaCommand} from '../../cli/base/via.js'
-import {maintenanceReason} from '../../cli/via/reasons.js'
+import {maintenanceReason, ViaCommand} from '../../cli/base/via.js'
 
 export default class Revive extends ViaCommand<typeof Revive> {
   static override summary = 'Take a node out of maintenance mode'
