@@ -11,8 +11,8 @@ describe('the lines of a batch', () => {
     const text = `# a comment\n\nadd_user alice 's3cret #1'  # another\r\n\tset_permissions -p "a b" alice '' '.*' x\\ y a#b 'a'#b a"\\$b"\n`
     expect(splitLines(text)).toEqual({
       lines: [
-        {number: 3, words: ['add_user', 'alice', 's3cret #1']},
-        {number: 4, words: ['set_permissions', '-p', 'a b', 'alice', '', '.*', 'x y', 'a#b', 'a#b', 'a$b']},
+        {number: 3, argv: ['add_user', 'alice', 's3cret #1']},
+        {number: 4, argv: ['set_permissions', '-p', 'a b', 'alice', '', '.*', 'x y', 'a#b', 'a#b', 'a$b']},
       ],
       invalid: [],
     })
@@ -26,7 +26,7 @@ describe('the lines of a batch', () => {
     ['version "\\a\\"\\\\" \\#b # c', ['version', '\\a"\\', '#b']],
   ] as const) {
     it(`are split as a shell would: ${line}`, () => {
-      expect(splitLines(line)).toEqual({lines: [{number: 1, words}], invalid: []})
+      expect(splitLines(line)).toEqual({lines: [{number: 1, argv: words}], invalid: []})
     })
   }
 
@@ -36,7 +36,7 @@ describe('the lines of a batch', () => {
     ['import_definitions', '~/{a,b}!.json', '$', 'a$', '=a', '100%'],
   ]) {
     it(`are taken literally, since there is no shell: ${words.join(' ')}`, () => {
-      expect(splitLines(words.join(' '))).toEqual({lines: [{number: 1, words}], invalid: []})
+      expect(splitLines(words.join(' '))).toEqual({lines: [{number: 1, argv: words}], invalid: []})
     })
   }
 
@@ -60,7 +60,7 @@ describe('the lines of a batch', () => {
   ] as const) {
     it(`are refused if only a shell understands them: ${line}`, () => {
       const {lines, invalid} = splitLines(`version\n${line}\n`)
-      expect(lines).toEqual([{number: 1, words: ['version']}])
+      expect(lines).toEqual([{number: 1, argv: ['version']}])
       expect(invalid).toEqual([{number: 2, message: expect.stringMatching(message)}])
       expect(JSON.stringify(invalid)).not.toContain('s3cret')
     })
