@@ -1,6 +1,5 @@
 import {HttpClient} from '../client/http/client.js'
-import type {ConnectionLimits} from '../client/http/endpoint.js'
-import type {ClientHooks} from '../client/http/options.js'
+import type {ClientHooks, ConnectionLimits} from '../client/http/options.js'
 import type {Io} from '../output/io.js'
 import type {Settings} from './resolve.js'
 

@@ -13,6 +13,10 @@ export function compareBytes(a: string, b: string): number {
   return a.length - b.length
 }
 
+/** Returns the entries of an object in the byte order of their keys, like a small map in Erlang. */
+export const sortEntries = <T>(object: Readonly<Record<string, T>>): [string, T][] =>
+  Object.entries(object).sort(([a], [b]) => compareBytes(a, b))
+
 /** Returns the faster code unit comparator if it orders these strings in the same way, otherwise `compareBytes`. */
 export const selectByteComparator = (texts: readonly string[]) =>
   texts.some((text) => surrogatePattern.test(text)) ? compareBytes : compareCodeUnits

@@ -26,7 +26,7 @@ export const toExitName = (code: number): ExitName =>
   (Object.keys(exitCodes) as ExitName[]).find((name) => exitCodes[name] === code) ?? 'software'
 
 /** How rabbitmqctl prints a message: on the same line as `Error:`, on the lines below it, or without that prefix. */
-type ErrorLayout = 'inline' | 'block' | 'bare'
+export type ErrorLayout = 'inline' | 'block' | 'bare'
 
 interface ToolErrorOptions extends ErrorOptions {
   layout?: ErrorLayout
@@ -247,6 +247,30 @@ export class HttpError extends ToolError {
   static is(error: unknown, ...statuses: number[]): error is HttpError {
     return error instanceof HttpError && statuses.includes(error.status)
   }
+}
+
+/** Creates a `catch` callback that passes an HttpError with one of the statuses to `handle`, and rethrows any other. */
+export function onStatus<T>(statuses: number[], handle: (error: HttpError) => T): (error: unknown) => T {
+  return (error) => {
+    if (!HttpError.is(error, ...statuses)) throw error
+    return handle(error)
+  }
+}
+
+/** Creates a `catch` callback that returns `undefined` for an HttpError with one of the statuses. */
+export const ignoreStatus = (...statuses: number[]) => onStatus(statuses, () => undefined)
+
+/** Creates a `catch` callback that throws the error for an HttpError's status, or else the original error. */
+export function translateStatus(errors: Record<number, (error: HttpError) => Error | Promise<Error>>) {
+  return async (error: unknown): Promise<never> => {
+    throw (error instanceof HttpError && (await errors[error.status]?.(error))) || error
+  }
+}
+
+/** Creates a `catch` callback that returns `undefined` for an error of one class, and rethrows any other. */
+export const ignoreError = (errorClass: new (...args: never[]) => Error) => (error: unknown) => {
+  if (!(error instanceof errorClass)) throw error
+  return undefined
 }
 
 function statusToExit(status: number): ExitName {

@@ -1,6 +1,6 @@
+import type {Stats} from 'node:fs'
 import {access, constants, lstat, readFile, readlink} from 'node:fs/promises'
 import {join, resolve} from 'node:path'
-
 import {ConfigError} from './errors.js'
 
 /** Why a file is not trusted and how to fix that, each as a clause. */
@@ -57,15 +57,8 @@ export async function assertTrusted(file: string, messagePrefix: string): Promis
 
 const splitPath = (path: string) => path.split('/').filter((name) => name !== '')
 
-interface FileStats {
-  mode: number
-  uid: number
-  gid: number
-  isDirectory(): boolean
-}
-
 /** Whether other users can write to a file, or replace files in a directory. */
-async function isWritableByOthers(path: string, stats: FileStats): Promise<boolean> {
+async function isWritableByOthers(path: string, stats: Stats): Promise<boolean> {
   const {mode} = stats
   if ((mode & 0o022) === 0) return false
   if (!stats.isDirectory()) return true
@@ -75,7 +68,7 @@ async function isWritableByOthers(path: string, stats: FileStats): Promise<boole
 }
 
 /** Whether the owner is the only member of the file's group. Many systems create such a group for each user. */
-async function isUserPrivateGroup({uid, gid}: FileStats): Promise<boolean> {
+async function isUserPrivateGroup({uid, gid}: Stats): Promise<boolean> {
   const [users, groups] = await Promise.all(['/etc/passwd', '/etc/group'].map(readAccountFile))
   const owner = users?.find(([, , id]) => id === `${uid}`)?.[0]
   const group = groups?.find(([, , id]) => id === `${gid}`)

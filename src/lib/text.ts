@@ -15,6 +15,10 @@ export const groupValues = <T>(items: Iterable<T>, keyOf: (item: T) => unknown):
   ...groupBy(items, keyOf).values(),
 ]
 
+/** Counts items by key. */
+export const countBy = <T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, number> =>
+  new Map([...groupBy(items, keyOf)].map(([key, group]) => [key, group.length]))
+
 /** Returns the singular form for exactly one item and otherwise the plural form, such as `is` or `are`. */
 export const selectPlural = (items: readonly unknown[], singular: string, plural: string): string =>
   items.length === 1 ? singular : plural

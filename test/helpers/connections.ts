@@ -2,7 +2,7 @@ import {inspect} from 'node:util'
 
 import {afterEach, expect} from 'vitest'
 import type {HttpClient} from '../../src/client/http/client.js'
-import type {ConnectionLimits} from '../../src/client/http/endpoint.js'
+import type {ConnectionLimits} from '../../src/client/http/options.js'
 import {connect} from '../../src/config/connect.js'
 import {ToolError} from '../../src/lib/errors.js'
 import {createTestContext} from './context.js'

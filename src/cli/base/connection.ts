@@ -1,5 +1,5 @@
 import type {HttpClient} from '../../client/http/client.js'
-import type {ConnectionLimits} from '../../client/http/endpoint.js'
+import type {ConnectionLimits} from '../../client/http/options.js'
 import {connect, createHooks} from '../../config/connect.js'
 import {resolveNode, type Settings} from '../../config/resolve.js'
 import type {Context} from '../../output/context.js'

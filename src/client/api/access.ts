@@ -1,4 +1,4 @@
-import {HttpError} from '../../lib/errors.js'
+import {ignoreStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as session from './session.js'
 
@@ -18,11 +18,7 @@ export async function describeMissingAccess(client: HttpClient, vhost?: string):
 
 /** Every virtual host has built-in exchanges, so an empty list means that the user has no access. */
 async function canListExchanges(client: HttpClient, vhost: string | undefined): Promise<boolean> {
-  try {
-    const requestPath = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`
-    return (await client.list(requestPath, {columns: 'name'})).length > 0
-  } catch (error) {
-    if (HttpError.is(error, 401, 403, 404)) return false
-    throw error
-  }
+  const requestPath = vhost === undefined ? '/exchanges' : path`/exchanges/${vhost}`
+  const exchanges = await client.list(requestPath, {columns: 'name'}).catch(ignoreStatus(401, 403, 404))
+  return exchanges !== undefined && exchanges.length > 0
 }

@@ -1,4 +1,4 @@
-import {HttpError} from '../../lib/errors.js'
+import {translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {missingFeatureError} from './versions.js'
 
@@ -18,11 +18,8 @@ export interface AuthAttemptCounts {
  * @throws ToolError (69) before 3.8.10, which introduced the counters
  */
 export async function list(client: HttpClient, node: string, isBySource: boolean): Promise<AuthAttemptCounts[]> {
-  const basePath = path`/auth/attempts/${node}`
-  return withVersionError(
-    client,
-    client.list<AuthAttemptCounts>(isBySource ? `${basePath}/source` : basePath, {}, {protocol: 'string'}),
-  )
+  const requestPath = path`/auth/attempts/${node}` + (isBySource ? '/source' : '')
+  return client.list<AuthAttemptCounts>(requestPath, {}, {protocol: 'string'}).catch(explainMissingCounters(client))
 }
 
 /**
@@ -31,12 +28,7 @@ export async function list(client: HttpClient, node: string, isBySource: boolean
  * @throws ToolError (69) before 3.8.10
  */
 export const reset = (client: HttpClient, node: string) =>
-  withVersionError(client, client.delete(path`/auth/attempts/${node}`))
+  client.delete(path`/auth/attempts/${node}`).catch(explainMissingCounters(client))
 
-async function withVersionError<T>(client: HttpClient, request: Promise<T>): Promise<T> {
-  try {
-    return await request
-  } catch (error) {
-    throw HttpError.is(error, 404) ? await missingFeatureError(client, 'counters of login attempts', '3.8.10') : error
-  }
-}
+const explainMissingCounters = (client: HttpClient) =>
+  translateStatus({404: () => missingFeatureError(client, 'counters of login attempts', '3.8.10')})

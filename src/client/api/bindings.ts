@@ -1,7 +1,8 @@
-import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
+import {InvalidName, ignoreStatus, ToolError} from '../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ResponseShape} from '../http/validate.js'
+import {ignoreNotFound} from './broker_errors.js'
 import * as exchanges from './exchanges.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
@@ -27,12 +28,13 @@ export interface Binding {
  */
 export const list = (client: HttpClient, vhost: string, fields: string[]) =>
   vhosts.listContentsOrEmpty(client, vhost, 'bindings', (requestPath, ...extraFields) =>
-    client.list<Binding>(
-      requestPath,
-      {columns: [...fields, ...extraFields].join()},
-      {source: 'string', destination: 'string'},
-    ),
+    fetchBindings<Binding>(client, requestPath, [...fields, ...extraFields]),
   )
+
+function fetchBindings<T extends Binding>(client: HttpClient, requestPath: string, fields: string[]): Promise<T[]> {
+  const shape = {source: 'string', destination: 'string'} as ResponseShape<T>
+  return client.list<T>(requestPath, {columns: fields.join()}, shape)
+}
 
 /** Above this number of exchanges, one request for all bindings is cheaper than one request per exchange. */
 const maxPerExchangeRequests = 50
@@ -79,32 +81,17 @@ function toSourcePaths(sources: readonly {vhost: string; name: string}[]): strin
 }
 
 /** Returns an empty array if the exchange has been deleted. */
-async function fetchSourceBindings<T extends Binding>(
-  client: HttpClient,
-  requestPath: string,
-  fields: string[],
-): Promise<T[]> {
-  try {
-    return await client.list<T>(requestPath, {columns: fields.join()}, {
-      source: 'string',
-      destination: 'string',
-    } as ResponseShape<T>)
-  } catch (error) {
-    if (HttpError.is(error, 404)) return []
-    throw error
-  }
-}
+const fetchSourceBindings = async <T extends Binding>(client: HttpClient, requestPath: string, fields: string[]) =>
+  (await ignoreNotFound(fetchBindings<T>(client, requestPath, fields))) ?? []
 
 /**
  * Lists the bindings whose source is an exchange: `GET /api/exchanges/{vhost}/{name}/bindings/source`. Only the source,
  * destination and destination type are requested. Returns an empty array if the exchange does not exist.
  */
-export const listBySource = (client: HttpClient, vhost: string, exchange: string) =>
-  fetchSourceBindings(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, [
-    'source',
-    'destination',
-    'destination_type',
-  ])
+export function listBySource(client: HttpClient, vhost: string, exchange: string): Promise<Binding[]> {
+  const fields = ['source', 'destination', 'destination_type']
+  return fetchSourceBindings(client, path`/exchanges/${vhost}/${exchange}/bindings/source`, fields)
+}
 
 /** The fields that identify a binding. */
 export type BindingIdentity = Omit<Binding, 'properties_key'> & {vhost: string}
@@ -184,12 +171,10 @@ export async function remove(client: HttpClient, binding: BindingIdentity): Prom
   for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
   const existing = (await listBetween(client, binding)).find((candidate) => isSame(candidate, binding))
   if (!existing) return
-  try {
-    // The broker derives `properties_key` from the routing key and a hash of the arguments.
-    await client.delete(`${toBindingPath(binding)}/${encodeURIComponent(existing.properties_key)}`)
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-  }
+  // The broker derives `properties_key` from the routing key and a hash of the arguments.
+  await client
+    .delete(`${toBindingPath(binding)}/${encodeURIComponent(existing.properties_key)}`)
+    .catch(ignoreStatus(404))
 }
 
 type BindingProperties = Pick<Binding, 'routing_key' | 'arguments'>

@@ -1,20 +1,27 @@
-import {BrokerError, HttpError, ToolError} from '../../lib/errors.js'
+import {BrokerError, type ErrorLayout, type ExitName, HttpError, ToolError} from '../../lib/errors.js'
 
-export class UserNotFound extends BrokerError {
-  override name = 'UserNotFound'
+/** Defines a BrokerError that is constructed from its subject alone. `name` is its key in `errorTexts`. */
+const defineError = (
+  name: string,
+  exit: ExitName,
+  describe: (subject: string) => string,
+  layout: ErrorLayout = 'block',
+) =>
+  class extends BrokerError {
+    override name = name
 
-  constructor(username: string) {
-    super(username, `{:no_such_user, ${JSON.stringify(username)}}`, 'unavailable')
+    constructor(subject: string) {
+      super(subject, describe(subject), exit, {layout})
+    }
   }
-}
 
-export class UserExists extends BrokerError {
-  override name = 'UserExists'
+export const UserNotFound = defineError(
+  'UserNotFound',
+  'unavailable',
+  (user) => `{:no_such_user, ${JSON.stringify(user)}}`,
+)
 
-  constructor(username: string) {
-    super(username, `User ${JSON.stringify(username)} already exists`, 'software')
-  }
-}
+export const UserExists = defineError('UserExists', 'software', (user) => `User ${JSON.stringify(user)} already exists`)
 
 /** A permission pattern that is not a valid regular expression. */
 export class InvalidRegexp extends BrokerError {
@@ -30,13 +37,12 @@ export class InvalidRegexp extends BrokerError {
   }
 }
 
-export class VhostNotFound extends BrokerError {
-  override name = 'VhostNotFound'
-
-  constructor(vhost: string) {
-    super(vhost, `Virtual host '${vhost}' does not exist`, 'dataError', {layout: 'bare'})
-  }
-}
+export const VhostNotFound = defineError(
+  'VhostNotFound',
+  'dataError',
+  (vhost) => `Virtual host '${vhost}' does not exist`,
+  'bare',
+)
 
 export class NodeNotRunning extends BrokerError {
   override name = 'NodeNotRunning'
@@ -48,46 +54,29 @@ export class NodeNotRunning extends BrokerError {
   }
 }
 
-export class ExchangeNotFound extends BrokerError {
-  override name = 'ExchangeNotFound'
+export const ExchangeNotFound = defineError(
+  'ExchangeNotFound',
+  'unavailable',
+  (name) => `Exchange ${name} does not exist`,
+)
 
-  constructor(exchange: string) {
-    super(exchange, `Exchange ${exchange} does not exist`, 'unavailable')
-  }
-}
+export const ConnectionNotFound = defineError(
+  'ConnectionNotFound',
+  'dataError',
+  (connection) => `there is no connection '${connection}'.`,
+  'inline',
+)
 
-export class ConnectionNotFound extends BrokerError {
-  override name = 'ConnectionNotFound'
-
-  constructor(connection: string) {
-    super(connection, `there is no connection '${connection}'.`, 'dataError', {layout: 'inline'})
-  }
-}
-
-export class QueueNotFound extends BrokerError {
-  override name = 'QueueNotFound'
-
-  constructor(queue: string) {
-    super(queue, 'Queue not found', 'usage')
-  }
-}
+export const QueueNotFound = defineError('QueueNotFound', 'usage', () => 'Queue not found')
 
 /** Also used for policies, which are stored as runtime parameters. */
-export class ParameterNotFound extends BrokerError {
-  override name = 'ParameterNotFound'
+export const ParameterNotFound = defineError('ParameterNotFound', 'unavailable', () => 'Parameter does not exist')
 
-  constructor(parameter: string) {
-    super(parameter, 'Parameter does not exist', 'unavailable')
-  }
-}
-
-export class FeatureFlagUnsupported extends BrokerError {
-  override name = 'FeatureFlagUnsupported'
-
-  constructor(flag: string) {
-    super(flag, `Feature flag ${JSON.stringify(flag)} is not supported`, 'usage')
-  }
-}
+export const FeatureFlagUnsupported = defineError(
+  'FeatureFlagUnsupported',
+  'usage',
+  (flag) => `Feature flag ${JSON.stringify(flag)} is not supported`,
+)
 
 /** An AMQP error raised by the broker. The error's subject is the broker's reason. */
 export class AmqpError extends BrokerError {
@@ -101,21 +90,9 @@ export class AmqpError extends BrokerError {
   }
 }
 
-export class ShovelNotFound extends BrokerError {
-  override name = 'ShovelNotFound'
+export const ShovelNotFound = defineError('ShovelNotFound', 'unavailable', (name) => `Shovel '${name}' was not found`)
 
-  constructor(shovel: string) {
-    super(shovel, `Shovel '${shovel}' was not found`, 'unavailable')
-  }
-}
-
-export class LinkNotFound extends BrokerError {
-  override name = 'LinkNotFound'
-
-  constructor(link: string) {
-    super(link, 'Link with the given ID was not found', 'unavailable')
-  }
-}
+export const LinkNotFound = defineError('LinkNotFound', 'unavailable', () => 'Link with the given ID was not found')
 
 /** The stream plugin would reject the super stream. */
 export class SuperStreamRefused extends BrokerError {
@@ -146,6 +123,9 @@ export class PluginDisabled extends ToolError {
     super(`the broker does not list ${resource}: enable its plugin ${plugin}.`, 'unavailable')
   }
 }
+
+/** Creates the error (69) for a rejected request. Like rabbitmqctl, it prints the reason below `Error:`. */
+export const rejectionError = (reason: string) => new ToolError(reason, 'unavailable', {layout: 'block'})
 
 /** Creates the error (65) for commands where RabbitMQ's CLI tools do not name the type of the missing object. */
 export const objectNotFoundError = () =>

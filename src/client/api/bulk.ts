@@ -18,12 +18,9 @@ export const create = (client: HttpClient, category: string, items: readonly Jso
  * Like `create`, for several categories in one `POST /api/definitions`, so that objects that depend on an exchange are
  * created immediately after it.
  */
-export async function createAll(
-  client: HttpClient,
-  itemsByCategory: Record<string, readonly JsonObject[]>,
-): Promise<void> {
-  await deletionMarks.clearBeforeImport(client, itemsByCategory.exchanges ?? [])
-  await client.post('/definitions', itemsByCategory, {outcomeIfLost: 'undone'})
+export async function createAll(client: HttpClient, definitions: Record<string, readonly JsonObject[]>): Promise<void> {
+  await deletionMarks.clearBeforeImport(client, definitions.exchanges ?? [])
+  await client.post('/definitions', definitions, {outcomeIfLost: 'undone'})
 }
 
 class ImportSkippedError extends ToolError {}

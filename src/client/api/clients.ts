@@ -1,8 +1,7 @@
-import {groupBy} from '../../lib/text.js'
 import type {HttpClient} from '../http/client.js'
 import type {Channel} from './channels.js'
 import * as channels from './channels.js'
-import type {Connection} from './connections.js'
+import {type Connection, listAllProtocols} from './connections.js'
 import * as consumers from './consumers.js'
 import * as exchanges from './exchanges.js'
 import {isAtLeast} from './versions.js'
@@ -43,11 +42,7 @@ export const applicationFields = [
 
 /** Lists the connections of all protocols, with `applicationFields`: `GET /api/connections`. */
 export const listConnections = (client: HttpClient): Promise<Connection[]> =>
-  client.list<Connection>(
-    '/connections',
-    {columns: ['type', 'protocol', 'vhost', ...applicationFields].join()},
-    {name: 'string'},
-  )
+  listAllProtocols(client, ['type', 'protocol', 'vhost', ...applicationFields])
 
 /** Groups connections by client-provided name, client library, user and host. */
 export function groupByApplication(connections: readonly Connection[]): ClientApplication[] {
@@ -93,18 +88,16 @@ export const listWithGlobalPrefetch = (
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function listConsumersByQueue(consumer: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
-  const allConsumers = await consumers.list(consumer, vhost, ['queue.name', 'channel_details'])
-  const subscriptions = allConsumers.flatMap(
-    ({queue, channel_details: {user = '', name, connection_name: connection = name}}) =>
-      isRealUser(user) ? [{queue: queue.name, client: {user, connection}}] : [],
-  )
-  return new Map(
-    [...groupBy(subscriptions, ({queue}) => queue)].map(([queue, group]) => [
-      queue,
-      group.map(({client: consumer}) => consumer),
-    ]),
-  )
+export async function listConsumersByQueue(client: HttpClient, vhost: string): Promise<Map<string, QueueClient[]>> {
+  const clientsByQueue = new Map<string, QueueClient[]>()
+  for (const {queue, channel_details} of await consumers.list(client, vhost, ['queue.name', 'channel_details'])) {
+    const {user = '', name, connection_name: connection = name} = channel_details
+    if (!isRealUser(user)) continue
+    const clients = clientsByQueue.get(queue.name) ?? []
+    clients.push({user, connection})
+    clientsByQueue.set(queue.name, clients)
+  }
+  return clientsByQueue
 }
 
 /**

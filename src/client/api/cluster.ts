@@ -1,4 +1,4 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {ignoreStatus, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import * as session from './session.js'
@@ -86,23 +86,16 @@ export async function getBootState(client: HttpClient, name: string): Promise<'b
 
 /** Fetches the status of the cluster: `GET /api/overview`, `GET /api/nodes` and `GET /api/feature-flags`. */
 export async function getStatus(client: HttpClient): Promise<ClusterStatus> {
-  const overview = await client.get<ClusterStatus>(
-    '/overview',
-    {columns: [...overviewFields, ...listenerFields].join(',')},
-    {listeners: 'list?'},
-  )
+  const columns = [...overviewFields, ...listenerFields].join()
+  const overview = await client.get<ClusterStatus>('/overview', {columns}, {listeners: 'list?'})
   const fields = [...nodeFields, 'applications.name', 'applications.version']
   return {...overview, nodes: await nodes.list(client, fields), ...(await listFeatureFlags(client))}
 }
 
 /** 3.10.8 shows feature flags only to administrators. */
 async function listFeatureFlags(client: HttpClient): Promise<Pick<ClusterStatus, 'feature_flags'>> {
-  try {
-    return {feature_flags: await client.list<FeatureFlagStatus>('/feature-flags', {}, {name: 'string'})}
-  } catch (error) {
-    if (HttpError.is(error, 401)) return {}
-    throw error
-  }
+  const flags = await client.list<FeatureFlagStatus>('/feature-flags', {}, {name: 'string'}).catch(ignoreStatus(401))
+  return flags ? {feature_flags: flags} : {}
 }
 
 /** Sets the cluster name: `PUT /api/cluster-name`. */

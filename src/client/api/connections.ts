@@ -1,5 +1,5 @@
 import {clock} from '../../lib/clock.js'
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ConnectionNotFound} from './broker_errors.js'
@@ -67,6 +67,10 @@ export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf:
   return duplicates.size === 0 ? items : items.map((item) => ({...item, isShared: duplicates.has(nameOf(item))}))
 }
 
+/** Lists the connections of all protocols, including direct ones: `GET /api/connections`. */
+export const listAllProtocols = (client: HttpClient, fields: string[]): Promise<Connection[]> =>
+  client.list<Connection>('/connections', {columns: fields.join()}, {name: 'string'})
+
 const fetchConnections = async (client: HttpClient, fields: string[]) =>
   markDuplicateNames(
     await client.list<Connection>('/connections', {columns: [...new Set(fields)].join(',')}, connectionShape),
@@ -91,11 +95,8 @@ export async function list(client: HttpClient, fields: string[]): Promise<Connec
  * lists only those in its statistics, which are usually up to 5 seconds old.
  */
 export async function listOpen(client: HttpClient, scope: {vhost: string} | {node: string}): Promise<string[]> {
-  const connections = await client.list<Connection>(
-    '/connections',
-    {...noStatistics, columns: 'name,vhost,node'},
-    {name: 'string'},
-  )
+  const query = {...noStatistics, columns: 'name,vhost,node'}
+  const connections = await client.list<Connection>('/connections', query, {name: 'string'})
   const isInScope = ({vhost, node}: Connection) => ('node' in scope ? node === scope.node : vhost === scope.vhost)
   return connections.filter(isInScope).map(({name}) => name)
 }
@@ -106,11 +107,7 @@ export async function withClientNames<T extends {user_provided_name?: string}>(
   items: readonly T[],
   connectionOf: (item: T) => string | undefined,
 ): Promise<T[]> {
-  const connections = await client.list<Connection>(
-    '/connections',
-    {columns: 'name,user_provided_name'},
-    {name: 'string'},
-  )
+  const connections = await listAllProtocols(client, ['name', 'user_provided_name'])
   const clientNames = new Map(connections.map(({name, user_provided_name: clientName}) => [name, clientName]))
   return items.map((item) => {
     const clientName = clientNames.get(connectionOf(item) ?? '')
@@ -141,14 +138,10 @@ export async function toCloseReason(client: HttpClient, explanation: string): Pr
  * Returns the names of the connections with a client address, such as `10.0.0.5:50123`, or a client-provided name:
  * `GET /api/connections`.
  */
-export async function findByClient(addressOrName: HttpClient, clientName: string): Promise<string[]> {
-  const connections = await addressOrName.list<Connection>(
-    '/connections',
-    {columns: 'name,user_provided_name'},
-    {name: 'string'},
-  )
+export async function findByClient(client: HttpClient, addressOrName: string): Promise<string[]> {
+  const connections = await listAllProtocols(client, ['name', 'user_provided_name'])
   return connections
-    .filter(({name, user_provided_name: own}) => own === clientName || name.startsWith(`${clientName} -> `))
+    .filter(({name, user_provided_name: own}) => own === addressOrName || name.startsWith(`${addressOrName} -> `))
     .map(({name}) => name)
 }
 
@@ -158,11 +151,10 @@ export async function findByClient(addressOrName: HttpClient, clientName: string
  * @throws ConnectionNotFound (65)
  */
 export async function close(client: HttpClient, name: string, {header}: CloseReason): Promise<void> {
-  try {
-    await client.delete(`${path`/connections/${name}`}?disable_stats=true`, {headers: {'x-reason': header}})
-  } catch (error) {
-    throw HttpError.is(error, 404) ? new ConnectionNotFound(name) : error
-  }
+  const requestPath = `${path`/connections/${name}`}?disable_stats=true`
+  await client
+    .delete(requestPath, {headers: {'x-reason': header}})
+    .catch(translateStatus({404: () => new ConnectionNotFound(name)}))
 }
 
 /**
@@ -174,7 +166,7 @@ export async function close(client: HttpClient, name: string, {header}: CloseRea
 export async function closeAll(
   client: HttpClient,
   names: string[],
-  closeReason: CloseReason,
+  reason: CloseReason,
   delayMs: number,
 ): Promise<void> {
   client.changes.expectedCount = names.length
@@ -182,7 +174,7 @@ export async function closeAll(
   for (const [i, name] of names.entries()) {
     if (i > 0 && delayMs > 0) await clock.sleep(delayMs)
     try {
-      await close(client, name, closeReason)
+      await close(client, name, reason)
     } catch (error) {
       if (error instanceof ConnectionNotFound) continue
       if (!(error instanceof ToolError)) throw error
@@ -206,17 +198,12 @@ function throwPartialFailure(closedCount: number, total: number, firstError: Too
  * @throws ToolError (69) if the RabbitMQ version lacks the endpoint
  */
 export async function closeForUser(client: HttpClient, username: string, {header}: CloseReason): Promise<void> {
-  try {
-    await client.delete(path`/connections/username/${username}`, {
-      headers: {'x-reason': header},
-      // A retry would also close clients that have since reconnected.
-      outcomeIfLost: 'unknown',
-    })
-  } catch (error) {
-    if (HttpError.is(error, 404, 405))
-      throw await versions.missingFeatureError(client, 'a way to close all connections of a user', '3.10.8')
-    throw error
-  }
+  const unsupportedError = () =>
+    versions.missingFeatureError(client, 'a way to close all connections of a user', '3.10.8')
+  // A retry would also close clients that have since reconnected.
+  await client
+    .delete(path`/connections/username/${username}`, {headers: {'x-reason': header}, outcomeIfLost: 'unknown'})
+    .catch(translateStatus({404: unsupportedError, 405: unsupportedError}))
 }
 
 /**
@@ -247,9 +234,6 @@ export async function countOnNode(client: HttpClient, node: string, version: str
  */
 export async function listAmqp10(client: HttpClient, fields: string[]): Promise<Connection[]> {
   const connections = await listByProtocol(client, /^AMQP 1[.-]0$/, [...fields, 'name', 'node'])
-  return [
-    ...new Map(
-      connections.map((connection) => [JSON.stringify([connection.node, connection.name]), connection]),
-    ).values(),
-  ]
+  const keyOf = ({node, name}: Connection) => JSON.stringify([node, name])
+  return [...new Map(connections.map((connection) => [keyOf(connection), connection])).values()]
 }

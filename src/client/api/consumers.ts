@@ -1,5 +1,7 @@
 import type {JsonObject} from '../../lib/json.js'
+import {countBy} from '../../lib/text.js'
 import type {HttpClient} from '../http/client.js'
+import type {Queue} from './queue.js'
 import {isAvailable} from './queue_counts.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
@@ -28,19 +30,7 @@ export interface Consumer {
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function list(client: HttpClient, vhost: string, fields: string[]): Promise<Consumer[]> {
-  const fetchConsumers = (path: string, ...extraFields: string[]) =>
-    client.list<Consumer>(
-      path,
-      {columns: [...fields, ...extraFields.map((field) => `queue.${field}`)].join()},
-      {queue: 'object', channel_details: 'object'},
-    )
-  const consumers = await vhosts.listContentsOrEmpty(
-    client,
-    vhost,
-    'consumers',
-    fetchConsumers,
-    ({queue}) => queue.vhost,
-  )
+  const consumers = await listWithStreams(client, vhost, fields)
   // An empty list can also mean that the user has no access: up to 4.0 for all but administrators, later for monitoring
   // users.
   if (consumers.length === 0 && session.isAdministrator(await session.whoami(client))) return []
@@ -48,12 +38,22 @@ export async function list(client: HttpClient, vhost: string, fields: string[]):
   return consumers.filter(({queue}) => queueTypes.get(queue.name) !== 'stream')
 }
 
+const consumerShape = {queue: 'object', channel_details: 'object'} as const
+
+function listWithStreams(client: HttpClient, vhost: string, fields: string[]): Promise<Consumer[]> {
+  const fetchConsumers = (path: string, ...queueFields: string[]) => {
+    const columns = [...fields, ...queueFields.map((field) => `queue.${field}`)].join()
+    return client.list<Consumer>(path, {columns}, consumerShape)
+  }
+  return vhosts.listContentsOrEmpty(client, vhost, 'consumers', fetchConsumers, ({queue}) => queue.vhost)
+}
+
 /** Lists the queue and connection name of each consumer in all virtual hosts: `GET /api/consumers`. */
 export const listAll = (client: HttpClient) =>
   client.list<Pick<Consumer, 'channel_details'> & {queue: {name: string; vhost: string}}>(
     '/consumers',
     {columns: 'queue.vhost,queue.name,channel_details.connection_name'},
-    {queue: 'object', channel_details: 'object'},
+    consumerShape,
   )
 
 /**
@@ -63,21 +63,7 @@ export const listAll = (client: HttpClient) =>
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function countByQueue(client: HttpClient, vhost: string): Promise<Map<string, number>> {
-  const consumers = await vhosts.listContentsOrEmpty(
-    client,
-    vhost,
-    'consumers',
-    (path, ...extraFields) =>
-      client.list<Consumer>(
-        path,
-        {columns: ['name', ...extraFields].map((field) => `queue.${field}`).join()},
-        {queue: 'object'},
-      ),
-    ({queue}) => queue.vhost,
-  )
-  const counts = new Map<string, number>()
-  for (const {queue} of consumers) counts.set(queue.name, (counts.get(queue.name) ?? 0) + 1)
-  return counts
+  return countBy(await listWithStreams(client, vhost, ['queue.name']), ({queue}) => queue.name)
 }
 
 /**
@@ -87,21 +73,14 @@ export async function countByQueue(client: HttpClient, vhost: string): Promise<M
  *
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export async function listQueuesWithCounts(
-  client: HttpClient,
-  vhost: string,
-  fields: string[],
-): Promise<queues.Queue[]> {
-  const isLiveField = (field: string) => queues.needsNoStatistics([field])
+export async function listQueuesWithCounts(client: HttpClient, vhost: string, fields: string[]): Promise<Queue[]> {
+  const isLive = (field: string) => queues.needsNoStatistics([field])
   // Other users can list only their own consumers, whereas queue statistics count all of them.
   const canCountConsumers = fields.includes('consumers') && session.canMonitor(await session.whoami(client))
-  const statisticsFields = fields.filter(
-    (field) => !isLiveField(field) && !(canCountConsumers && field === 'consumers'),
-  )
+  const statisticsFields = fields.filter((field) => !isLive(field) && !(canCountConsumers && field === 'consumers'))
+  const liveFields = [...new Set(['name', 'type', ...fields.filter(isLive), ...(canCountConsumers ? ['state'] : [])])]
   const [liveQueues, queuesWithStatistics, consumerCounts] = await Promise.all([
-    queues.list(client, vhost, [
-      ...new Set(['name', 'type', ...fields.filter(isLiveField), ...(canCountConsumers ? ['state'] : [])]),
-    ]),
+    queues.list(client, vhost, liveFields),
     statisticsFields.length > 0 ? queues.list(client, vhost, ['name', ...statisticsFields]) : [],
     canCountConsumers ? countByQueue(client, vhost) : undefined,
   ])

@@ -1,8 +1,8 @@
-import {compareBytes} from '../../lib/byte_order.js'
+import {compareBytes, sortEntries} from '../../lib/byte_order.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {isObject, type Json, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
-import {VhostNotFound} from './broker_errors.js'
+import {rejectionError, VhostNotFound} from './broker_errors.js'
 import {PermissionCleanupError, withoutCreatorPermissions} from './creator_permissions.js'
 import * as deletionMarks from './deletion_marks.js'
 import * as session from './session.js'
@@ -62,14 +62,12 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
     global_parameters: (parameter) => (String(parameter.name).startsWith('internal') ? undefined : parameter),
   }
   const categories = Object.keys(identityFields).map((category): [string, Json] => {
-    const {[category]: normalize = identity} = normalizers
+    const normalize = normalizers[category] ?? ((item: JsonObject) => item)
     const items = (selected[category] ?? []).map(normalize).filter((item) => item !== undefined)
     return [category, sortBy(items, (item) => getKey(category, item))]
   })
   const {rabbit_version = '', rabbitmq_version = rabbit_version} = response as Definitions
-  return sortKeys(
-    Object.fromEntries([...categories, ...Object.entries({rabbit_version, rabbitmq_version})]),
-  ) as Definitions
+  return sortKeys({...Object.fromEntries(categories), rabbit_version, rabbitmq_version}) as Definitions
 }
 
 /**
@@ -200,10 +198,7 @@ function listFields({metadata = {}, ...item}: JsonObject): [string, Json][] {
 function repairOperatorPolicies(definitions: JsonObject): JsonObject {
   const {parameters} = definitions
   if (!Array.isArray(parameters)) return definitions
-  return {
-    ...definitions,
-    parameters: parameters.map((parameter) => (isOperatorPolicy(parameter) ? repairParameter(parameter) : parameter)),
-  }
+  return {...definitions, parameters: parameters.map((item) => (isOperatorPolicy(item) ? repairParameter(item) : item))}
 }
 
 const isOperatorPolicy = (parameter: JsonObject) =>
@@ -218,13 +213,7 @@ function toImportError(reason: string, hasNewVhosts: boolean): ToolError {
   const [, vhost] = /^no_such_vhost: (".*")$/s.exec(reason) ?? []
   if (vhost !== undefined) return new VhostNotFound(JSON.parse(vhost) as string)
   const isNothingImported = !hasNewVhosts && /body size limit|parse_json/i.test(reason)
-  return new ToolError(
-    isNothingImported ? reason : `${unquoteBinary(reason).trimEnd()}\n${partialImportNotice}`,
-    'unavailable',
-    {
-      layout: 'block',
-    },
-  )
+  return rejectionError(isNothingImported ? reason : `${unquoteBinary(reason).trimEnd()}\n${partialImportNotice}`)
 }
 
 const partialImportNotice = 'Some of the definitions may have been imported.'
@@ -244,8 +233,6 @@ const getKey = (category: string, item: JsonObject) =>
     .map((name) => (typeof item[name] === 'string' ? item[name] : stringifyField(sortKeys(item[name] ?? ''))))
     .join('\0')
 
-const identity = (item: JsonObject) => item
-
 const sortBy = <T>(items: T[], key: (item: T) => string): T[] =>
   items
     .map((item) => ({item, key: key(item)}))
@@ -255,12 +242,8 @@ const sortBy = <T>(items: T[], key: (item: T) => string): T[] =>
 /** Sorts the keys of every object recursively, like small maps in Erlang. */
 function sortKeys(value: Json): Json {
   if (Array.isArray(value)) return value.map(sortKeys)
-  if (value === null || typeof value !== 'object' || Object.getPrototypeOf(value) !== Object.prototype) return value
-  return Object.fromEntries(
-    Object.entries(value)
-      .sort(([a], [b]) => compareBytes(a, b))
-      .map(([name, fieldValue]) => [name, sortKeys(fieldValue)]),
-  )
+  if (!isObject(value) || Object.getPrototypeOf(value) !== Object.prototype) return value
+  return Object.fromEntries(sortEntries(value).map(([name, field]) => [name, sortKeys(field)]))
 }
 
 const stringifyField = (value: Json) =>

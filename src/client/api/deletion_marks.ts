@@ -1,4 +1,4 @@
-import {HttpError} from '../../lib/errors.js'
+import {ignoreStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound} from './broker_errors.js'
@@ -39,19 +39,12 @@ export async function clear(client: HttpClient, predicate: (mark: DeletionMark) 
  */
 export async function clearBeforeImport(client: HttpClient, exchanges: readonly JsonObject[]): Promise<void> {
   if (exchanges.length === 0) return
-  try {
-    await clear(client, (mark) => exchanges.some(({vhost, name}) => vhost === mark.vhost && name === mark.name))
-  } catch (error) {
-    if (!HttpError.is(error, 401, 403)) throw error
-  }
+  const isImported = (mark: DeletionMark) =>
+    exchanges.some(({vhost, name}) => vhost === mark.vhost && name === mark.name)
+  await clear(client, isImported).catch(ignoreStatus(401, 403))
 }
 
 /** Returns the arguments of the `clear_parameter` command that clears a mark. */
-export const toClearCommandArgs = ({vhost, name}: DeletionMark) => [
-  'clear_parameter',
-  '-p',
-  vhost,
-  '--',
-  component,
-  name,
-]
+export function toClearCommandArgs({vhost, name}: DeletionMark): string[] {
+  return ['clear_parameter', '-p', vhost, '--', component, name]
+}

@@ -2,7 +2,7 @@ import {compareBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
 import {compileBytePattern} from './byte_pattern.js'
-import type {NamedPolicy} from './policies.js'
+import type {NamedPolicy, Policy} from './policies.js'
 import {isAtLeast} from './versions.js'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
@@ -35,12 +35,9 @@ export const resolveEffectivePolicy = (target: PolicyTarget, rules: PolicyRules)
  * Like `resolveEffectivePolicy`, but returns every possible result. There are several if policies of equal priority
  * match, in which case the broker's choice is undefined, or if a pattern cannot be compiled.
  */
-export function resolvePossiblePolicies(
-  target: PolicyTarget,
-  {policies, operatorPolicies, version}: PolicyRules,
-): EffectivePolicy[] {
-  const operatorCandidates = listCandidates(operatorPolicies, target, version)
-  return listCandidates(policies, target, version).flatMap((policy) =>
+export function resolvePossiblePolicies(target: PolicyTarget, rules: PolicyRules): EffectivePolicy[] {
+  const operatorCandidates = listCandidates(rules.operatorPolicies, target, rules.version)
+  return listCandidates(rules.policies, target, rules.version).flatMap((policy) =>
     operatorCandidates.map((operatorPolicy) => ({
       policy,
       operatorPolicy,
@@ -121,13 +118,9 @@ function matchesApplyTo(target: PolicyTarget, {'apply-to': applyTo}: NamedPolicy
  * Lists the keys of a policy that a queue type does not support. A single one disables the whole policy for such
  * queues.
  */
-export function findUnsupportedSettings(
-  {definition}: Pick<NamedPolicy, 'definition'>,
-  type: string,
-  version: string,
-): string[] {
+export function findUnsupportedSettings(policy: Pick<Policy, 'definition'>, type: string, version: string): string[] {
   const unsupportedKeys = listUnsupportedSettings(type, version)
-  return Object.keys(definition).filter((setting) => unsupportedKeys.has(setting))
+  return Object.keys(policy.definition).filter((setting) => unsupportedKeys.has(setting))
 }
 
 /**
@@ -228,13 +221,10 @@ function listUnsupportedSettings(type: string, version: string): Set<string> {
   const cached = unsupportedSettingsCache.get(key)
   if (cached) return cached
   const {always = '', since = {}, before = {}} = unsupportedByQueueType[type] ?? {}
-  const newlyUnsupported = Object.entries(since).flatMap(([sinceVersion, names]) =>
-    isAtLeast(version, sinceVersion) ? [names] : [],
-  )
-  const notYetSupported = Object.entries(before).flatMap(([untilVersion, names]) =>
-    isAtLeast(version, untilVersion) ? [] : [names],
-  )
-  const settings = new Set([always, ...newlyUnsupported, ...notYetSupported].flatMap((names) => names.split(' ')))
+  const newlyUnsupported = Object.entries(since).filter(([release]) => isAtLeast(version, release))
+  const notYetSupported = Object.entries(before).filter(([release]) => !isAtLeast(version, release))
+  const conditional = [...newlyUnsupported, ...notYetSupported].map(([, names]) => names)
+  const settings = new Set([always, ...conditional].flatMap((names) => names.split(' ')))
   unsupportedSettingsCache.set(key, settings)
   return settings
 }

@@ -1,4 +1,4 @@
-import {HttpError} from '../../lib/errors.js'
+import {ignoreStatus, translateStatus} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {missingFromApiError} from './versions.js'
 
@@ -9,23 +9,12 @@ import {missingFromApiError} from './versions.js'
  * @throws MissingFromApi (69) if the RabbitMQ version lacks the endpoint
  */
 export async function getText(client: HttpClient): Promise<string> {
-  try {
-    return await client.getText('/config/effective')
-  } catch (error) {
-    if (HttpError.is(error, 404))
-      throw await missingFromApiError(client, "a node's application environment in its API", '3.10.13')
-    throw error
-  }
+  const unsupportedError = () => missingFromApiError(client, "a node's application environment in its API", '3.10.13')
+  return client.getText('/config/effective').catch(translateStatus({404: unsupportedError}))
 }
 
 /**
  * Like `getText`, but returns `undefined` if `GET /api/config/effective` does not exist or the user may not read it.
  */
-export async function findText(client: HttpClient): Promise<string | undefined> {
-  try {
-    return await client.getText('/config/effective')
-  } catch (error) {
-    if (HttpError.is(error, 401, 404)) return undefined
-    throw error
-  }
-}
+export const findText = (client: HttpClient): Promise<string | undefined> =>
+  client.getText('/config/effective').catch(ignoreStatus(401, 404))

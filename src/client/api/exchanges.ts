@@ -2,7 +2,7 @@ import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ExchangeNotFound} from './broker_errors.js'
+import {ExchangeNotFound, ignoreNotFound} from './broker_errors.js'
 import * as deletionMarks from './deletion_marks.js'
 import * as session from './session.js'
 import {noStatistics} from './statistics.js'
@@ -27,28 +27,22 @@ export interface Exchange {
  * @param fields the response fields to request
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
-export const list = (client: HttpClient, vhost: string, fields: string[]) =>
-  vhosts.listContentsOrEmpty(client, vhost, 'exchanges', (requestPath, ...extraFields) =>
-    client.list<Exchange>(
-      requestPath,
-      {columns: [...fields, ...extraFields].join(), ...noStatistics},
-      {name: 'string'},
-    ),
-  )
+export function list(client: HttpClient, vhost: string, fields: string[]): Promise<Exchange[]> {
+  const fetchExchanges = (path: string, ...extraFields: string[]) =>
+    client.list<Exchange>(path, {columns: [...fields, ...extraFields].join(), ...noStatistics}, {name: 'string'})
+  return vhosts.listContentsOrEmpty(client, vhost, 'exchanges', fetchExchanges)
+}
 
 /** Lists the virtual host and name of every exchange: `GET /api/exchanges`. */
 export const listAll = (client: HttpClient) =>
   client.list<{vhost: string; name: string}>('/exchanges', {columns: 'vhost,name'}, {name: 'string', vhost: 'string'})
 
 /** Lists the exchange types that the broker supports, including those of plugins: `GET /api/overview`. */
-export const listTypes = async (client: HttpClient): Promise<string[]> =>
-  (
-    await client.get<{exchange_types: {name: string}[]}>(
-      '/overview',
-      {columns: 'exchange_types.name', ...noStatistics},
-      {exchange_types: 'list'},
-    )
-  ).exchange_types.map(({name}) => name)
+export async function listTypes(client: HttpClient): Promise<string[]> {
+  const query = {columns: 'exchange_types.name', ...noStatistics}
+  const overview = await client.get<{exchange_types: {name: string}[]}>('/overview', query, {exchange_types: 'list'})
+  return overview.exchange_types.map(({name}) => name)
+}
 
 /**
  * Fetches an exchange: `GET /api/exchanges/{vhost}/{name}`, and `GET /api/vhosts/{vhost}` after a 404. The default
@@ -59,13 +53,10 @@ export const listTypes = async (client: HttpClient): Promise<string[]> =>
  * @throws ToolError (77) if the virtual host may exist but the user has no access to it
  */
 export async function find(client: HttpClient, vhost: string, name: string): Promise<Exchange | undefined> {
-  try {
-    return await client.get<Exchange>(path`/exchanges/${vhost}/${name || 'amq.default'}`, {}, {name: 'string'})
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    if (await vhosts.exists(client, vhost)) return undefined
-    throw await vhosts.explainNotFound(client, vhost)
-  }
+  const exchangePath = path`/exchanges/${vhost}/${name || 'amq.default'}`
+  const exchange = await ignoreNotFound(client.get<Exchange>(exchangePath, {}, {name: 'string'}))
+  if (!exchange) await vhosts.assertExists(client, vhost)
+  return exchange
 }
 
 /**
@@ -104,7 +95,12 @@ export async function declare(
   exchange: ExchangeDeclaration,
 ): Promise<void> {
   session.assertNoNewline(name)
-  await declareWith(client, vhost, name, () => put(client, vhost, name, exchange))
+  const explainError = async (error: unknown) => {
+    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
+    throw await session.withPermissionHint(client, vhost, error)
+  }
+  const exchangePath = path`/exchanges/${vhost}/${name}`
+  await declareWith(client, vhost, name, () => client.put(exchangePath, exchange).catch(explainError))
 }
 
 /**
@@ -133,16 +129,6 @@ export async function declareWith(
     )
   }
   await send()
-}
-
-async function put(client: HttpClient, vhost: string, name: string, exchange: ExchangeDeclaration): Promise<number> {
-  try {
-    return await client.put(path`/exchanges/${vhost}/${name}`, exchange)
-  } catch (error) {
-    throw HttpError.is(error, 404)
-      ? await vhosts.explainNotFound(client, vhost)
-      : await session.withPermissionHint(client, vhost, error)
-  }
 }
 
 /**

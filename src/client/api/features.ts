@@ -1,6 +1,6 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {type HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {FeatureFlagUnsupported} from './broker_errors.js'
+import {FeatureFlagUnsupported, rejectionError} from './broker_errors.js'
 import * as nodeVersions from './node_versions.js'
 import {missingFeatureError} from './versions.js'
 
@@ -13,14 +13,10 @@ export interface FeatureFlag {
   doc_url: string
 }
 
-export interface DeprecatedFeature {
-  name: string
+export interface DeprecatedFeature extends Pick<FeatureFlag, 'name' | 'provided_by' | 'desc' | 'doc_url'> {
   deprecation_phase: string
   /** Whether the feature may be used. Only from 4.1 on. */
   state?: string
-  provided_by: string
-  desc: string
-  doc_url: string
 }
 
 /** Lists the feature flags: `GET /api/feature-flags`. */
@@ -89,13 +85,9 @@ async function assertSameVersion(client: HttpClient, subject: string): Promise<v
 }
 
 async function enable(client: HttpClient, name: string): Promise<void> {
-  try {
-    await client.put(path`/feature-flags/${name}/enable`, {name})
-  } catch (error) {
-    if (!HttpError.is(error, 400)) throw error
-    if (error.reason === 'unsupported') throw new FeatureFlagUnsupported(name)
-    throw new ToolError(error.reason, 'unavailable', {layout: 'block'})
-  }
+  const toError = ({reason}: HttpError) =>
+    reason === 'unsupported' ? new FeatureFlagUnsupported(name) : rejectionError(reason)
+  await client.put(path`/feature-flags/${name}/enable`, {name}).catch(translateStatus({400: toError}))
 }
 
 /**
@@ -104,13 +96,7 @@ async function enable(client: HttpClient, name: string): Promise<void> {
  * @throws ToolError (69) before 3.13
  */
 export async function listDeprecated(client: HttpClient, scope: 'all' | 'used'): Promise<DeprecatedFeature[]> {
-  try {
-    return await client.list<DeprecatedFeature>(
-      `/deprecated-features${scope === 'used' ? '/used' : ''}`,
-      {},
-      {name: 'string'},
-    )
-  } catch (error) {
-    throw HttpError.is(error, 404) ? await missingFeatureError(client, 'a list of deprecated features', '3.13') : error
-  }
+  return client
+    .list<DeprecatedFeature>(`/deprecated-features${scope === 'used' ? '/used' : ''}`, {}, {name: 'string'})
+    .catch(translateStatus({404: () => missingFeatureError(client, 'a list of deprecated features', '3.13')}))
 }

@@ -1,6 +1,5 @@
 import pRetry from 'p-retry'
-
-import {HttpError} from '../../lib/errors.js'
+import {HttpError, translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {LinkNotFound, PluginDisabled} from './broker_errors.js'
 
@@ -33,18 +32,11 @@ export interface FederationLink {
  * @throws PluginDisabled (69) if rabbitmq_federation_management is disabled
  */
 export async function list(client: HttpClient, scope: 'all' | 'down'): Promise<FederationLink[]> {
-  try {
-    return await retryOn500(() =>
-      client.list<FederationLink>(
-        scope === 'all' ? '/federation-links' : '/federation-links/state/down/',
-        {},
-        {status: 'string?'},
-      ),
-    )
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    throw new PluginDisabled('federation links', 'rabbitmq_federation_management')
-  }
+  const requestPath = scope === 'all' ? '/federation-links' : '/federation-links/state/down/'
+  const request = retryOn500(() => client.list<FederationLink>(requestPath, {}, {status: 'string?'}))
+  return request.catch(
+    translateStatus({404: () => new PluginDisabled('federation links', 'rabbitmq_federation_management')}),
+  )
 }
 
 /**
@@ -63,9 +55,6 @@ const retryOn500 = <T>(request: () => Promise<T>): Promise<T> =>
 export async function restart(client: HttpClient, node: string, id: string): Promise<void> {
   const link = (await list(client, 'all')).find((candidate) => candidate.id === id && candidate.node === node)
   if (!link) throw new LinkNotFound(id)
-  try {
-    await client.delete(path`/federation-links/vhost/${link.vhost}/${id}/${node}/restart`, {outcomeIfLost: 'unknown'})
-  } catch (error) {
-    throw HttpError.is(error, 404) ? new LinkNotFound(id) : error
-  }
+  const restartPath = path`/federation-links/vhost/${link.vhost}/${id}/${node}/restart`
+  await client.delete(restartPath, {outcomeIfLost: 'unknown'}).catch(translateStatus({404: () => new LinkNotFound(id)}))
 }

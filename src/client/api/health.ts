@@ -1,5 +1,6 @@
 import {HttpError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
+import {ignoreNotFound} from './broker_errors.js'
 import * as nodes from './nodes.js'
 import {isBrokerAtLeast, missingFeatureError} from './versions.js'
 import * as vhosts from './vhosts.js'
@@ -77,52 +78,31 @@ export async function runCheck(client: HttpClient, check: string): Promise<Healt
  *
  * @throws ToolError (69) if the RabbitMQ version lacks it
  */
-async function runRequiredCheck(
-  client: HttpClient,
-  check: string,
-  feature: string,
-  since: string,
-): Promise<HealthCheckResult> {
-  try {
-    return await runCheck(client, check)
-  } catch (error) {
+const runRequiredCheck = (client: HttpClient, check: string, subject: string, since: string) =>
+  runCheck(client, check).catch(async (error) => {
     // 3.10.8 responds with 400 to an unknown path that contains anything but letters.
     const isUnsupported = HttpError.is(error, 400, 404) && !(await isBrokerAtLeast(client, since))
-    throw isUnsupported ? await missingFeatureError(client, feature, since) : error
-  }
-}
-
-/** Runs a check, or its fallback on versions that lack it. */
-async function runCheckWithFallback<T>(
-  client: HttpClient,
-  check: string,
-  readResult: (result: HealthCheckResult) => T,
-  fallback: () => Promise<T>,
-): Promise<T> {
-  try {
-    return readResult(await runCheck(client, check))
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    return fallback()
-  }
-}
+    throw isUnsupported ? await missingFeatureError(client, `a health check for ${subject}`, since) : error
+  })
 
 /**
  * Lists the alarms in the cluster: `GET /api/health/checks/alarms`, or `GET /api/nodes` on 3.8.9, which has no health
  * checks.
  */
-export const listAlarms = (client: HttpClient): Promise<Alarm[]> =>
-  runCheckWithFallback(client, '/alarms', readAlarms, () => listNodeAlarms(client))
+export async function listAlarms(client: HttpClient): Promise<Alarm[]> {
+  const result = await ignoreNotFound(runCheck(client, '/alarms'))
+  return result ? readAlarms(result) : listNodeAlarms(client)
+}
 
 /**
  * Lists the alarms of the serving node: `GET /api/health/checks/local-alarms`, or `GET /api/nodes` before 3.8.10.
  *
  * @param node the name of the serving node, for the fallback
  */
-export const listLocalAlarms = (client: HttpClient, node: string | undefined): Promise<Alarm[]> =>
-  runCheckWithFallback(client, '/local-alarms', readAlarms, async () =>
-    (await listNodeAlarms(client)).filter((alarm) => alarm.node === node),
-  )
+export async function listLocalAlarms(client: HttpClient, node: string | undefined): Promise<Alarm[]> {
+  const result = await ignoreNotFound(runCheck(client, '/local-alarms'))
+  return result ? readAlarms(result) : (await listNodeAlarms(client)).filter((alarm) => alarm.node === node)
+}
 
 async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
   const statuses = await nodes.list(client, ['name', 'mem_alarm', 'disk_free_alarm'])
@@ -135,13 +115,11 @@ async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
  *
  * @param node the name of the serving node, for the fallback
  */
-export const listDownVhosts = (client: HttpClient, node: string | undefined): Promise<string[]> =>
-  runCheckWithFallback(
-    client,
-    '/virtual-hosts',
-    (result) => (result.passed ? [] : result['virtual-hosts']),
-    () => vhosts.listDownOn(client, `${node}`),
-  )
+export async function listDownVhosts(client: HttpClient, node: string | undefined): Promise<string[]> {
+  const result = await ignoreNotFound(runCheck(client, '/virtual-hosts'))
+  if (!result) return vhosts.listDownOn(client, `${node}`)
+  return result.passed ? [] : result['virtual-hosts']
+}
 
 /**
  * Checks for listener certificates that expire soon: `GET /api/health/checks/certificate-expiration/{within}/{unit}`.
@@ -149,12 +127,7 @@ export const listDownVhosts = (client: HttpClient, node: string | undefined): Pr
  * @throws ToolError (69) before 3.8.10
  */
 export const checkCertificates = (client: HttpClient, within: number | bigint, unit: string) =>
-  runRequiredCheck(
-    client,
-    path`/certificate-expiration/${`${within}`}/${unit}`,
-    'a health check for certificates',
-    '3.8.10',
-  )
+  runRequiredCheck(client, path`/certificate-expiration/${`${within}`}/${unit}`, 'certificates', '3.8.10')
 
 /**
  * Checks whether stopping the serving node would cost a queue its quorum:
@@ -163,7 +136,7 @@ export const checkCertificates = (client: HttpClient, within: number | bigint, u
  * @throws ToolError (69) before 3.8.10
  */
 export const checkQuorum = (client: HttpClient) =>
-  runRequiredCheck(client, '/node-is-quorum-critical', 'a health check for quorums', '3.8.10')
+  runRequiredCheck(client, '/node-is-quorum-critical', 'quorums', '3.8.10')
 
 /**
  * Checks whether stopping the serving node would leave a mirrored queue without a synchronised replica:
@@ -172,7 +145,7 @@ export const checkQuorum = (client: HttpClient) =>
  * @throws ToolError (69) before 3.8.10
  */
 export const checkMirrors = (client: HttpClient) =>
-  runRequiredCheck(client, '/node-is-mirror-sync-critical', 'a health check for queue mirrors', '3.8.10')
+  runRequiredCheck(client, '/node-is-mirror-sync-critical', 'queue mirrors', '3.8.10')
 
 /**
  * Checks that the metadata store is initialized: `GET /api/health/checks/metadata-store/initialized` (since 4.0.6).
@@ -180,7 +153,7 @@ export const checkMirrors = (client: HttpClient) =>
  * @throws ToolError (69) on earlier versions
  */
 export const checkMetadataStore = (client: HttpClient) =>
-  runRequiredCheck(client, '/metadata-store/initialized', 'a health check for the metadata store', '4.0.6')
+  runRequiredCheck(client, '/metadata-store/initialized', 'the metadata store', '4.0.6')
 
 /**
  * Checks that the metadata store is initialized and has data:
@@ -189,7 +162,7 @@ export const checkMetadataStore = (client: HttpClient) =>
  * @throws ToolError (69) on earlier versions
  */
 export const checkMetadataStoreWithData = (client: HttpClient) =>
-  runRequiredCheck(client, '/metadata-store/initialized/with-data', 'a health check for the metadata store', '4.0.6')
+  runRequiredCheck(client, '/metadata-store/initialized/with-data', 'the metadata store', '4.0.6')
 
 /**
  * Checks that the cluster has reached its target size: `GET /api/health/checks/reached-target-cluster-size` (since
@@ -198,7 +171,7 @@ export const checkMetadataStoreWithData = (client: HttpClient) =>
  * @throws ToolError (69) on earlier versions
  */
 export const checkClusterSize = (client: HttpClient) =>
-  runRequiredCheck(client, '/reached-target-cluster-size', 'a health check for the cluster size', '4.2.4')
+  runRequiredCheck(client, '/reached-target-cluster-size', 'the cluster size', '4.2.4')
 
 /**
  * Checks for quorum queues without an elected leader (since 4.1.0):
@@ -211,12 +184,7 @@ export function checkLeaders(client: HttpClient, pattern: string, vhost?: string
   // A path segment cannot be empty, `.` or `..`, so such a pattern is wrapped in a non-capturing group.
   const segment = /^\.{0,2}$/.test(pattern) ? `(?:${pattern})` : pattern
   const suffix = vhost === undefined ? path`/all-vhosts/pattern/${segment}` : path`/vhost/${vhost}/pattern/${segment}`
-  return runRequiredCheck(
-    client,
-    `/quorum-queues-without-elected-leaders${suffix}`,
-    'a health check for queue leaders',
-    '4.1.0',
-  )
+  return runRequiredCheck(client, `/quorum-queues-without-elected-leaders${suffix}`, 'queue leaders', '4.1.0')
 }
 
 /**

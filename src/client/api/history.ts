@@ -1,5 +1,6 @@
-import {HttpError, InvalidName} from '../../lib/errors.js'
+import {InvalidName, ignoreError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
+import {ignoreNotFound} from './broker_errors.js'
 import type {Channel} from './channels.js'
 import type {MetricDetails} from './monitor.js'
 import type {Queue} from './queue.js'
@@ -47,10 +48,7 @@ export const lastMinuteQuery = {lengths_age: '60', lengths_incr: '15', msg_rates
  * `GET /api/queues/{vhost}/{name}` for each.
  */
 export function addQueueHistories(client: HttpClient, queues: readonly QueueSnapshot[]): Promise<QueueSnapshot[]> {
-  const query = {
-    ...lastMinuteQuery,
-    columns: 'messages_details.samples,message_stats.publish_details.avg_rate',
-  }
+  const query = {...lastMinuteQuery, columns: 'messages_details.samples,message_stats.publish_details.avg_rate'}
   const countBacklog = ({type, consumers, messages_ready: count = 0}: QueueSnapshot) =>
     type === 'stream' || !consumers ? 0 : count
   return addToLargest(client, queues, countBacklog, ({vhost, name}) => path`/queues/${vhost}/${name}`, query)
@@ -67,19 +65,10 @@ async function addToLargest<T extends {message_stats?: object}>(
     .filter((item) => sizeOf(item) > 0)
     .sort((a, b) => sizeOf(b) - sizeOf(a))
     .slice(0, maxHistoryRequests)
-  const histories = new Map(
-    await Promise.all(
-      largest.map(async (item) => {
-        try {
-          return [item, await client.get<Partial<T>>(pathOf(item), query)] as const
-        } catch (error) {
-          // The object no longer exists, or its name is not a valid path segment.
-          if (HttpError.is(error, 404) || error instanceof InvalidName) return [item, undefined] as const
-          throw error
-        }
-      }),
-    ),
-  )
+  const fetchHistory = async (item: T) => client.get<Partial<T>>(pathOf(item), query)
+  // The object may no longer exist, or its name may not be a valid path segment.
+  const findHistory = (item: T) => ignoreNotFound(fetchHistory(item)).catch(ignoreError(InvalidName))
+  const histories = new Map(await Promise.all(largest.map(async (item) => [item, await findHistory(item)] as const)))
   return items.map((item) => {
     const history = histories.get(item)
     return history ? {...item, ...history, message_stats: {...item.message_stats, ...history.message_stats}} : item

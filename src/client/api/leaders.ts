@@ -4,15 +4,7 @@ import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import * as overview from './overview.js'
-
-interface Queue {
-  type: string
-  /** Only for classic queues. */
-  node?: string
-  leader?: string
-  /** Only for mirrored classic queues. */
-  slave_nodes?: string[]
-}
+import type {Queue} from './queue.js'
 
 /** The number of leaders on a node, by queue type. */
 export interface LeaderCounts {
@@ -51,10 +43,8 @@ export async function rebalance(client: HttpClient, type: string): Promise<Leade
     return latest
   }
   const until = () => isBalanced(queues, runningNodeCount)
-  return countLeaders(
-    await poll(refresh, {initial: queues, until, intervalMs: pollIntervalMs, timeoutMs: settleTimeMs}),
-    types,
-  )
+  const settled = await poll(refresh, {initial: queues, until, intervalMs: pollIntervalMs, timeoutMs: settleTimeMs})
+  return countLeaders(settled, types)
 }
 
 /** Lists the queue types that the broker can rebalance, based on its version: `GET /api/overview`. */
@@ -63,11 +53,8 @@ export const listTypes = async (client: HttpClient): Promise<string[]> =>
 
 /** Lists the replicated queues that have a leader, in a stable order. */
 async function listReplicated(client: HttpClient, types: string[]): Promise<Queue[]> {
-  const queues = await client.list<Queue>(
-    '/queues',
-    {columns: 'vhost,name,type,node,leader,slave_nodes'},
-    {type: 'string', slave_nodes: 'list?'},
-  )
+  const columns = 'vhost,name,type,node,leader,slave_nodes'
+  const queues = await client.list<Queue>('/queues', {columns}, {type: 'string', slave_nodes: 'list?'})
   return queues.filter(
     (queue) =>
       types.includes(queue.type) && (queue.type !== 'classic' || queue.slave_nodes) && getLeader(queue) !== undefined,

@@ -1,8 +1,9 @@
 import {compareBytes} from '../../lib/byte_order.js'
-import {HttpError, InvalidName, ToolError} from '../../lib/errors.js'
+import {HttpError, InvalidName, ignoreError, ToolError} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ParameterNotFound, UserNotFound, VhostNotFound} from './broker_errors.js'
+import {ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from './broker_errors.js'
+import * as parameters from './parameters.js'
 import * as users from './users.js'
 import * as vhosts from './vhosts.js'
 
@@ -44,8 +45,6 @@ export async function listForVhosts(client: HttpClient): Promise<VhostLimits[]> 
   return response.map(({vhost, value}) => ({vhost, limits: sortByName(value)}))
 }
 
-const getVhostPath = (vhost: string) => path`/parameters/vhost-limits/${vhost}/limits`
-
 /**
  * Replaces the limits of a virtual host: `PUT /api/parameters/vhost-limits/{vhost}/limits`. They are stored as one
  * runtime parameter, so a single request sets them all; `/api/vhost-limits` would need one request per limit.
@@ -53,14 +52,8 @@ const getVhostPath = (vhost: string) => path`/parameters/vhost-limits/${vhost}/l
  * @throws VhostNotFound (65)
  * @throws ToolError (69) with the broker's message if it rejects them
  */
-export async function setForVhost(client: HttpClient, vhost: string, limits: Limits): Promise<void> {
-  try {
-    await client.put(getVhostPath(vhost), {value: limits})
-  } catch (error) {
-    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
-    throw HttpError.is(error, 400) ? toValidationError(error) : error
-  }
-}
+export const setForVhost = (client: HttpClient, vhost: string, limits: Limits): Promise<void> =>
+  parameters.set(client, {vhost, component: 'vhost-limits', name: 'limits', value: limits})
 
 /**
  * Clears all limits of a virtual host: `DELETE /api/parameters/vhost-limits/{vhost}/limits`.
@@ -70,12 +63,10 @@ export async function setForVhost(client: HttpClient, vhost: string, limits: Lim
  */
 export async function clearForVhost(client: HttpClient, vhost: string): Promise<void> {
   try {
-    await client.delete(getVhostPath(vhost))
+    await client.delete(path`/parameters/vhost-limits/${vhost}/limits`)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await getForVhost(client, vhost).catch((lookupError) => {
-      if (!(lookupError instanceof VhostNotFound)) throw lookupError
-    })
+    await getForVhost(client, vhost).catch(ignoreError(VhostNotFound))
     throw new ParameterNotFound('limits')
   }
 }
@@ -127,9 +118,7 @@ export async function setForUser(client: HttpClient, username: string, limits: L
       throw new ToolError(
         `for user '${username}', ${appliedNames} was set but ${remainingNames} was not: ${failure.message}`,
         'partial',
-        {
-          cause: error,
-        },
+        {cause: error},
       )
     }
   }
@@ -159,7 +148,7 @@ const isValidUserLimit = (name: string, value: Json | undefined) =>
 function toUserLimitError(error: unknown, username: string): unknown {
   if (!HttpError.is(error, 400)) return error
   const [kind] = Array.isArray(error.body.reason) ? error.body.reason : []
-  return kind === 'no_such_user' ? new UserNotFound(username) : toValidationError(error)
+  return kind === 'no_such_user' ? new UserNotFound(username) : rejectionError(error.reason)
 }
 
 const unknownTermsPattern = /^Unrecognised terms \[(.*)\] in user-limits$/s
@@ -186,10 +175,8 @@ async function combineUnknownLimitErrors(
   }
   const fitsOnOneLine = terms.join().length < 58 && !terms.join().includes('\n')
   const message = `Unrecognised terms [${terms.join(fitsOnOneLine ? ',' : `,\n${' '.repeat(20)}`)}] in user-limits`
-  return new ToolError(message, 'unavailable', {layout: 'block'})
+  return rejectionError(message)
 }
-
-const toValidationError = ({reason}: HttpError) => new ToolError(reason, 'unavailable', {layout: 'block'})
 
 const sortByName = (value: Limits | []): Limits =>
   Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareBytes(a, b)))

@@ -1,6 +1,6 @@
-import {HttpError} from '../../lib/errors.js'
+import {ignoreError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {VhostNotFound} from './broker_errors.js'
+import {ignoreNotFound, VhostNotFound} from './broker_errors.js'
 import {listMatching} from './effective_policy.js'
 import * as overview from './overview.js'
 import * as policies from './policies.js'
@@ -30,29 +30,13 @@ export async function listForQueue(client: HttpClient, vhost: string, name: stri
  * exchange need not exist. Returns an empty array for an unknown virtual host.
  */
 export async function listForExchange(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
-  try {
-    const vhostPolicies = await policies.listInVhost(client, 'policies', vhost)
-    return sortEffectiveFirst(
-      listMatching(vhostPolicies, {exchange: name}, ''),
-      await findEffectivePolicyName(client, vhost, name),
-    )
-  } catch (error) {
-    if (error instanceof VhostNotFound) return []
-    throw error
-  }
-}
-
-async function findEffectivePolicyName(
-  client: HttpClient,
-  vhost: string,
-  exchange: string,
-): Promise<string | undefined> {
-  try {
-    return (await client.get<{policy?: string}>(path`/exchanges/${vhost}/${exchange || 'amq.default'}`)).policy
-  } catch (error) {
-    if (HttpError.is(error, 404)) return undefined
-    throw error
-  }
+  const vhostPolicies = await policies.listInVhost(client, 'policies', vhost).catch(ignoreError(VhostNotFound))
+  if (!vhostPolicies) return []
+  const matching = listMatching(vhostPolicies, {exchange: name}, '')
+  const exchange = await ignoreNotFound(
+    client.get<{policy?: string}>(path`/exchanges/${vhost}/${name || 'amq.default'}`),
+  )
+  return sortEffectiveFirst(matching, exchange?.policy)
 }
 
 /** Among policies of equal priority, the API reveals only which one is in effect. */

@@ -8,9 +8,8 @@ import type {Message, MessageProperties, ReceivedMessage} from './messages.js'
  */
 const describeUnpublishable = (value: Json): string | undefined => {
   if (value === null || value === 'undefined') return 'is null, or the text undefined'
-  return typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
-    ? 'has bytes that are no text'
-    : undefined
+  const isBinary = typeof value === 'string' && value.startsWith('Not UTF-8, base64 is: ')
+  return isBinary ? 'has bytes that are no text' : undefined
 }
 
 /**

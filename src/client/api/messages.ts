@@ -43,10 +43,8 @@ export interface ReceivedMessage extends Message {
  */
 export async function publish(client: HttpClient, vhost: string, {exchange, ...message}: Message): Promise<boolean> {
   try {
-    const {value, source} = await client.postAndRead(
-      path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`,
-      message,
-    )
+    const requestPath = path`/exchanges/${vhost}/${exchange || 'amq.default'}/publish`
+    const {value, source} = await client.postAndRead(requestPath, message)
     return value === undefined || validateObject<{routed: boolean}>(value, {routed: 'boolean'}, source).routed
   } catch (error) {
     throw await toPublishError(client, vhost, exchange, error)
@@ -104,11 +102,7 @@ export async function get(
       ? client.postReadOnly(requestPath, body)
       : client.postAndRead(requestPath, body))
     if (value === undefined) return []
-    const messages = validateList<Omit<ReceivedMessage, 'queue'>>(
-      value,
-      {payload: 'string', payload_encoding: 'string'},
-      source,
-    )
+    const messages = validateList<ReceivedMessage>(value, {payload: 'string', payload_encoding: 'string'}, source)
     return messages.map((message) => ({...message, queue: name}))
   } catch (error) {
     if (HttpError.is(error, 404)) {

@@ -1,16 +1,14 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
+import {ignoreNotFound, rejectionError} from './broker_errors.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
 
 /** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues`. Requires statistics. */
 export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
-  const queues = await client.list<Queue>(
-    '/queues',
-    {columns: 'vhost,name,slave_nodes,synchronised_slave_nodes'},
-    {vhost: 'string', name: 'string'},
-  )
+  const columns = 'vhost,name,slave_nodes,synchronised_slave_nodes'
+  const queues = await client.list<Queue>('/queues', {columns}, {vhost: 'string', name: 'string'})
   return queues.filter(({slave_nodes: mirrors = [], synchronised_slave_nodes: synchronised = []}) =>
     mirrors.some((node) => !synchronised.includes(node)),
   )
@@ -33,7 +31,7 @@ const idleTimeoutMs = 10_000
  */
 export async function synchronise(client: HttpClient, vhost: string, name: string): Promise<void> {
   const queue = await getClassicQueue(client, vhost, name)
-  if (!queue.slave_nodes) throw rabbitmqctlError('not_mirrored')
+  if (!queue.slave_nodes) throw rejectionError('not_mirrored')
   await startAction(client, vhost, name, 'sync')
   await waitUntilSynchronised(client, vhost, name)
 }
@@ -83,22 +81,11 @@ async function waitUntilSynchronised(client: HttpClient, vhost: string, name: st
 }
 
 async function getClassicQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {
-  const queue = await findQueue(client, vhost, name)
+  const columns = 'type,state,slave_nodes,synchronised_slave_nodes'
+  const queue = await ignoreNotFound(client.get<Queue>(path`/queues/${vhost}/${name}`, {columns}))
   if (queue?.slave_nodes) return queue
   await assertMirroringSupported(client)
-  if (!queue) throw rabbitmqctlError('not_found')
-  if (queue.type !== 'classic') throw rabbitmqctlError(`${queue.type}_queue_not_supported`)
+  if (!queue) throw rejectionError('not_found')
+  if (queue.type !== 'classic') throw rejectionError(`${queue.type}_queue_not_supported`)
   return queue
 }
-
-async function findQueue(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
-  const columns = 'type,state,slave_nodes,synchronised_slave_nodes'
-  try {
-    return await client.get<Queue>(path`/queues/${vhost}/${name}`, {columns})
-  } catch (error) {
-    if (HttpError.is(error, 404)) return undefined
-    throw error
-  }
-}
-
-const rabbitmqctlError = (reason: string) => new ToolError(reason, 'unavailable', {layout: 'block'})

@@ -1,6 +1,10 @@
-import {HttpError} from '../../lib/errors.js'
+import {HttpError, ignoreStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
+import {ignoreNotFound} from './broker_errors.js'
 import {toPrefixPattern} from './byte_pattern.js'
+import type {Connection} from './connections.js'
+import type {ClusterNode} from './nodes.js'
+import type {Queue} from './queue.js'
 import {queueTotalsOnly} from './statistics.js'
 import * as vhosts from './vhosts.js'
 
@@ -26,47 +30,27 @@ export interface ClusterTotals {
   message_stats?: MessageStats
 }
 
-export interface MonitoredNode {
+export interface MonitoredNode extends Partial<ClusterNode> {
   name: string
-  type?: 'disc' | 'ram'
   enabled_plugins?: string[]
-  running?: boolean
   mem_used?: number
   mem_limit?: number
-  mem_alarm?: boolean
   disk_free?: number
   disk_free_limit?: number
-  disk_free_alarm?: boolean
-  partitions?: string[]
   fd_used?: number
   fd_total?: number
 }
 
-export interface MonitoredQueue {
+export interface MonitoredQueue extends Partial<Queue> {
   vhost: string
   name: string
   type: string
-  state?: string
-  messages_ready?: number
-  messages_unacknowledged?: number
-  consumers?: number
-  memory?: number
-  node?: string
-  leader?: string
-  members?: string[]
-  policy?: string | null
   messages_details?: MetricDetails
   message_stats?: MessageStats
 }
 
-export interface MonitoredConnection {
+export interface MonitoredConnection extends Partial<Connection> {
   name: string
-  /** The client-provided connection name. */
-  user_provided_name?: string
-  user?: string
-  vhost?: string
-  state?: string
-  channels?: number
   recv_oct_details?: MetricDetails
   send_oct_details?: MetricDetails
 }
@@ -81,30 +65,24 @@ const rateColumns = ['publish', 'deliver_get', 'ack', 'redeliver']
   .join()
 
 /** Fetches cluster-wide totals, rates and recent samples: `GET /api/overview`. */
-export const getTotals = (client: HttpClient): Promise<ClusterTotals> =>
-  client.get<ClusterTotals>(
+export function getTotals(client: HttpClient): Promise<ClusterTotals> {
+  const columns = `cluster_name,rabbitmq_version,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`
+  return client.get<ClusterTotals>(
     '/overview',
-    {
-      ...historyQuery,
-      columns: `cluster_name,rabbitmq_version,object_totals,queue_totals.messages_ready,queue_totals.messages_unacknowledged,queue_totals.messages_details.samples,message_stats.publish_details.samples,${rateColumns}`,
-    },
+    {...historyQuery, columns},
     {cluster_name: 'string', rabbitmq_version: 'string'},
   )
+}
 
 /**
  * Lists the nodes with their resource usage: `GET /api/nodes`. Returns an empty array if the user may not list nodes.
  */
-export const listNodes = (client: HttpClient): Promise<MonitoredNode[]> =>
-  client
-    .list<MonitoredNode>(
-      '/nodes',
-      {columns: 'name,running,mem_used,mem_limit,mem_alarm,disk_free,disk_free_limit,disk_free_alarm,partitions'},
-      {name: 'string'},
-    )
-    .catch((error) => {
-      if (HttpError.is(error, 401, 403)) return []
-      throw error
-    })
+export async function listNodes(client: HttpClient): Promise<MonitoredNode[]> {
+  const columns = 'name,running,mem_used,mem_limit,mem_alarm,disk_free,disk_free_limit,disk_free_alarm,partitions'
+  return (await client.list<MonitoredNode>('/nodes', {columns}, {name: 'string'}).catch(ignoreStatus(401, 403))) ?? []
+}
+
+type QueuePage = {items: MonitoredQueue[]; filtered_count: number}
 
 /** The filter, sort order and page size of a queue listing, which the broker applies. */
 export interface QueueSelection {
@@ -134,42 +112,29 @@ export async function listQueues(
     ...queueTotalsOnly,
     columns: 'vhost,name,type,state,messages_ready,messages_unacknowledged',
   }
-  try {
-    const {items, filtered_count: total} = await client.get<{items: MonitoredQueue[]; filtered_count: number}>(
-      vhost === undefined ? '/queues' : path`/queues/${vhost}`,
-      query,
-      {items: 'list', filtered_count: 'number'},
-    )
-    return {items, total}
-  } catch (error) {
-    throw vhost !== undefined && HttpError.is(error, 404) ? await vhosts.explainNotFound(client, vhost) : error
-  }
+  const requestPath = vhost === undefined ? '/queues' : path`/queues/${vhost}`
+  const {items, filtered_count: total} = await client
+    .get<QueuePage>(requestPath, query, {items: 'list', filtered_count: 'number'})
+    .catch(async (error) => {
+      throw vhost !== undefined && HttpError.is(error, 404) ? await vhosts.explainNotFound(client, vhost) : error
+    })
+  return {items, total}
 }
 
 const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`
 
 /** Adds statistics to a queue: `GET /api/queues/{vhost}/{name}`. Returns the queue unchanged if it has been deleted. */
 export async function addStatistics(client: HttpClient, queue: MonitoredQueue): Promise<MonitoredQueue> {
-  try {
-    const queuePath = path`/queues/${queue.vhost}/${queue.name}`
-    const statistics = await client.get<Partial<MonitoredQueue>>(queuePath, {...historyQuery, columns: queueColumns})
-    // 3.10 has no totals for a single queue until it has statistics.
-    return {...statistics, ...queue}
-  } catch (error) {
-    if (HttpError.is(error, 404)) return queue
-    throw error
-  }
+  const queuePath = path`/queues/${queue.vhost}/${queue.name}`
+  const query = {...historyQuery, columns: queueColumns}
+  const statistics = await ignoreNotFound(client.get<Partial<MonitoredQueue>>(queuePath, query))
+  // 3.10 has no totals for a single queue until it has statistics.
+  return {...statistics, ...queue}
 }
 
 /** Lists the connections from which the broker receives the most bytes per second: `GET /api/connections`. */
 export async function listConnections(client: HttpClient, count: number): Promise<MonitoredConnection[]> {
-  const {items} = await client.get<{items: MonitoredConnection[]}>(
-    '/connections',
-    {
-      ...{page: '1', page_size: `${count}`, sort: 'recv_oct_details.rate', sort_reverse: 'true'},
-      columns: 'name,user_provided_name,user,vhost,state,channels,recv_oct_details.rate,send_oct_details.rate',
-    },
-    {items: 'list'},
-  )
-  return items
+  const columns = 'name,user_provided_name,user,vhost,state,channels,recv_oct_details.rate,send_oct_details.rate'
+  const query = {page: '1', page_size: `${count}`, sort: 'recv_oct_details.rate', sort_reverse: 'true', columns}
+  return (await client.get<{items: MonitoredConnection[]}>('/connections', query, {items: 'list'})).items
 }

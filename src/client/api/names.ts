@@ -47,9 +47,8 @@ function fetchObjects(client: HttpClient, kind: NameKind, vhost: string, prefix:
     case 'streams':
       return fetchFirstPage(client, path`/queues/${vhost}`, prefix)
     case 'policies':
-      return list(path`/policies/${vhost}`)
     case 'operator-policies':
-      return list(path`/operator-policies/${vhost}`)
+      return list(path`/${kind}/${vhost}`)
     case 'shovels':
       return list(path`/parameters/shovel/${vhost}`)
     default:
@@ -58,17 +57,8 @@ function fetchObjects(client: HttpClient, kind: NameKind, vhost: string, prefix:
 }
 
 async function fetchFirstPage(client: HttpClient, requestPath: string, prefix: string): Promise<NamedObject[]> {
-  const {items} = await client.get<{items: NamedObject[]}>(
-    requestPath,
-    {
-      page: '1',
-      page_size: `${namePageSize}`,
-      // The broker's filter is case-insensitive.
-      ...(prefix !== '' && {name: toPrefixPattern(prefix), use_regex: 'true'}),
-      ...noStatistics,
-      columns: 'name,type',
-    },
-    {},
-  )
-  return items
+  // The broker's filter is case-insensitive.
+  const filter = prefix !== '' && {name: toPrefixPattern(prefix), use_regex: 'true'}
+  const query = {page: '1', page_size: `${namePageSize}`, ...filter, ...noStatistics, columns: 'name,type'}
+  return (await client.get<{items: NamedObject[]}>(requestPath, query)).items
 }

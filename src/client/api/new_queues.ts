@@ -1,4 +1,4 @@
-import {TimedOut} from '../../lib/errors.js'
+import {ignoreError, TimedOut} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import type {Queue} from './queue.js'
@@ -54,13 +54,9 @@ export async function fillMissingFields(
     return result
   }
   const until = (queues: Queue[]) => !queues.some(isPending)
-  return poll(refill, {initial: result, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs}).catch(
-    (error) => {
-      // When --timeout expires, an incomplete list is better than none.
-      if (error instanceof TimedOut) return result
-      throw error
-    },
-  )
+  const polling = poll(refill, {initial: result, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs})
+  // When --timeout expires, an incomplete list is better than none.
+  return (await polling.catch(ignoreError(TimedOut))) ?? result
 }
 
 const getKey = ({vhost, name}: Queue) => JSON.stringify([vhost, name])

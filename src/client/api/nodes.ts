@@ -1,4 +1,4 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {ignoreStatus, ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {NodeNotRunning} from './broker_errors.js'
 import * as overview from './overview.js'
@@ -35,7 +35,7 @@ export const toAlarms = ({name, disk_free_alarm, mem_alarm}: Omit<ClusterNode, '
   ...(mem_alarm ? [{node: name, resource: 'memory'} as const] : []),
 ]
 
-interface ErlangApplication {
+export interface ErlangApplication {
   name: string
   version: string
   description?: string
@@ -71,17 +71,14 @@ export async function assertRunning(client: HttpClient, name: string): Promise<v
 
 /** Users who may not list nodes can still read the running ones from the `cluster_state` of each virtual host. */
 async function listRunning(client: HttpClient): Promise<string[]> {
-  try {
-    return (await list(client, ['name', 'running'])).flatMap(({name, running}) => (running ? [name] : []))
-  } catch (error) {
-    if (!HttpError.is(error, 401, 403)) throw error
-    const visibleVhosts = await vhosts.list(client, ['name', 'cluster_state'])
-    if (visibleVhosts.length > 0) return visibleVhosts.flatMap(({cluster_state}) => Object.keys(cluster_state ?? {}))
-    throw new ToolError(
-      'the management API hides the names of its nodes from this user: leave out -n, or give the user the monitoring tag.',
-      'noPermission',
-    )
-  }
+  const members = await list(client, ['name', 'running']).catch(ignoreStatus(401, 403))
+  if (members) return members.flatMap(({name, running}) => (running ? [name] : []))
+  const visibleVhosts = await vhosts.list(client, ['name', 'cluster_state'])
+  if (visibleVhosts.length > 0) return visibleVhosts.flatMap(({cluster_state}) => Object.keys(cluster_state ?? {}))
+  throw new ToolError(
+    'the management API hides the names of its nodes from this user: leave out -n, or give the user the monitoring tag.',
+    'noPermission',
+  )
 }
 
 /**
@@ -97,7 +94,7 @@ export async function assertMember(client: HttpClient, name: string): Promise<vo
 
 /** Lists the log destinations of a node, which are file paths or names such as `<stdout>`: `GET /api/nodes/{name}`. */
 export const listLogFiles = async (client: HttpClient, name: string): Promise<string[]> =>
-  (await fetchField(client, name, 'log_files')).log_files ?? []
+  (await client.get<Partial<ClusterNode>>(path`/nodes/${name}`, {columns: 'log_files'})).log_files ?? []
 
 /** Memory in bytes by category. Use the largest of the totals, not their sum. */
 export interface MemoryBreakdown {
@@ -117,6 +114,3 @@ export async function getMemory(client: HttpClient, name: string): Promise<Memor
     throw new ToolError(`node ${name} did not report its memory use in time: try again.`, 'unavailable')
   return memory
 }
-
-const fetchField = (client: HttpClient, name: string, field: string) =>
-  client.get<Partial<ClusterNode>>(path`/nodes/${name}`, {columns: field})

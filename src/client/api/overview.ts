@@ -36,11 +36,7 @@ export const getRuntime = (client: HttpClient): Promise<ErlangRuntime> =>
   client.get<ErlangRuntime>('/overview', {columns: 'erlang_version,erlang_full_version', ...noStatistics})
 
 /** Fetches the cluster name, which defaults to the name of its first node: `GET /api/overview`. */
-export const getClusterName = async (client: HttpClient): Promise<string> =>
-  (
-    await client.get<{cluster_name: string}>(
-      '/overview',
-      {columns: 'cluster_name', ...noStatistics},
-      {cluster_name: 'string'},
-    )
-  ).cluster_name
+export async function getClusterName(client: HttpClient): Promise<string> {
+  const query = {columns: 'cluster_name', ...noStatistics}
+  return (await client.get<{cluster_name: string}>('/overview', query, {cluster_name: 'string'})).cluster_name
+}

@@ -1,7 +1,7 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, ignoreError, translateStatus} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ParameterNotFound, VhostNotFound} from './broker_errors.js'
+import {ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as policies from './policies.js'
 import * as vhosts from './vhosts.js'
 
@@ -41,12 +41,11 @@ export async function listInVhost(client: HttpClient, vhost: string): Promise<Pa
  * @throws ToolError (69) with the broker's message if it rejects the parameter
  */
 export async function set(client: HttpClient, {vhost, component, name, value}: Parameter): Promise<void> {
-  try {
-    await client.put(path`/parameters/${component}/${vhost}/${name}`, {value})
-  } catch (error) {
-    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
-    throw HttpError.is(error, 400) ? toValidationError(error.reason) : error
-  }
+  await client
+    .put(path`/parameters/${component}/${vhost}/${name}`, {value})
+    .catch(
+      translateStatus({400: ({reason}) => rejectionError(reason), 404: () => vhosts.explainNotFound(client, vhost)}),
+    )
 }
 
 /**
@@ -58,14 +57,12 @@ export async function set(client: HttpClient, {vhost, component, name, value}: P
  */
 export async function clear(client: HttpClient, {vhost, component, name}: Omit<Parameter, 'value'>): Promise<void> {
   // The API would respond with 404 or 500.
-  if (component === 'policy') throw toValidationError('policies may not be cleared using this method')
+  if (component === 'policy') throw rejectionError('policies may not be cleared using this method')
   try {
     await client.delete(path`/parameters/${component}/${vhost}/${name}`)
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    await assertVhostExists(client, vhost).catch((lookupError) => {
-      if (!(lookupError instanceof VhostNotFound)) throw lookupError
-    })
+    await assertVhostExists(client, vhost).catch(ignoreError(VhostNotFound))
     throw new ParameterNotFound(name)
   }
 }
@@ -84,16 +81,10 @@ export const setGlobal = (client: HttpClient, {name, value}: GlobalParameter) =>
  * @throws ParameterNotFound (69)
  */
 export async function clearGlobal(client: HttpClient, name: string): Promise<void> {
-  try {
-    await client.delete(path`/global-parameters/${name}`)
-  } catch (error) {
-    throw HttpError.is(error, 404) ? new ParameterNotFound(name) : error
-  }
+  await client.delete(path`/global-parameters/${name}`).catch(translateStatus({404: () => new ParameterNotFound(name)}))
 }
 
 /**
  * No endpoint returns the parameters of a single virtual host, but listing its policies requires the same permission.
  */
 const assertVhostExists = (client: HttpClient, vhost: string) => policies.listInVhost(client, 'policies', vhost)
-
-const toValidationError = (reason: string) => new ToolError(reason, 'unavailable', {layout: 'block'})

@@ -1,5 +1,5 @@
 import {compareBytes} from '../../lib/byte_order.js'
-import {type BrokerError, HttpError, InvalidName, ToolError} from '../../lib/errors.js'
+import {type BrokerError, HttpError, InvalidName, onStatus, ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ExchangeNotFound, InvalidRegexp, UserNotFound, VhostNotFound} from './broker_errors.js'
 import * as overview from './overview.js'
@@ -12,10 +12,13 @@ export interface Permissions {
   read: string
 }
 
-export interface Grant extends Permissions {
+/** The user that permissions are granted to, and the virtual host in which they apply. */
+interface Grantee {
   user: string
   vhost: string
 }
+
+export type Grant = Permissions & Grantee
 
 /** The routing key patterns for one topic exchange. */
 export interface TopicPermissions {
@@ -24,10 +27,7 @@ export interface TopicPermissions {
   read: string
 }
 
-export interface TopicGrant extends TopicPermissions {
-  user: string
-  vhost: string
-}
+export type TopicGrant = TopicPermissions & Grantee
 
 type Resource = 'permissions' | 'topic-permissions'
 
@@ -36,7 +36,8 @@ type Resource = 'permissions' | 'topic-permissions'
  *
  * @throws VhostNotFound (65)
  */
-export const listInVhost = (client: HttpClient, vhost: string) => listGrantsInVhost<Grant>(client, 'permissions', vhost)
+export const listInVhost = (client: HttpClient, vhost: string) =>
+  listGrants<Grant>(client, 'permissions', 'vhost', vhost)
 
 /**
  * Lists the permissions of a user: `GET /api/users/{user}/permissions`.
@@ -44,7 +45,7 @@ export const listInVhost = (client: HttpClient, vhost: string) => listGrantsInVh
  * @throws UserNotFound (69)
  */
 export const listForUser = (client: HttpClient, username: string) =>
-  listGrantsForUser<Grant>(client, 'permissions', username)
+  listGrants<Grant>(client, 'permissions', 'user', username)
 
 /**
  * Lists the topic permissions in a virtual host: `GET /api/vhosts/{vhost}/topic-permissions`.
@@ -52,7 +53,7 @@ export const listForUser = (client: HttpClient, username: string) =>
  * @throws VhostNotFound (65)
  */
 export const listTopicsInVhost = (client: HttpClient, vhost: string) =>
-  listGrantsInVhost<TopicGrant>(client, 'topic-permissions', vhost)
+  listGrants<TopicGrant>(client, 'topic-permissions', 'vhost', vhost)
 
 /**
  * Lists the topic permissions of a user: `GET /api/users/{user}/topic-permissions`.
@@ -60,35 +61,24 @@ export const listTopicsInVhost = (client: HttpClient, vhost: string) =>
  * @throws UserNotFound (69)
  */
 export const listTopicsForUser = (client: HttpClient, username: string) =>
-  listGrantsForUser<TopicGrant>(client, 'topic-permissions', username)
+  listGrants<TopicGrant>(client, 'topic-permissions', 'user', username)
 
-async function listGrantsInVhost<G extends {vhost: string}>(
+/** If the name is not a valid path segment, filters the grants from `GET /api/{resource}`. */
+async function listGrants<G extends Grantee>(
   client: HttpClient,
   resource: Resource,
-  vhost: string,
+  owner: keyof Grantee,
+  name: string,
 ): Promise<G[]> {
+  const isUser = owner === 'user'
   try {
-    return await client.list<G>(path`/vhosts/${vhost}/${resource}`)
+    return await client.list<G>(path`/${isUser ? 'users' : 'vhosts'}/${name}/${resource}`)
   } catch (error) {
-    if (HttpError.is(error, 404)) throw await vhosts.explainNotFound(client, vhost)
+    if (HttpError.is(error, 404)) throw isUser ? new UserNotFound(name) : await vhosts.explainNotFound(client, name)
     if (!(error instanceof InvalidName)) throw error
-    if (!(await vhosts.exists(client, vhost))) throw new VhostNotFound(vhost)
-    return (await client.list<G>(`/${resource}`)).filter((grant) => grant.vhost === vhost)
-  }
-}
-
-async function listGrantsForUser<G extends {user: string}>(
-  client: HttpClient,
-  resource: Resource,
-  username: string,
-): Promise<G[]> {
-  try {
-    return await client.list<G>(path`/users/${username}/${resource}`)
-  } catch (error) {
-    if (HttpError.is(error, 404)) throw new UserNotFound(username)
-    if (!(error instanceof InvalidName)) throw error
-    if (!(await users.exists(client, username))) throw new UserNotFound(username)
-    return (await client.list<G>(`/${resource}`)).filter((grant) => grant.user === username)
+    if (isUser && !(await users.exists(client, name))) throw new UserNotFound(name)
+    if (!isUser && !(await vhosts.exists(client, name))) throw new VhostNotFound(name)
+    return (await client.list<G>(`/${resource}`)).filter((grant) => grant[owner] === name)
   }
 }
 
@@ -97,14 +87,9 @@ async function listGrantsForUser<G extends {user: string}>(
  *
  * @throws UserNotFound (69), VhostNotFound (65), InvalidRegexp (69)
  */
-export async function set(
-  client: HttpClient,
-  vhost: string,
-  username: string,
-  permissions: Permissions,
-): Promise<void> {
+export async function set(client: HttpClient, vhost: string, username: string, patterns: Permissions): Promise<void> {
   const parseRejection = ({body: {reason}}: HttpError) => toInvalidRegexp(client, reason)
-  await grant(client, 'permissions', vhost, username, permissions, parseRejection)
+  await grant(client, 'permissions', vhost, username, patterns, parseRejection)
 }
 
 /**
@@ -151,11 +136,8 @@ async function toInvalidRegexp(
   const [kind, pattern, [problem, position] = []] = Array.isArray(reason) ? reason : []
   if (kind !== 'invalid_regexp') return undefined
   const formatCharlist = (await overview.getMajorVersion(client)) < 4 ? formatLegacyCharlist : formatSigilCharlist
-  return new InvalidRegexp(
-    (quote ?? createPatternFormatter(formatCharlist))(pattern),
-    formatCharlist(problem),
-    position,
-  )
+  const formatPattern = quote ?? createPatternFormatter(formatCharlist)
+  return new InvalidRegexp(formatPattern(pattern), formatCharlist(problem), position)
 }
 
 /** Elixir prints a charlist as `~c"text"` in the CLI tools of 4.x, and as `'text'` before. */
@@ -233,29 +215,19 @@ export const clear = (client: HttpClient, vhost: string, username: string) =>
  * @throws UserNotFound (69) or VhostNotFound (65) up to 3.x
  * @throws InvalidName (65) for permissions on the default exchange, whose path would clear those of all exchanges
  */
-export async function clearTopics(
-  client: HttpClient,
-  vhost: string,
-  username: string,
-  exchange?: string,
-): Promise<void> {
+export async function clearTopics(client: HttpClient, vhost: string, user: string, exchange?: string): Promise<void> {
   if (exchange !== '') {
-    const basePath = path`/topic-permissions/${vhost}/${username}`
-    return revoke(client, exchange === undefined ? basePath : basePath + path`/${exchange}`, vhost, username)
+    const basePath = path`/topic-permissions/${vhost}/${user}`
+    return revoke(client, exchange === undefined ? basePath : basePath + path`/${exchange}`, vhost, user)
   }
   const isDefaultExchangeGrant = (grant: TopicGrant) =>
-    grant.user === username && grant.vhost === vhost && grant.exchange === ''
+    grant.user === user && grant.vhost === vhost && grant.exchange === ''
   if ((await client.list<TopicGrant>('/topic-permissions')).some(isDefaultExchangeGrant)) throw new InvalidName('')
-  await assertExistsBeforeV4(client, vhost, username)
+  await assertExistsBeforeV4(client, vhost, user)
 }
 
 async function revoke(client: HttpClient, path: string, vhost: string, username: string): Promise<void> {
-  try {
-    await client.delete(path)
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    await assertExistsBeforeV4(client, vhost, username)
-  }
+  await client.delete(path).catch(onStatus([404], () => assertExistsBeforeV4(client, vhost, username)))
 }
 
 /** Up to 3.x it is an error if the user or the virtual host does not exist. */

@@ -3,17 +3,12 @@ import {ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
 import {isCoreApplication} from './erlang_applications.js'
+import type {ErlangApplication} from './nodes.js'
 import * as overview from './overview.js'
 
 const pollIntervalMs = 500
 /** A node that has just started may take this long to report, because it emits statistics every 5 seconds. */
 const statisticsTimeoutMs = 10_000
-
-interface ErlangApplication {
-  name: string
-  version: string
-  description: string
-}
 
 interface NodeResponse {
   running: boolean

@@ -1,7 +1,7 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, ignoreError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ParameterNotFound, VhostNotFound} from './broker_errors.js'
+import {ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
 
@@ -91,7 +91,7 @@ export async function set(
   try {
     await client.put(path`/${kind}/${vhost}/${name}`, policy)
   } catch (error) {
-    if (HttpError.is(error, 400)) throw new ToolError(error.reason, 'unavailable', {layout: 'block'})
+    if (HttpError.is(error, 400)) throw rejectionError(error.reason)
     if (HttpError.is(error, 405)) throw changesForbiddenError()
     if (HttpError.is(error, ...unknownVhostStatuses)) await listInVhost(client, kind, vhost)
     throw error
@@ -111,9 +111,7 @@ export async function clear(client: HttpClient, kind: PolicyKind, vhost: string,
   } catch (error) {
     if (HttpError.is(error, 405)) throw changesForbiddenError()
     if (!HttpError.is(error, ...unknownVhostStatuses)) throw error
-    const vhostPolicies = await listInVhost(client, kind, vhost).catch((lookupError) => {
-      if (!(lookupError instanceof VhostNotFound)) throw lookupError
-    })
+    const vhostPolicies = await listInVhost(client, kind, vhost).catch(ignoreError(VhostNotFound))
     throw vhostPolicies && error.status !== 404 ? error : new ParameterNotFound(name)
   }
 }

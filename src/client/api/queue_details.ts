@@ -1,4 +1,4 @@
-import {HttpError} from '../../lib/errors.js'
+import {translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {Binding} from './bindings.js'
 import {ignoreNotFound} from './broker_errors.js'
@@ -37,10 +37,9 @@ export async function getDetails(client: HttpClient, vhost: string, name: string
   if (!queue) throw await queues.notFoundErrorWithHint(client, vhost, name)
   const {message_stats: _, ...live} = queue
   const query = {...lastMinuteQuery, columns: statisticsFields.join()}
+  const explainNotFound = translateStatus({404: () => queues.explainNotFound(client, vhost, name)})
   const [statistics, bindings] = await Promise.all([
-    client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(async (error) => {
-      throw HttpError.is(error, 404) ? await queues.explainNotFound(client, vhost, name) : error
-    }),
+    client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(explainNotFound),
     client.list<Binding>(path`/queues/${vhost}/${name}/bindings`),
   ])
   return {...statistics, ...live, bindings: bindings.filter(({source}) => source !== '')}

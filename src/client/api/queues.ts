@@ -1,8 +1,8 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, ignoreStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import {formatList, selectPlural} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ChangeOutcome} from '../http/unknown_outcomes.js'
-import {AmqpError, ignoreNotFound, QueueNotFound, VhostNotFound} from './broker_errors.js'
+import {AmqpError, ignoreNotFound, QueueNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
 import {availabilityFields, countOf, isAvailable, QueueUnavailable} from './queue_counts.js'
@@ -187,9 +187,8 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
     })
   } catch (error) {
     if (HttpError.is(error, 404)) throw await explainNotFound(client, vhost, name)
-    if (HttpError.is(error, 400) && /^queue\.purge not supported/.test(error.reason)) {
-      throw new ToolError('not_supported', 'unavailable', {layout: 'block'})
-    }
+    if (HttpError.is(error, 400) && /^queue\.purge not supported/.test(error.reason))
+      throw rejectionError('not_supported')
     throw await session.withPermissionHint(client, vhost, error)
   }
 }
@@ -214,11 +213,9 @@ export async function explainNotFound(client: HttpClient, vhost: string, name: s
  * @throws ToolError (77) if the user may lack access to the queue
  */
 export async function get(client: HttpClient, vhost: string, name: string, fields: string[]): Promise<Queue> {
-  try {
-    return await client.get<Queue>(path`/queues/${vhost}/${name}`, {columns: fields.join(',')})
-  } catch (error) {
-    throw HttpError.is(error, 404) ? await explainNotFound(client, vhost, name) : error
-  }
+  return client
+    .get<Queue>(path`/queues/${vhost}/${name}`, {columns: fields.join(',')})
+    .catch(translateStatus({404: () => explainNotFound(client, vhost, name)}))
 }
 
 /** Creates the error (65) that extension commands report for a queue that does not exist. */
@@ -232,12 +229,10 @@ export const notFoundError = (vhost: string, name: string, advice = '.') =>
 export async function notFoundErrorWithHint(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
   const queues = await listAll(client)
   const otherVhosts = queues.filter((queue) => queue.name === name).map((queue) => `'${queue.vhost}'`)
-  if (otherVhosts.length > 0)
-    return notFoundError(
-      vhost,
-      name,
-      `, but there is one in ${selectPlural(otherVhosts, 'vhost', 'vhosts')} ${formatList(otherVhosts, 3)}.`,
-    )
+  if (otherVhosts.length > 0) {
+    const location = `${selectPlural(otherVhosts, 'vhost', 'vhosts')} ${formatList(otherVhosts, 3)}`
+    return notFoundError(vhost, name, `, but there is one in ${location}.`)
+  }
   const {findClosestMatch} = await import('../../lib/suggestion.js')
   const namesInVhost = queues.filter((queue) => queue.vhost === vhost).map((queue) => queue.name)
   const similarName = findClosestMatch(name, namesInVhost)
@@ -369,10 +364,8 @@ async function assertConditions(
  */
 async function findBeforeDeletion(client: HttpClient, vhost: string, name: string): Promise<Queue | undefined> {
   const query = {columns: ['messages_ready', ...availabilityFields].join(), ...queueTotalsOnly}
-  const fetchedQueue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch((error) => {
-    // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
-    if (!HttpError.is(error, 404, 500)) throw error
-  })
+  // A queue of a killed node causes 500 (3.13.7 to 4.2.5).
+  const fetchedQueue = await client.get<Queue>(path`/queues/${vhost}/${name}`, query).catch(ignoreStatus(404, 500))
   if (fetchedQueue && isAvailable(fetchedQueue)) return fetchedQueue
   const listedQueue = await ignoreNotFound(findWithCounts(client, vhost, name))
   if (listedQueue && countOf(listedQueue) === 'unknown') throw new QueueUnavailable(listedQueue)
@@ -430,22 +423,12 @@ async function findInListing(
 ): Promise<Queue | undefined> {
   const pattern = `^${name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')}$`
   // The broker's name filter is case-insensitive.
-  const query = {
-    columns: columns.join(),
-    ...statisticsQuery,
-    name: pattern,
-    use_regex: 'true',
-    page: '1',
-    page_size: '500',
-  }
-  try {
-    const {items} = await client.get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'})
-    return items.find((queue) => queue.name === name)
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    const vhostError = await vhosts.explainNotFound(client, vhost)
-    throw vhostError instanceof VhostNotFound ? new QueueNotFound(name) : vhostError
-  }
+  const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
+  const query = {columns: columns.join(), ...statisticsQuery, ...filter}
+  const page = await ignoreNotFound(client.get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'}))
+  if (page) return page.items.find((queue) => queue.name === name)
+  const vhostError = await vhosts.explainNotFound(client, vhost)
+  throw vhostError instanceof VhostNotFound ? new QueueNotFound(name) : vhostError
 }
 
 function toAmqpError(error: unknown): AmqpError | undefined {

@@ -1,6 +1,7 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, ignoreError, type ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {objectNotFoundError, QueueNotFound} from './broker_errors.js'
+import {ignoreNotFound, objectNotFoundError, QueueNotFound, rejectionError} from './broker_errors.js'
+import type {Queue} from './queue.js'
 import {find as findQueue} from './queues.js'
 import {describeWrongType, queueNotFoundError} from './replicas.js'
 import {queueTotalsOnly} from './statistics.js'
@@ -11,13 +12,6 @@ import {isBrokerAtLeast} from './versions.js'
  * version.
  */
 export type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>
-
-interface Queue {
-  type: string
-  leader?: string
-  members?: string[]
-  online?: string[]
-}
 
 export interface QuorumStatus {
   replicas: ReplicaStatus[]
@@ -65,30 +59,18 @@ async function fetchPartialStatus(client: HttpClient, vhost: string, name: strin
 
 async function fetchQueue(client: HttpClient, vhost: string, name: string): Promise<Queue> {
   const query = {columns: 'type,leader,members,online', ...queueTotalsOnly}
-  try {
-    return await client.get<Queue>(path`/queues/${vhost}/${name}`, query, {
-      type: 'string',
-      members: 'list?',
-      online: 'list?',
-    })
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    await findQueue(client, vhost, name).catch((lookupError) => {
-      if (!(lookupError instanceof QueueNotFound)) throw lookupError
-    })
-    throw await toNotFoundError(client, vhost, name)
-  }
+  const shape = {type: 'string', members: 'list?', online: 'list?'} as const
+  const queue = await ignoreNotFound(client.get<Queue>(path`/queues/${vhost}/${name}`, query, shape))
+  if (queue) return queue
+  await findQueue(client, vhost, name).catch(ignoreError(QueueNotFound))
+  throw await toNotFoundError(client, vhost, name)
 }
 
 /** The error of rabbitmq-queues depends on the version. */
 async function toNotFoundError(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
-  if (!(await isBrokerAtLeast(client, '4'))) return new ToolError('not_found', 'unavailable', {layout: 'block'})
+  if (!(await isBrokerAtLeast(client, '4'))) return rejectionError('not_found')
   return (await isBrokerAtLeast(client, '4.3')) ? queueNotFoundError(vhost, name) : objectNotFoundError()
 }
 
 const toWrongTypeError = async (client: HttpClient, vhost: string, name: string, reason: string) =>
-  new ToolError(
-    await describeWrongType(client, vhost, name, reason, 'Cannot get quorum status of a classic queue'),
-    'unavailable',
-    {layout: 'block'},
-  )
+  rejectionError(await describeWrongType(client, {vhost, name}, reason, 'Cannot get quorum status of a classic queue'))

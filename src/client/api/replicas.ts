@@ -2,21 +2,17 @@ import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UsageError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
+import type {Queue} from './queue.js'
 import * as session from './session.js'
 import {queueTotalsOnly} from './statistics.js'
 import {isBrokerAtLeast, missingFeatureError, missingFromApiError} from './versions.js'
 
-interface QuorumQueue {
-  vhost: string
-  name: string
-  type: string
-  members: string[]
-}
+type QueueName = Pick<Queue, 'vhost' | 'name'>
+
+type QuorumQueue = Required<Pick<Queue, 'vhost' | 'name' | 'type' | 'members'>>
 
 /** The result of changing the replicas of one queue. `size` is the number of replicas, `result` is `ok` or an error. */
-export interface ReplicaChange {
-  vhost: string
-  name: string
+export interface ReplicaChange extends QueueName {
   size: number | '?'
   result: string
 }
@@ -55,7 +51,7 @@ export async function add(
   membership?: string,
 ): Promise<void> {
   await assertMembershipSupported(client, membership)
-  await sendChange(client, vhost, queue, 'add', () =>
+  await sendChange(client, {vhost, name: queue}, 'add', () =>
     client.post(path`/queues/quorum/${vhost}/${queue}/replicas/add`, {node, ...(membership && {membership})}),
   )
 }
@@ -68,7 +64,7 @@ export async function add(
  */
 export async function remove(client: HttpClient, vhost: string, queue: string, node: string): Promise<void> {
   try {
-    await sendChange(client, vhost, queue, 'delete', () =>
+    await sendChange(client, {vhost, name: queue}, 'delete', () =>
       client.delete(path`/queues/quorum/${vhost}/${queue}/replicas/delete`, {body: {node}}),
     )
   } catch (error) {
@@ -76,7 +72,7 @@ export async function remove(client: HttpClient, vhost: string, queue: string, n
     if (!HttpError.is(error, 400)) throw error
     const {type, members} = await fetchQueue(client, vhost, queue)
     const reason = type === 'classic' ? 'classic_queue_not_supported' : 'not_quorum_queue'
-    if (type !== 'quorum') throw await toChangeError(client, vhost, queue, 'delete', reason)
+    if (type !== 'quorum') throw await toChangeError(client, {vhost, name: queue}, 'delete', reason)
     if (members.includes(node)) throw error
   }
 }
@@ -87,11 +83,8 @@ export async function remove(client: HttpClient, vhost: string, queue: string, n
  *
  * @throws ToolError (77) unless the user is an administrator
  */
-export async function grow(
-  client: HttpClient,
-  node: string,
-  {strategy, isMatch, membership}: GrowOptions,
-): Promise<ReplicaChange[]> {
+export async function grow(client: HttpClient, node: string, options: GrowOptions): Promise<ReplicaChange[]> {
+  const {strategy, isMatch, membership} = options
   await assertMembershipSupported(client, membership)
   const matchingQueues = (await listQuorumQueues(client)).filter(
     ({vhost, name, members}) =>
@@ -215,8 +208,7 @@ class ReplicaChangeError extends ToolError {
 
 async function sendChange(
   client: HttpClient,
-  vhost: string,
-  queue: string,
+  queue: QueueName,
   action: ReplicaAction,
   request: () => Promise<number>,
 ): Promise<void> {
@@ -225,17 +217,15 @@ async function sendChange(
   } catch (error) {
     if (HttpError.is(error, 405)) throw await explainMissingEndpoint(client, error)
     const isNotFound = HttpError.is(error, 404) || (HttpError.is(error, 503) && error.reason === 'not_found')
-    if (isNotFound) throw queueNotFoundError(vhost, queue)
-    if (HttpError.is(error, 503) && error.reason !== '')
-      throw await toChangeError(client, vhost, queue, action, error.reason)
+    if (isNotFound) throw queueNotFoundError(queue.vhost, queue.name)
+    if (HttpError.is(error, 503) && error.reason !== '') throw await toChangeError(client, queue, action, error.reason)
     throw error
   }
 }
 
 async function toChangeError(
   client: HttpClient,
-  vhost: string,
-  queue: string,
+  queue: QueueName,
   action: ReplicaAction,
   reason: string,
 ): Promise<ReplicaChangeError> {
@@ -245,7 +235,7 @@ async function toChangeError(
     action === 'delete' && (await isBrokerAtLeast(client, '4.0.8')) ? 'delete members from' : 'add members to'
   return new ReplicaChangeError(
     reason,
-    await describeWrongType(client, vhost, queue, reason, `Cannot ${verb} a classic queue`),
+    await describeWrongType(client, queue, reason, `Cannot ${verb} a classic queue`),
   )
 }
 
@@ -253,16 +243,9 @@ async function toChangeError(
  * Returns the message of rabbitmq-queues for a queue that is not a quorum queue. From 4.3 on it names the Erlang module
  * of the queue type, which takes `GET /api/queues/{vhost}/{name}`.
  */
-export async function describeWrongType(
-  client: HttpClient,
-  vhost: string,
-  queue: string,
-  reason: string,
-  classicQueueMessage: string,
-) {
-  if (!(await supportsAllRaftTypes(client)))
-    return reason === 'classic_queue_not_supported' ? classicQueueMessage : reason
-  const {type} = await fetchQueue(client, vhost, queue)
+export async function describeWrongType(client: HttpClient, queue: QueueName, reason: string, classicMessage: string) {
+  if (!(await supportsAllRaftTypes(client))) return reason === 'classic_queue_not_supported' ? classicMessage : reason
+  const {type} = await fetchQueue(client, queue.vhost, queue.name)
   return `{:unsupported, :${type.startsWith('rabbit_') ? type : `rabbit_${type}_queue`}}`
 }
 

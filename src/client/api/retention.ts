@@ -1,6 +1,7 @@
-import type {Json, JsonObject} from '../../lib/json.js'
+import type {Json} from '../../lib/json.js'
 import type {EffectivePolicy} from './effective_policy.js'
 import type {Queue} from './queue.js'
+import {secondsPerAgeUnit} from './stream_arguments.js'
 import {isAtLeast} from './versions.js'
 
 /** The limits that apply to messages waiting in a queue. */
@@ -13,27 +14,19 @@ export type RetentionLimit = (typeof retentionLimits)[number]
 
 /** The effective retention settings of a queue, from its policies and arguments. */
 export class Retention {
-  readonly #queue: Pick<Queue, 'type' | 'arguments'>
-  readonly #definition: JsonObject
-  readonly #version: string
-
   constructor(
-    queue: Pick<Queue, 'type' | 'arguments'>,
-    {definition}: Pick<EffectivePolicy, 'definition'>,
-    version: string,
-  ) {
-    this.#queue = queue
-    this.#definition = definition
-    this.#version = version
-  }
+    private readonly queue: Pick<Queue, 'type' | 'arguments'>,
+    private readonly policy: Pick<EffectivePolicy, 'definition'>,
+    private readonly version: string,
+  ) {}
 
   /**
    * Returns the effective raw value of a setting, or `undefined`. The name is the policy key: `max-length`, not
    * `x-max-length`.
    */
   get(name: RetentionLimit | 'overflow' | 'dead-letter-exchange' | 'dead-letter-routing-key'): Json | undefined {
-    const {type, arguments: args} = this.#queue
-    const [policyValue, argumentValue] = [this.#definition[name], args[`x-${name}`]]
+    const {type, arguments: args} = this.queue
+    const [policyValue, argumentValue] = [this.policy.definition[name], args[`x-${name}`]]
     if (policyValue === undefined || argumentValue === undefined) return policyValue ?? argumentValue
     if ((retentionLimits as readonly string[]).includes(name))
       return toNumber(policyValue) < toNumber(argumentValue) ? policyValue : argumentValue
@@ -43,7 +36,7 @@ export class Retention {
   /** Returns a limit as a number of messages, bytes, milliseconds or deliveries; `Infinity` if unlimited. */
   limit(name: RetentionLimit): number {
     const value = this.get(name)
-    const hasDefault = name === 'delivery-limit' && this.#queue.type === 'quorum' && isAtLeast(this.#version, '4.0')
+    const hasDefault = name === 'delivery-limit' && this.queue.type === 'quorum' && isAtLeast(this.version, '4.0')
     return value === undefined && hasDefault ? 20 : toNumber(value)
   }
 
@@ -51,7 +44,7 @@ export class Retention {
   get dropsOldest(): boolean {
     const overflow = this.get('overflow')
     // A quorum queue accepts reject-publish-dlx, and ignores it.
-    return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.#queue.type !== 'classic')
+    return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.queue.type !== 'classic')
   }
 
   /** Whether the queue may be a delay queue: it has a message TTL and a dead letter exchange. */
@@ -73,19 +66,10 @@ export class Retention {
   }
 }
 
-const msPerUnit: Partial<Record<string, number>> = {
-  Y: 365 * 86_400_000,
-  M: 30 * 86_400_000,
-  D: 86_400_000,
-  h: 3_600_000,
-  m: 60_000,
-  s: 1000,
-}
-
 /** Also converts ages such as `7D`, to milliseconds. A negative limit means unlimited. */
 function toNumber(value: Json | undefined): number {
   const [, count, unit = ''] = /^(\d+)([YMDhms])$/.exec(String(value)) ?? []
-  const number =
-    count === undefined ? Number(value ?? Number.POSITIVE_INFINITY) : Number(count) * (msPerUnit[unit] ?? 0)
+  const unitMs = (secondsPerAgeUnit[unit] ?? 0) * 1000
+  const number = count === undefined ? Number(value ?? Number.POSITIVE_INFINITY) : Number(count) * unitMs
   return number < 0 ? Number.POSITIVE_INFINITY : number
 }

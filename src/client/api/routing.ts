@@ -31,11 +31,8 @@ export class Routing {
       bindings.listDeclared(client, vhost, ['source', 'destination', 'destination_type', 'routing_key']),
       listWithUnknownBindings(client, vhost),
     ])
-    return new Routing(
-      sources,
-      allBindings,
-      downQueues.map(({name}) => name),
-    )
+    const downNames = downQueues.map(({name}) => name)
+    return new Routing(sources, allBindings, downNames)
   }
 
   /** Whether every message published to an exchange is routed to at least one queue. */

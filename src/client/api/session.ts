@@ -47,13 +47,10 @@ export async function assertAdministrator(client: HttpClient, resource: string):
 }
 
 /** Normalizes tags, which the API returns as an array or as a comma-separated string. */
-export const parseTags = (tags: string[] | string): string[] =>
-  typeof tags === 'string'
-    ? tags
-        .split(',')
-        .map((tag) => tag.trim())
-        .filter(Boolean)
-    : tags
+export function parseTags(tags: string[] | string): string[] {
+  if (typeof tags !== 'string') return tags
+  return tags.split(',').flatMap((tag) => tag.trim() || [])
+}
 
 /**
  * Adds the `set_permissions` command that fixes an access error, with the user from `GET /api/whoami`. Other errors are

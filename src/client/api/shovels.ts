@@ -1,7 +1,7 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {PluginDisabled, ShovelNotFound} from './broker_errors.js'
+import {ignoreNotFound, PluginDisabled, ShovelNotFound} from './broker_errors.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
 
@@ -43,12 +43,9 @@ export interface Shovel {
  * @throws PluginDisabled (69) if rabbitmq_shovel_management is disabled
  */
 export async function list(client: HttpClient): Promise<Shovel[]> {
-  try {
-    return await client.list<Shovel>('/shovels', {}, {name: 'string', vhost: 'string?', node: 'string'})
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    throw new PluginDisabled('shovels', 'rabbitmq_shovel_management')
-  }
+  return client
+    .list<Shovel>('/shovels', {}, {name: 'string', vhost: 'string?', node: 'string'})
+    .catch(translateStatus({404: () => new PluginDisabled('shovels', 'rabbitmq_shovel_management')}))
 }
 
 /**
@@ -85,12 +82,10 @@ export async function start(client: HttpClient, vhost: string, name: string, val
     else await client.put(parameterPath, {value}, {outcomeIfLost})
   } catch (error) {
     if (!HttpError.is(error, 400)) throw error
-    throw /component shovel not found/.test(error.reason)
-      ? new ToolError(
-          'this needs the shovel plugin of the broker: enable it with rabbitmq-plugins enable rabbitmq_shovel.',
-          'unavailable',
-        )
-      : new ToolError(`the broker refused the shovel: ${error.reason.trim()}`, 'unavailable')
+    const message = /component shovel not found/.test(error.reason)
+      ? 'this needs the shovel plugin of the broker: enable it with rabbitmq-plugins enable rabbitmq_shovel.'
+      : `the broker refused the shovel: ${error.reason.trim()}`
+    throw new ToolError(message, 'unavailable')
   }
 }
 
@@ -131,7 +126,7 @@ export async function restart(client: HttpClient, vhost: string, name: string): 
     await client.delete(path`/shovels/vhost/${vhost}/${name}/restart`, {outcomeIfLost: 'unknown'})
   } catch (error) {
     if (!HttpError.is(error, 404)) throw error
-    if (!(await parameterExists(client, path`/parameters/shovel/${vhost}/${name}`))) throw new ShovelNotFound(name)
+    if (!(await isDefined(client, vhost, name))) throw new ShovelNotFound(name)
     const user = await session.whoami(client)
     throw new ToolError(
       `the state of shovel '${name}' is not visible: either it failed to start, or user '${user.name}' has no permissions in its virtual host.`,
@@ -140,12 +135,5 @@ export async function restart(client: HttpClient, vhost: string, name: string): 
   }
 }
 
-async function parameterExists(client: HttpClient, parameterPath: string): Promise<boolean> {
-  try {
-    await client.get(parameterPath)
-    return true
-  } catch (error) {
-    if (HttpError.is(error, 404)) return false
-    throw error
-  }
-}
+const parameterExists = async (client: HttpClient, parameterPath: string): Promise<boolean> =>
+  (await ignoreNotFound(client.get(parameterPath))) !== undefined

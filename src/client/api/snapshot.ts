@@ -1,4 +1,5 @@
 import {HttpError} from '../../lib/errors.js'
+import {countBy} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import {type Binding, listDeclaredFrom} from './bindings.js'
 import {PluginDisabled} from './broker_errors.js'
@@ -8,14 +9,8 @@ import type {Consumer} from './consumers.js'
 import type {Exchange} from './exchanges.js'
 import type * as federation from './federation.js'
 import * as health from './health.js'
-import {
-  addChannelHistories,
-  addQueueHistories,
-  type ChannelSnapshot,
-  type QueueSnapshot,
-  type RateStats,
-  recentRatesQuery,
-} from './history.js'
+import * as history from './history.js'
+import {type ChannelSnapshot, type QueueSnapshot, type RateStats, recentRatesQuery} from './history.js'
 import type {MonitoredNode} from './monitor.js'
 import * as overview from './overview.js'
 import type {NamedPolicy} from './policies.js'
@@ -68,18 +63,14 @@ const columns = {
  * Awaits a request. If the user may not see the resource, appends its name to `hidden` and returns `undefined`. Also
  * returns `undefined` if the plugin that provides it is disabled.
  */
-export async function findIfVisible<T>(
-  resource: string,
-  request: Promise<T>,
-  hidden: string[],
-): Promise<T | undefined> {
+export async function findIfVisible<T>(name: string, request: Promise<T>, hidden: string[]): Promise<T | undefined> {
   try {
     return await request
   } catch (error) {
     if (error instanceof PluginDisabled) return undefined
     // 4.3 responds with 404 for a virtual host that the user has no access to.
     if (!HttpError.is(error, 401, 403, 404)) throw error
-    hidden.push(resource)
+    hidden.push(name)
     return undefined
   }
 }
@@ -101,25 +92,20 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
   const hidden: string[] = []
   const ifVisible = <T>(resource: string, request: Promise<T[]>) => listIfVisible(resource, request, hidden)
   const isInVhost = (item: {vhost?: string}) => vhost === undefined || (item.vhost ?? vhost) === vhost
-  const listClusterWide = async <T extends object>(resource: keyof typeof columns): Promise<T[]> =>
-    (
-      await ifVisible(
-        resource,
-        client.list<T>(`/${resource}`, {columns: columns[resource], ...(resource === 'channels' && recentRatesQuery)}),
-      )
-    ).filter(isInVhost)
+  const listClusterWide = async <T extends object>(resource: keyof typeof columns): Promise<T[]> => {
+    const query = {columns: columns[resource], ...(resource === 'channels' && recentRatesQuery)}
+    return (await ifVisible(resource, client.list<T>(`/${resource}`, query))).filter(isInVhost)
+  }
+  const toPath = (resource: string) => (vhost === undefined ? `/${resource}` : path`/${resource}/${vhost}`)
   const listInVhost = <T>(resource: string, query: Record<string, string> = {}): Promise<T[]> =>
-    ifVisible(
-      resource.replace('-', ' '),
-      client.list<T>(vhost === undefined ? `/${resource}` : `/${resource}${path`/${vhost}`}`, query),
-    )
+    ifVisible(resource.replace('-', ' '), client.list<T>(toPath(resource), query))
   const [
     {rabbitmq_version: version},
     ...[consumers, queues, channels, connections, nodes, exchanges, policies, operatorPolicies, alarms]
   ] = await Promise.all([
     overview.get(client),
     listInVhost<ConsumerSnapshot>('consumers', {columns: columns.consumers}),
-    ifVisible('queues', listQueues(client, vhost === undefined ? '/queues' : path`/queues/${vhost}`, caller)),
+    ifVisible('queues', listQueues(client, toPath('queues'), caller)),
     listClusterWide<ChannelSnapshot>('channels'),
     listClusterWide<Connection>('connections'),
     listClusterWide<MonitoredNode>('nodes'),
@@ -137,8 +123,8 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
   return {
     ...{version, alarms, nodes, consumers, connections, exchanges, bindings, policies, operatorPolicies},
     hidden: hidden.sort(),
-    queues: await addQueueHistories(client, queuesWithConsumers),
-    channels: await addChannelHistories(client, channels),
+    queues: await history.addQueueHistories(client, queuesWithConsumers),
+    channels: await history.addChannelHistories(client, channels),
     // Filled in by `addLinks`.
     shovels: [],
     links: [],
@@ -175,8 +161,7 @@ export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Sna
 }
 
 function withConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): QueueSnapshot[] {
-  const counts = new Map<string, number>()
-  for (const {queue} of consumers) counts.set(keyOf(queue), (counts.get(keyOf(queue)) ?? 0) + 1)
+  const counts = countBy(consumers, ({queue}) => keyOf(queue))
   return queues.map((queue) => ({...queue, consumers: counts.get(keyOf(queue)) ?? 0}))
 }
 

@@ -16,17 +16,11 @@ export async function addLinks(client: HttpClient, snapshot: Snapshot, vhost?: s
   const isInVhost = (item: {vhost?: string}) => vhost === undefined || (item.vhost ?? vhost) === vhost
   const listShovels = async () => (await shovels.list(client)).filter(isInVhost)
   const listLinks = async () => (await federation.list(client, 'all')).filter(isInVhost)
+  const settledShovels = pollWhileStarting(listShovels, ({state}) => state)
+  const settledLinks = pollWhileStarting(listLinks, ({status}) => status)
   const [shovelStatuses, links] = await Promise.all([
-    listIfVisible(
-      'shovels',
-      pollWhileStarting(listShovels, ({state}) => state),
-      hidden,
-    ),
-    listIfVisible(
-      'federation links',
-      pollWhileStarting(listLinks, ({status}) => status),
-      hidden,
-    ),
+    listIfVisible('shovels', settledShovels, hidden),
+    listIfVisible('federation links', settledLinks, hidden),
   ])
   return {...snapshot, shovels: shovelStatuses, links, hidden: hidden.sort()}
 }

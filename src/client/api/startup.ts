@@ -1,14 +1,12 @@
-import {HttpError, isTransient, TimedOut, ToolError} from '../../lib/errors.js'
+import {isTransient, TimedOut, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
-import {NodeNotRunning} from './broker_errors.js'
+import {ignoreNotFound, NodeNotRunning} from './broker_errors.js'
+import type {ClusterStatus} from './cluster.js'
 import * as health from './health.js'
 import * as nodes from './nodes.js'
 
-interface Overview {
-  /** Both fields are absent for users without the administrator or monitoring tag. */
-  node?: string
-  listeners?: {node: string; protocol: string}[]
-}
+/** Both fields are absent for users without the administrator or monitoring tag. */
+type Overview = Partial<Pick<ClusterStatus, 'node' | 'listeners'>>
 
 const describeBooting = (node = 'The node') => `${node} is still booting`
 
@@ -22,11 +20,8 @@ const describeBooting = (node = 'The node') => `${node} is still booting`
  */
 export async function findBlocker(client: HttpClient, node: string | undefined): Promise<string | undefined> {
   try {
-    const overview = await client.get<Overview>(
-      '/overview',
-      {columns: 'node,listeners.node,listeners.protocol'},
-      {listeners: 'list?'},
-    )
+    const columns = 'node,listeners.node,listeners.protocol'
+    const overview = await client.get<Overview>('/overview', {columns}, {listeners: 'list?'})
     const isOtherNode = node !== undefined && overview.node !== node
     const isUp = isOtherNode ? await isRunning(client, node, overview.node) : await isReady(client, overview)
     return isUp ? undefined : describeBooting(node)
@@ -44,15 +39,10 @@ async function isRunning(client: HttpClient, node: string, servingNode: string |
 }
 
 async function isReady(client: HttpClient, {node, listeners}: Overview): Promise<boolean> {
-  try {
-    return (await health.runCheck(client, '/ready-to-serve-clients')).passed
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    return (
-      !listeners ||
-      listeners.some((listener) => listener.node === node && !/^(clustering|https?)$/.test(listener.protocol))
-    )
-  }
+  const result = await ignoreNotFound(health.runCheck(client, '/ready-to-serve-clients'))
+  if (result) return result.passed
+  if (!listeners) return true
+  return listeners.some((listener) => listener.node === node && !/^(clustering|https?)$/.test(listener.protocol))
 }
 
 /** Whether an error may be transient while the broker starts. */

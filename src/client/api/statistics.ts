@@ -1,4 +1,4 @@
-import {HttpError} from '../../lib/errors.js'
+import {ignoreStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 
 /** Resets the management statistics database of a node: `DELETE /api/reset/{node}`. */
@@ -22,12 +22,5 @@ export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as
  * Whether all nodes collect statistics: `GET /api/overview`. The collector process can terminate permanently while its
  * node keeps running (seen on 3.10.8).
  */
-export async function areCollected(client: HttpClient): Promise<boolean> {
-  try {
-    await client.get('/overview', {columns: 'queue_totals'})
-    return true
-  } catch (error) {
-    if (HttpError.is(error, 500)) return false
-    throw error
-  }
-}
+export const areCollected = async (client: HttpClient): Promise<boolean> =>
+  (await client.get('/overview', {columns: 'queue_totals'}).catch(ignoreStatus(500))) !== undefined

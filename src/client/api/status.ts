@@ -25,15 +25,11 @@ export interface StatusOverview {
 /** A node that has just started has no statistics for a few seconds. */
 export interface NodeDetails extends nodes.ClusterNode {
   memory?: nodes.MemoryBreakdown
-  os_pid?: string
-  /** In milliseconds. */
-  uptime?: number
   run_queue?: number
   proc_used?: number
   proc_total?: number
   net_ticktime?: number
   config_files?: string[]
-  log_files?: string[]
   db_dir?: string
   /** A string if the value is unknown. */
   disk_free?: number | string

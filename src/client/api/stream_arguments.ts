@@ -69,10 +69,8 @@ export interface StreamDefaults {
 }
 
 /** Returns the queue arguments of each partition. */
-export function toStreamArguments(
-  options: StreamOptions,
-  {isDecimal, isBalanced}: StreamDefaults,
-): Record<string, string | number> {
+export function toStreamArguments(options: StreamOptions, defaults: StreamDefaults): Record<string, string | number> {
+  const {isDecimal, isBalanced} = defaults
   const {'max-length-bytes': maxLength, 'max-age': maxAge, 'stream-max-segment-size-bytes': segmentSize} = options
   const {'leader-locator': locator = isBalanced ? 'balanced' : undefined, 'initial-cluster-size': clusterSize} = options
   return {
@@ -105,7 +103,8 @@ function parseDuration(text: string): number | undefined {
   return parts.reduce((sum, part, i) => sum + Number(part ?? 0) * (durationPartSeconds[i] ?? 0), 0)
 }
 
-const secondsPerUnit = {Y: 365 * 86400, M: 30 * 86400, D: 86400, h: 3600, m: 60, s: 1}
+/** The units of `max-age`. */
+export const secondsPerAgeUnit: Record<string, number> = {Y: 365 * 86400, M: 30 * 86400, D: 86400, h: 3600, m: 60, s: 1}
 
 /**
  * Converts a `max-age` value such as `7D` to milliseconds, or returns `undefined` if it is invalid. Like the broker,
@@ -113,6 +112,6 @@ const secondsPerUnit = {Y: 365 * 86400, M: 30 * 86400, D: 86400, h: 3600, m: 60,
  */
 export function parseMaxAgeMs(age: string): bigint | undefined {
   const [, count = '', unit = ''] = /^(\d*)([^\n]*)/.exec(age) ?? []
-  if (!/[1-9]/.test(count) || !Object.hasOwn(secondsPerUnit, unit)) return undefined
-  return BigInt(count) * BigInt(secondsPerUnit[unit as keyof typeof secondsPerUnit]) * 1000n
+  if (!/[1-9]/.test(count) || !Object.hasOwn(secondsPerAgeUnit, unit)) return undefined
+  return BigInt(count) * BigInt(secondsPerAgeUnit[unit] ?? 0) * 1000n
 }

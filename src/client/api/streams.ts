@@ -1,8 +1,9 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
+import {countBy} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ResponseShape} from '../http/validate.js'
-import {PluginDisabled, StreamUnavailable} from './broker_errors.js'
+import {ignoreNotFound, PluginDisabled, StreamUnavailable} from './broker_errors.js'
 import {type Connection, markDuplicateNames} from './connections.js'
 import * as queues from './queues.js'
 import {parseMaxAgeMs} from './stream_arguments.js'
@@ -76,12 +77,7 @@ export const listPublishers = (client: HttpClient, vhost: string, fields: string
  */
 export async function countSubscriptions(client: HttpClient): Promise<Map<string, number>> {
   const consumers = await list<StreamConsumer>(client, '/stream/consumers', ['connection_details.name'])
-  const counts = new Map<string, number>()
-  for (const {
-    connection_details: {name},
-  } of consumers)
-    counts.set(name, (counts.get(name) ?? 0) + 1)
-  return counts
+  return countBy(consumers, (consumer) => consumer.connection_details.name)
 }
 
 async function listInVhost<T extends StreamClient>(
@@ -95,14 +91,10 @@ async function listInVhost<T extends StreamClient>(
 }
 
 async function list<T extends Partial<StreamClient>>(client: HttpClient, path: string, fields: string[]): Promise<T[]> {
-  try {
-    const columns = [...new Set(fields)].join()
-    const shape: ResponseShape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
-    return await client.list<T>(path, {columns}, shape as ResponseShape<T>)
-  } catch (error) {
-    if (!HttpError.is(error, 404)) throw error
-    throw new PluginDisabled('stream clients', 'rabbitmq_stream_management')
-  }
+  const shape: ResponseShape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
+  return client
+    .list<T>(path, {columns: [...new Set(fields)].join()}, shape as ResponseShape<T>)
+    .catch(translateStatus({404: () => new PluginDisabled('stream clients', 'rabbitmq_stream_management')}))
 }
 
 /**
@@ -113,26 +105,15 @@ async function list<T extends Partial<StreamClient>>(client: HttpClient, path: s
  */
 export async function getTracking(client: HttpClient, vhost: string, name: string, type: 'all' | 'offset' | 'writer') {
   try {
-    return await client.get<StreamTracking>(
-      path`/stream/${vhost}/${name}/tracking`,
-      {type},
-      {offsets: 'object?', writers: 'object?'},
-    )
+    const trackingPath = path`/stream/${vhost}/${name}/tracking`
+    return await client.get<StreamTracking>(trackingPath, {type}, {offsets: 'object?', writers: 'object?'})
   } catch (error) {
     if (!HttpError.is(error, 400, 404, 503)) throw error
     if (!(await versions.isBrokerAtLeast(client, '3.13')))
       throw await versions.missingFeatureError(client, 'a list of the offsets that streams track', '3.13')
     if (error.status === 400) throw error
-    throw new StreamUnavailable(name, await isStream(client, vhost, name))
-  }
-}
-
-async function isStream(client: HttpClient, vhost: string, name: string): Promise<boolean> {
-  try {
-    return (await client.get<{type: string}>(path`/queues/${vhost}/${name}`, {columns: 'type'})).type === 'stream'
-  } catch (error) {
-    if (HttpError.is(error, 404)) return false
-    throw error
+    const queue = await ignoreNotFound(client.get<{type: string}>(path`/queues/${vhost}/${name}`, {columns: 'type'}))
+    throw new StreamUnavailable(name, queue?.type === 'stream')
   }
 }
 
@@ -145,16 +126,11 @@ async function isStream(client: HttpClient, vhost: string, name: string): Promis
  */
 export async function getRetention(client: HttpClient, vhost: string, name: string): Promise<StreamRetention> {
   const fields = ['type', 'arguments', 'policy', 'effective_policy_definition']
-  const {
-    type,
-    arguments: args,
-    policy,
-    effective_policy_definition: settings,
-  } = await queues.get(client, vhost, name, fields)
-  if (type !== 'stream')
+  const queue = await queues.get(client, vhost, name, fields)
+  if (queue.type !== 'stream')
     throw new ToolError(`queue '${name}' is not a stream: only streams have a retention.`, 'unavailable')
-  const age = settings?.['max-age'] ?? args['x-max-age']
-  return {policy: policy || undefined, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
+  const age = queue.effective_policy_definition?.['max-age'] ?? queue.arguments['x-max-age']
+  return {policy: queue.policy || undefined, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
 }
 
 interface StreamRetention {

@@ -1,6 +1,8 @@
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {SuperStreamRefused} from './broker_errors.js'
+import type {Binding} from './bindings.js'
+import {ignoreNotFound, SuperStreamRefused} from './broker_errors.js'
+import type {Exchange} from './exchanges.js'
 import {checkDeletionOutcome} from './queues.js'
 import {assertNoNewline} from './session.js'
 import {type StreamOptions, toStreamArguments} from './stream_arguments.js'
@@ -43,20 +45,18 @@ export async function create(
   options: StreamOptions,
 ): Promise<void> {
   for (const objectName of [name, ...partitions.map((partition) => partition.name)]) assertNoNewline(objectName)
-  const [isDecimal, isBalanced] = [
-    await versions.isBrokerAtLeast(client, '3.13'),
-    await versions.isBrokerAtLeast(client, '3.12'),
-  ]
+  const isDecimal = await versions.isBrokerAtLeast(client, '3.13')
+  const isBalanced = await versions.isBrokerAtLeast(client, '3.12')
   const args = toStreamArguments(options, {isDecimal, isBalanced})
   const exchangePath = path`/exchanges/${vhost}/${name}`
   const streamPaths = partitions.map((partition) => path`/queues/${vhost}/${partition.name}`)
   const alreadyExistsError = (description: string) =>
     new SuperStreamRefused('reference_already_exists', `there is already ${description}`, !isDecimal)
-  await assertAbsent(client, exchangePath, alreadyExistsError(`an exchange named ${name}`))
-  // `assertAbsent` passes for an unknown virtual host, because the exchange does not exist either.
-  if (!(await vhosts.exists(client, vhost))) throw await vhosts.explainNotFound(client, vhost)
+  if (await objectExists(client, exchangePath)) throw alreadyExistsError(`an exchange named ${name}`)
+  // That check passes for an unknown virtual host, because the exchange does not exist either.
+  await vhosts.assertExists(client, vhost)
   for (const [i, stream] of streamPaths.entries())
-    await assertAbsent(client, stream, alreadyExistsError(`a queue named ${partitions[i]?.name}`))
+    if (await objectExists(client, stream)) throw alreadyExistsError(`a queue named ${partitions[i]?.name}`)
   const createdPaths: string[] = []
   const declare = async (objectPath: string, body: object) => {
     const outcomeIfLost = async () => ((await objectExists(client, objectPath)) ? 'done' : 'undone')
@@ -65,15 +65,10 @@ export async function create(
   try {
     await declare(exchangePath, {type: 'direct', durable: true, arguments: {'x-super-stream': true}})
     for (const stream of streamPaths) await declare(stream, {durable: true, arguments: args})
-    for (const [i, {name: stream, binding_key}] of partitions.entries())
-      await client.post(
-        path`/bindings/${vhost}/e/${name}/q/${stream}`,
-        {
-          routing_key: binding_key,
-          arguments: {[partitionOrderArgument]: i},
-        },
-        {outcomeIfLost: 'undone'},
-      )
+    for (const [i, {name: stream, binding_key}] of partitions.entries()) {
+      const binding = {routing_key: binding_key, arguments: {[partitionOrderArgument]: i}}
+      await client.post(path`/bindings/${vhost}/e/${name}/q/${stream}`, binding, {outcomeIfLost: 'undone'})
+    }
   } catch (error) {
     await deleteCreated(client, createdPaths, error)
     throw error
@@ -88,25 +83,12 @@ async function deleteCreated(client: HttpClient, createdPaths: string[], cause: 
   throw new ToolError(
     `${message} These objects had been created and could not be deleted again: ${failures.join(', ')}.`,
     exit ?? 'software',
-    {
-      cause,
-    },
+    {cause},
   )
 }
 
-async function assertAbsent(client: HttpClient, objectPath: string, error: SuperStreamRefused): Promise<void> {
-  if (await objectExists(client, objectPath)) throw error
-}
-
-async function objectExists(client: HttpClient, objectPath: string): Promise<boolean> {
-  try {
-    await client.get(objectPath, {columns: 'name'})
-    return true
-  } catch (error) {
-    if (HttpError.is(error, 404)) return false
-    throw error
-  }
-}
+const objectExists = async (client: HttpClient, objectPath: string): Promise<boolean> =>
+  (await ignoreNotFound(client.get(objectPath, {columns: 'name'}))) !== undefined
 
 /**
  * Deletes a super stream: `DELETE /api/exchanges/{vhost}/{name}`, then `DELETE /api/queues/{vhost}/{partition}` for
@@ -118,12 +100,9 @@ async function objectExists(client: HttpClient, objectPath: string): Promise<boo
 export async function remove(client: HttpClient, vhost: string, name: string): Promise<boolean> {
   assertNoNewline(name)
   const exchangePath = path`/exchanges/${vhost}/${name}`
-  if (!(await isSuperStream(client, exchangePath))) return false
-  const bindings = await client.list<{destination: string; destination_type: string}>(
-    `${exchangePath}/bindings/source`,
-    {},
-    {destination: 'string'},
-  )
+  const exchange = await ignoreNotFound(client.get<Pick<Exchange, 'arguments'>>(exchangePath, {columns: 'arguments'}))
+  if (exchange?.arguments['x-super-stream'] !== true) return false
+  const bindings = await client.list<Binding>(`${exchangePath}/bindings/source`, {}, {destination: 'string'})
   const queues = bindings.flatMap((binding) => (binding.destination_type === 'queue' ? [binding.destination] : []))
   await client.delete(exchangePath)
   const failures: string[] = []
@@ -143,16 +122,4 @@ export async function remove(client: HttpClient, vhost: string, name: string): P
     `the exchange of the super stream was deleted, but these streams were not: ${failures.join('; ')}`,
     'partial',
   )
-}
-
-async function isSuperStream(client: HttpClient, exchangePath: string): Promise<boolean> {
-  try {
-    const {arguments: args} = await client.get<{arguments: Record<string, unknown>}>(exchangePath, {
-      columns: 'arguments',
-    })
-    return args['x-super-stream'] === true
-  } catch (error) {
-    if (HttpError.is(error, 404)) return false
-    throw error
-  }
 }

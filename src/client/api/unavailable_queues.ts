@@ -1,4 +1,4 @@
-import {HttpError} from '../../lib/errors.js'
+import {ignoreStatus} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
@@ -47,11 +47,8 @@ export async function listWithUnknownBindings(client: HttpClient, vhost: string)
 
 /** Lists the nodes in maintenance mode. Only users with the monitoring tag see them, and 3.10.8 does not report it. */
 async function listDrainedNodes(client: HttpClient): Promise<string[]> {
-  const members = await nodes.list(client, ['name', 'being_drained']).catch((error) => {
-    if (HttpError.is(error, 401, 403)) return []
-    throw error
-  })
-  return members.filter((node) => node.being_drained).map(({name}) => name)
+  const members = await nodes.list(client, ['name', 'being_drained']).catch(ignoreStatus(401, 403))
+  return members?.filter((node) => node.being_drained).map(({name}) => name) ?? []
 }
 
 /**

@@ -1,17 +1,13 @@
-import {HttpError, InvalidName, MissingFromApi, ToolError} from '../../lib/errors.js'
+import {type HttpError, InvalidName, MissingFromApi, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {UserExists, UserNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
-import {parseTags} from './session.js'
+import {type CurrentUser, parseTags} from './session.js'
 import {assertStorableTags} from './tags.js'
 
 /** A user without the password hash, which the API may omit. See `listWithHashes`. */
-export interface User {
-  name: string
-  /** An array since 3.9, a comma-separated string before. */
-  tags: string[] | string
-}
+export type User = CurrentUser
 
 /** The hash is in Base64, and empty if the user has no password. */
 export type UserWithHash = User & {password_hash: string; hashing_algorithm?: string}
@@ -79,11 +75,7 @@ function requireKnownHash(user: UserResponse): UserWithHash {
  * @throws UserNotFound (69)
  */
 export async function get(client: HttpClient, name: string): Promise<User> {
-  try {
-    return await client.get<User>(path`/users/${name}`)
-  } catch (error) {
-    throw HttpError.is(error, 404) ? new UserNotFound(name) : error
-  }
+  return client.get<User>(path`/users/${name}`).catch(translateStatus({404: () => new UserNotFound(name)}))
 }
 
 /** Whether a user exists: `GET /api/users/{name}`, or `GET /api/users` if the name is not a valid path segment. */
@@ -108,16 +100,11 @@ export async function exists(client: HttpClient, name: string): Promise<boolean>
 export async function create(client: HttpClient, name: string, password: Password): Promise<void> {
   const userPath = path`/users/${name}`
   if (await exists(client, name)) throw new UserExists(name)
-  const status = await client.put(
-    userPath,
-    {...password, tags: ''},
-    {
-      outcomeIfLost: async () => {
-        if (!(await exists(client, name))) return 'undone'
-        return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
-      },
-    },
-  )
+  const outcomeIfLost = async () => {
+    if (!(await exists(client, name))) return 'undone'
+    return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
+  }
+  const status = await client.put(userPath, {...password, tags: ''}, {outcomeIfLost})
   if (status !== 201) {
     throw new ToolError(
       `somebody else created user '${name}' at the same time: the user now has the password given here and no tags.`,
@@ -189,11 +176,7 @@ async function update(client: HttpClient, name: string, buildBody: () => Promise
  * @throws UserNotFound (69)
  */
 export async function remove(client: HttpClient, name: string): Promise<void> {
-  try {
-    await client.delete(path`/users/${name}`)
-  } catch (error) {
-    throw HttpError.is(error, 404) ? new UserNotFound(name) : error
-  }
+  await client.delete(path`/users/${name}`).catch(translateStatus({404: () => new UserNotFound(name)}))
 }
 
 /**
@@ -201,11 +184,7 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
  * a rejection for a missing management tag or a loopback restriction means that it is correct.
  */
 export async function verifyPassword(client: HttpClient, username: string, password: string): Promise<boolean> {
-  try {
-    await client.withCredentials({username, password}).get('/whoami')
-    return true
-  } catch (error) {
-    if (HttpError.is(error, 401)) return /not management user|localhost/i.test(error.reason)
-    throw error
-  }
+  const isPasswordAccepted = ({reason}: HttpError) => /not management user|localhost/i.test(reason)
+  const request = client.withCredentials({username, password}).get('/whoami')
+  return request.then(() => true, onStatus([401], isPasswordAccepted))
 }

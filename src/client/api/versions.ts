@@ -13,11 +13,8 @@ export const missingFeatureError = async (client: HttpClient, feature: string, s
   new ToolError(`${await describeAbsence(client, feature, since)}.`, 'unavailable')
 
 /** Like `missingFeatureError`, for a feature that the version has but does not expose in its management API. */
-export const missingFromApiError = async (
-  client: HttpClient,
-  feature: string,
-  since: string,
-): Promise<MissingFromApi> => new MissingFromApi(await describeAbsence(client, feature, since))
+export const missingFromApiError = async (client: HttpClient, feature: string, since: string): Promise<ToolError> =>
+  new MissingFromApi(await describeAbsence(client, feature, since))
 
 async function describeAbsence(client: HttpClient, feature: string, since: string): Promise<string> {
   const {rabbitmq_version: version} = await overview.get(client)

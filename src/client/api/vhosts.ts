@@ -1,4 +1,4 @@
-import {HttpError, InvalidName, MissingFromApi, ToolError} from '../../lib/errors.js'
+import {HttpError, InvalidName, ignoreError, MissingFromApi, ToolError, translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {VhostNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
@@ -58,6 +58,16 @@ export async function exists(client: HttpClient, name: string): Promise<boolean>
   }
 }
 
+/**
+ * Checks that a virtual host exists, with the requests of `exists`.
+ *
+ * @throws VhostNotFound (65)
+ * @throws ToolError (77) if the virtual host may exist but the user has no access to it
+ */
+export async function assertExists(client: HttpClient, name: string): Promise<void> {
+  if (!(await exists(client, name))) throw await explainNotFound(client, name)
+}
+
 const isAdministratorRequired = (error: unknown) =>
   HttpError.is(error, 401) && error.reason.startsWith('Not administrator')
 
@@ -93,12 +103,8 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
     const isCreated = client.isRecording || (await exists(client, name).catch(() => !importError))
     if (isCreated && importError) throw importError
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
-    if (!isCreated)
-      await client.put(
-        vhostPath,
-        {description, tags, default_queue_type: type, defaultqueuetype: type},
-        {outcomeIfLost},
-      )
+    const body = {description, tags, default_queue_type: type, defaultqueuetype: type}
+    if (!isCreated) await client.put(vhostPath, body, {outcomeIfLost})
   })
 }
 
@@ -137,17 +143,10 @@ export async function update(client: HttpClient, name: string, change: VhostChan
 /** Reads what a PUT has to send back. Before 3.8, virtual hosts have no metadata. */
 async function getMetadata(client: HttpClient, name: string) {
   const {metadata, ...topLevelFields} = await get(client, name, ['metadata', 'description', 'tags'])
-  if (
-    !metadata &&
-    (topLevelFields.description === undefined || topLevelFields.tags === undefined) &&
-    (await versions.isBrokerAtLeast(client, '3.8'))
-  )
+  const isIncomplete = topLevelFields.description === undefined || topLevelFields.tags === undefined
+  if (!metadata && isIncomplete && (await versions.isBrokerAtLeast(client, '3.8')))
     throw new MissingFromApi(`the management API does not return the metadata of virtual host '${name}'`)
-  const {
-    description = '',
-    tags = [],
-    default_queue_type: type,
-  }: Omit<Vhost, 'name' | 'tracing'> = metadata ?? topLevelFields
+  const {description = '', tags = [], default_queue_type: type} = metadata ?? topLevelFields
   return {description, tags: session.parseTags(tags), ...(type && type !== 'undefined' && {default_queue_type: type})}
 }
 
@@ -185,14 +184,11 @@ export async function updateMetadata(
  */
 export async function setDeletionProtection(client: HttpClient, name: string, isProtected: boolean): Promise<void> {
   const protectionPath = path`/vhosts/${name}/deletion/protection`
-  try {
-    await (isProtected ? client.post(protectionPath, {}, {outcomeIfLost: 'undone'}) : client.delete(protectionPath))
-  } catch (error) {
-    if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
-    if (HttpError.is(error, 405))
-      throw await versions.missingFeatureError(client, 'deletion protection of virtual hosts', '4.0.6')
-    throw error
-  }
+  const request = isProtected
+    ? client.post(protectionPath, {}, {outcomeIfLost: 'undone'})
+    : client.delete(protectionPath)
+  const unsupportedError = () => versions.missingFeatureError(client, 'deletion protection of virtual hosts', '4.0.6')
+  await request.catch(translateStatus({404: () => explainNotFound(client, name), 405: unsupportedError}))
 }
 
 /**
@@ -210,11 +206,9 @@ export async function start(client: HttpClient, name: string, node: string): Pro
 }
 
 async function get(client: HttpClient, name: string, fields: string[]): Promise<Vhost> {
-  try {
-    return await client.get<Vhost>(path`/vhosts/${name}`, {columns: fields.join(','), ...noStatistics})
-  } catch (error) {
-    throw HttpError.is(error, 404) ? await explainNotFound(client, name) : error
-  }
+  return client
+    .get<Vhost>(path`/vhosts/${name}`, {columns: fields.join(','), ...noStatistics})
+    .catch(translateStatus({404: () => explainNotFound(client, name)}))
 }
 
 /**
@@ -224,13 +218,10 @@ async function get(client: HttpClient, name: string, fields: string[]): Promise<
  * @throws ToolError (65) if it is protected from deletion (from 4.0.6 on)
  */
 export async function remove(client: HttpClient, name: string): Promise<void> {
-  try {
-    await client.delete(path`/vhosts/${name}`)
-  } catch (error) {
-    if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
-    if (HttpError.is(error, 412)) throw new ToolError(error.reason, 'dataError', {layout: 'block'})
-    throw error
-  }
+  const protectedError = ({reason}: HttpError) => new ToolError(reason, 'dataError', {layout: 'block'})
+  await client
+    .delete(path`/vhosts/${name}`)
+    .catch(translateStatus({404: () => explainNotFound(client, name), 412: protectedError}))
 }
 
 /**
@@ -254,7 +245,7 @@ export async function listContents<T>(
     if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
     if (!(error instanceof InvalidName)) throw error
     const items = (await fetchItems(`/${resource}`, 'vhost')).filter((item) => vhostOf(item) === name)
-    if (items.length === 0 && !(await exists(client, name))) throw await explainNotFound(client, name)
+    if (items.length === 0) await assertExists(client, name)
     return items
   }
 }
@@ -264,12 +255,7 @@ export async function listContents<T>(
  * rabbitmqctl does.
  */
 export async function listContentsOrEmpty<T>(...args: Parameters<typeof listContents<T>>): Promise<T[]> {
-  try {
-    return await listContents(...args)
-  } catch (error) {
-    if (error instanceof VhostNotFound) return []
-    throw error
-  }
+  return (await listContents(...args).catch(ignoreError(VhostNotFound))) ?? []
 }
 
 /**
@@ -279,10 +265,8 @@ export async function listContentsOrEmpty<T>(...args: Parameters<typeof listCont
 export async function withNameSuggestion(client: HttpClient, name: string, error: ToolError): Promise<ToolError> {
   const {findClosestMatch} = await import('../../lib/suggestion.js')
   const vhosts = await list(client, ['name']).catch(() => [])
-  const similarName = findClosestMatch(
-    name,
-    vhosts.map((vhost) => vhost.name),
-  )
+  const names = vhosts.map((vhost) => vhost.name)
+  const similarName = findClosestMatch(name, names)
   if (similarName === undefined) return error
   const {message, exit, layout} = error
   return new ToolError(`${message}\nDid you mean '${similarName}'?`, exit, {cause: error, layout})

@@ -1,10 +1,9 @@
 import {HttpError, InvalidName, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {parse, smallJsonLength, stringify} from '../../lib/json.js'
 import type {ChangeTracker} from './changes.js'
-import type {ConnectionLimits, HttpRequest} from './endpoint.js'
-import type {ClientOptions, SharedClientOptions} from './failover.js'
-import {Failover} from './failover.js'
-import type {Credentials} from './options.js'
+import type {HttpRequest} from './endpoint.js'
+import {type ClientOptions, Failover, type SharedClientOptions} from './failover.js'
+import type {ConnectionLimits, Credentials} from './options.js'
 import {
   type HttpResponse,
   hasBrokerHeaders,
@@ -134,10 +133,8 @@ export class HttpClient {
     const request = {method: 'GET', path: `/api${path}${search}`} as const
     const response = await this.#send(request)
     const source = `${response.label} answered GET ${request.path}`
-    if (
-      response.text.length > smallJsonLength &&
-      (await import('./response_size.js')).isTooExpensiveToParse(response.text)
-    ) {
+    const isLarge = response.text.length > smallJsonLength
+    if (isLarge && (await import('./response_size.js')).isTooExpensiveToParse(response.text)) {
       throw new ToolError(
         `${source} with more data than this tool can read: ask for fewer columns or for one vhost.`,
         'unavailable',
@@ -262,12 +259,8 @@ export class HttpClient {
       } catch (error) {
         if (!(error instanceof UnknownOutcome) || this.#failover.retries === 0) throw error
         const {recoverChange} = await import('./unknown_outcomes.js')
-        return recoverChange(error, {
-          method,
-          outcomeIfLost,
-          resend: send,
-          waitAndFailOver: (ms) => this.#failover.waitAndFailOver(ms),
-        })
+        const waitAndFailOver = (ms: number) => this.#failover.waitAndFailOver(ms)
+        return recoverChange(error, {method, outcomeIfLost, resend: send, waitAndFailOver})
       }
     })
   }
@@ -284,11 +277,8 @@ export class HttpClient {
     const mayHaveWrongPrefix = this.#failover.current.hasPrefix && this.#failover.recentRequests.length === 0
     // A 404 may also mean that the path prefix is wrong or that the node is shutting down. In both cases the overview
     // fails too.
-    if (
-      response.status === 404 &&
-      (mayHaveWrongPrefix || !hasBrokerHeaders(response)) &&
-      !request.path.startsWith(overviewPath)
-    ) {
+    const isAmbiguous = response.status === 404 && (mayHaveWrongPrefix || !hasBrokerHeaders(response))
+    if (isAmbiguous && !request.path.startsWith(overviewPath)) {
       const overviewResponse = await this.#send({method: 'GET', path: overviewPath}).catch((overviewError) => {
         throw error instanceof HttpError ? overviewError : error
       })

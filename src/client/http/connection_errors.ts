@@ -1,5 +1,5 @@
 import {ConfigError, ConnectionRefused, TimedOut, TooLarge, ToolError} from '../../lib/errors.js'
-import type {HttpProxy} from './options.js'
+import type {ConnectionLimits, HttpProxy} from './options.js'
 
 /** The state of a request at the time its connection failed. */
 export interface ConnectionErrorContext {
@@ -15,7 +15,7 @@ export interface ConnectionErrorContext {
   /** Whether the response headers have arrived. */
   hasHeaders: boolean
   /** The limits in effect, which error messages quote. */
-  limits: {connectMs: number; idleMs: number; maxResponseBytes: number}
+  limits: Omit<ConnectionLimits, 'maxSockets'>
 }
 
 type ErrorTranslator = (context: ConnectionErrorContext, error: SocketError, code: string) => ToolError
@@ -124,9 +124,7 @@ const idleTimeoutError: ErrorTranslator = ({label, limits}, cause) =>
 const tooLargeError: ErrorTranslator = ({label, limits}, cause) =>
   new TooLarge(
     `${label} sent more than ${limits.maxResponseBytes / 1e6} MB in one answer: ask for fewer columns or one vhost.`,
-    {
-      cause,
-    },
+    {cause},
   )
 
 const connectionLostError: ErrorTranslator = ({url, label, hasRespondedBefore, hasHeaders}, error, code) => {

@@ -26,14 +26,13 @@ export function findProbes({path}: RequestLine): Probe[] {
   return probes.filter(([pattern]) => pattern.test(pathname)).map(([, probe]) => probe)
 }
 
+type ProbeResult = 'kept' | 'altered' | 'refused' | 'failed'
+
 /**
  * Classifies the response to a probe: `kept` if the path reached the broker unaltered, `refused` for 401, 403 or 407,
  * `failed` for 408, 429 or 5xx, and otherwise `altered`.
  */
-export function classifyProbeResponse(
-  {status}: Probe,
-  response: HttpResponse,
-): 'kept' | 'altered' | 'refused' | 'failed' {
+export function classifyProbeResponse({status}: Probe, response: HttpResponse): ProbeResult {
   if (response.status === status && !isHtml(response)) return 'kept'
   if ([401, 403, 407].includes(response.status)) return 'refused'
   return [408, 429].includes(response.status) || response.status >= 500 ? 'failed' : 'altered'

@@ -6,23 +6,10 @@ import {TimedOut} from '../../lib/errors.js'
 import {authorizationHeader, describeCredentials} from './auth.js'
 import {findErrorCode, proxyAuthError, tooLargeCodes, translateConnectionError} from './connection_errors.js'
 import {Deadline, subtractElapsed, type TimeBudget} from './deadline.js'
-import type {ClientHooks, Credentials, Target} from './options.js'
-import {isLoopback} from './options.js'
+import {type ClientHooks, type ConnectionLimits, type Credentials, isLoopback, type Target} from './options.js'
 import {type HttpResponse, isFromStoppingNode, toResponseError} from './response.js'
 import {type RequestCallbacks, roundTrip} from './round_trip.js'
 import {createPool} from './transport.js'
-
-/** Resource limits and timeouts of the connections to an endpoint. */
-export interface ConnectionLimits {
-  /** The maximum number of connections per endpoint. */
-  maxSockets: number
-  /** The connect timeout. */
-  connectMs: number
-  /** The maximum time between two bytes of a response. 0 disables the timeout. */
-  idleMs: number
-  /** The maximum size of a response body, both before and after decompression. */
-  maxResponseBytes: number
-}
 
 /** Responses are limited to 100 MB because parsed JSON takes several times the memory of its text. */
 export const defaultLimits: ConnectionLimits = {
@@ -213,15 +200,10 @@ export class Endpoint {
       const isTimedOut = deadline.isExpired
       const code = isTimedOut ? undefined : findErrorCode(thrown)
       outcome = isTimedOut ? 'timeout' : (code ?? outcome)
+      const context = {...this.target, label: this.#label, limits: this.#limits, hasRespondedBefore, ...progress}
       const error = isTimedOut
         ? new TimedOut('deadline', `${this.#label} did not answer within ${formatSeconds(deadline.limitMs)}.`)
-        : translateConnectionError(thrown, {
-            ...this.target,
-            label: this.#label,
-            limits: this.#limits,
-            hasRespondedBefore,
-            ...progress,
-          })
+        : translateConnectionError(thrown, context)
       return {error, isTooLarge: code !== undefined && tooLargeCodes.test(code), wasSent: progress.wasSent}
     } finally {
       deadline.stop()

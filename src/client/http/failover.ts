@@ -2,8 +2,8 @@ import {clock} from '../../lib/clock.js'
 import {ConfigError, isTimeoutOrRateLimit, TimedOut, ToolError} from '../../lib/errors.js'
 import {ChangeTracker} from './changes.js'
 import type {TimeBudget} from './deadline.js'
-import {type ConnectionLimits, defaultLimits, Endpoint, type HttpRequest, type RequestAttempt} from './endpoint.js'
-import type {ClientHooks, Credentials, Target} from './options.js'
+import {defaultLimits, Endpoint, type HttpRequest, type RequestAttempt} from './endpoint.js'
+import type {ClientHooks, ConnectionLimits, Credentials, Target} from './options.js'
 import type {Recorder} from './recorder.js'
 import {type HttpResponse, isFromStoppingNode, isGatewayError, toResponseError} from './response.js'
 
@@ -29,6 +29,9 @@ interface ClusterState {
   current: Endpoint
   hasWarned: boolean
 }
+
+/** The last failed attempt of a request on each endpoint. */
+type Failures = Map<Endpoint, RequestAttempt>
 
 /** Sends requests to the endpoints of one cluster, with failover, retries and a deadline shared by all requests. */
 export class Failover {
@@ -96,7 +99,7 @@ export class Failover {
   }
 
   async #sendWithRetries(request: HttpRequest, credentials?: Credentials): Promise<HttpResponse> {
-    const failures = new Map<Endpoint, RequestAttempt>()
+    const failures: Failures = new Map()
     const tryEndpoints = () => this.#tryEndpoints(request, failures, credentials)
     let attempt = await tryEndpoints()
     if (this.retries > 0 && isRetryable(request, attempt, failures)) {
@@ -109,13 +112,9 @@ export class Failover {
     }
     // If every endpoint responds with 404, the object probably does not exist.
     if (attempt.response?.status === 404) return attempt.response
-    if (
-      this.#cluster.endpoints.length > 1 &&
-      failures.size === this.#cluster.endpoints.length &&
-      canFailOver(request, attempt)
-    ) {
-      throw allFailedError(request, failures)
-    }
+    const {endpoints} = this.#cluster
+    const haveAllFailed = endpoints.length > 1 && failures.size === endpoints.length
+    if (haveAllFailed && canFailOver(request, attempt)) throw allFailedError(request, failures)
     if (attempt.response) return attempt.response
     if (request.method === 'GET' || !attempt.wasSent) throw attempt.error
     const isSettled = !attempt.isTooLarge && !(attempt.error instanceof TimedOut)
@@ -146,11 +145,7 @@ export class Failover {
   }
 
   /** Tries each endpoint once, starting with the current one. Skips endpoints on which this request has timed out. */
-  async #tryEndpoints(
-    request: HttpRequest,
-    failures: Map<Endpoint, RequestAttempt>,
-    credentials?: Credentials,
-  ): Promise<RequestAttempt> {
+  async #tryEndpoints(request: HttpRequest, failures: Failures, credentials?: Credentials): Promise<RequestAttempt> {
     const candidates = this.#orderEndpoints().filter((endpoint) => !isTimedOut(failures.get(endpoint)))
     let endpointsLeft = candidates.length
     for (const endpoint of candidates) {
@@ -168,10 +163,9 @@ export class Failover {
 
   /** Returns all endpoints, starting with the current one. */
   #orderEndpoints(): readonly Endpoint[] {
-    const index = this.#cluster.endpoints.indexOf(this.#cluster.current)
-    return index === 0
-      ? this.#cluster.endpoints
-      : [...this.#cluster.endpoints.slice(index), ...this.#cluster.endpoints.slice(0, index)]
+    const {endpoints, current} = this.#cluster
+    const index = endpoints.indexOf(current)
+    return [...endpoints.slice(index), ...endpoints.slice(0, index)]
   }
 
   /** Warns at most once per cluster. */
@@ -224,11 +218,7 @@ function canFailOver({method}: HttpRequest, attempt: RequestAttempt): boolean {
 const isTimedOut = (attempt: RequestAttempt | undefined) => attempt?.error instanceof TimedOut
 
 /** A GET is retried after a 429. Any request that can fail over is retried, unless all its attempts timed out. */
-function isRetryable(
-  request: HttpRequest,
-  attempt: RequestAttempt,
-  failures: ReadonlyMap<Endpoint, RequestAttempt>,
-): boolean {
+function isRetryable(request: HttpRequest, attempt: RequestAttempt, failures: Failures): boolean {
   if (attempt.response?.status === 429) return request.method === 'GET'
   return canFailOver(request, attempt) && ![...failures.values()].every(isTimedOut)
 }
@@ -237,7 +227,7 @@ function isRetryable(
  * Combines the failures of all endpoints. The exit code is 75 if any of them was temporary, such as a timeout, and
  * otherwise 69.
  */
-function allFailedError(request: HttpRequest, failures: ReadonlyMap<Endpoint, RequestAttempt>): ToolError {
+function allFailedError(request: HttpRequest, failures: Failures): ToolError {
   const errors = [...failures.values()].map(
     ({response, error}) => (response ? toResponseError(request, response) : error) as ToolError,
   )

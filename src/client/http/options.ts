@@ -59,6 +59,18 @@ export interface Target {
   proxy?: HttpProxy
 }
 
+/** Resource limits and timeouts of the connections to an endpoint. */
+export interface ConnectionLimits {
+  /** The maximum number of connections per endpoint. */
+  maxSockets: number
+  /** The connect timeout. */
+  connectMs: number
+  /** The maximum time between two bytes of a response. 0 disables the timeout. */
+  idleMs: number
+  /** The maximum size of a response body, both before and after decompression. */
+  maxResponseBytes: number
+}
+
 /** Callbacks through which the client reports progress and warnings. The client itself never prints. */
 export interface ClientHooks {
   /**

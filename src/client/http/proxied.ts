@@ -4,6 +4,7 @@ import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
 import ProxyAgent from 'undici/lib/dispatcher/proxy-agent.js'
 import type {HttpProxy} from './options.js'
+import type {SocketOptions} from './transport.js'
 import {type ServerOptions, toPoolOptions, toSocketOptions, withDestroyOnError} from './transport.js'
 
 // Normally undici's main module, which is not loaded here, adds this method to every dispatcher.
@@ -44,13 +45,12 @@ export function connectThroughProxy(server: ServerOptions, proxy: HttpProxy): Di
  * --insecure apply only to the broker.
  */
 export function connectToProxy(
-  {tls: {ca}, connectMs}: Pick<ServerOptions, 'tls' | 'connectMs'>,
+  {tls: {ca}, connectMs}: SocketOptions,
   {url}: HttpProxy,
   options: Pool.Options,
 ): Dispatcher {
-  const connector = buildConnector({
-    ...toSocketOptions({tls: {rejectUnauthorized: true, ...(ca !== undefined && {ca})}, connectMs}),
-  })
+  const tls = {rejectUnauthorized: true, ...(ca !== undefined && {ca})}
+  const connector = buildConnector(toSocketOptions({tls, connectMs}))
   // With an empty server name, undici verifies the certificate against the proxy's host. Otherwise it would use the
   // broker's name.
   return new Pool(url.origin, {

@@ -22,14 +22,13 @@ export function formatReason(value: unknown): string {
   return `${head}: ${tail.map((item) => JSON.stringify(item)).join(', ')}`
 }
 
-const isCharlist = (list: unknown[]): list is number[] =>
-  list.length > 0 &&
-  list.every(
-    (code) =>
-      Number.isInteger(code) &&
-      ((code as number) >= 32 || /\s/.test(String.fromCharCode(code as number))) &&
-      (code as number) <= 0x10ffff,
-  )
+const isCharacter = (code: unknown) =>
+  typeof code === 'number' &&
+  Number.isInteger(code) &&
+  code <= 0x10ffff &&
+  (code >= 32 || /\s/.test(String.fromCharCode(code)))
+
+const isCharlist = (list: unknown[]): list is number[] => list.length > 0 && list.every(isCharacter)
 
 function decodeCharlist(codes: readonly number[]): string {
   if (codes.some((code) => code > 255)) return codes.map((code) => String.fromCodePoint(code)).join('')

@@ -1,15 +1,11 @@
 import type {Dispatcher} from 'undici'
 import type {Deadline} from './deadline.js'
+import type {HttpResponse} from './response.js'
 
 /** A response before its body is decompressed and decoded. */
-export interface RawResponse {
-  status: number
-  /** Returns a header by its lowercase name, or '' if it is absent. */
-  header: (name: string) => string
+export interface RawResponse extends Pick<HttpResponse, 'status' | 'header' | 'isDirect'> {
   /** The body, still compressed if `Content-Encoding` is set. */
   bytes: Buffer
-  /** Whether the headers were written by the broker rather than by a reverse proxy. */
-  isDirect: boolean
 }
 
 /** Callbacks that report the progress of a request in flight. */

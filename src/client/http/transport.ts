@@ -1,21 +1,15 @@
 import type {Dispatcher} from 'undici'
 import buildConnector from 'undici/lib/core/connect.js'
 import Pool from 'undici/lib/dispatcher/pool.js'
-import type {TlsOptions} from './options.js'
+import type {ConnectionLimits, TlsOptions} from './options.js'
 
 /** The address, TLS options and limits of a connection pool. */
-export interface ServerOptions {
+export interface ServerOptions extends ConnectionLimits {
   url: URL
   tls: Omit<TlsOptions, 'getPassphrase'>
-  /** The maximum number of connections. */
-  maxSockets: number
-  /** The connect timeout. */
-  connectMs: number
-  /** The maximum time between two bytes of a response. */
-  idleMs: number
-  /** The maximum size of a response body. */
-  maxResponseBytes: number
 }
+
+export type SocketOptions = Pick<ServerOptions, 'tls' | 'connectMs'>
 
 /** Converts the limits to options for undici's `Pool`. */
 export const toPoolOptions = ({maxSockets, idleMs, maxResponseBytes}: ServerOptions) =>
@@ -27,10 +21,7 @@ export const toPoolOptions = ({maxSockets, idleMs, maxResponseBytes}: ServerOpti
   }) satisfies Pool.Options
 
 /** Converts the TLS options and the connect timeout to options for undici's `buildConnector`. */
-export const toSocketOptions = ({
-  tls,
-  connectMs,
-}: Pick<ServerOptions, 'tls' | 'connectMs'>): buildConnector.BuildOptions => ({
+export const toSocketOptions = ({tls, connectMs}: SocketOptions): buildConnector.BuildOptions => ({
   ...tls,
   timeout: connectMs,
   // By default, Node.js allows 250 ms for each address of a host, which is too short for a distant server.

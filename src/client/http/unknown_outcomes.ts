@@ -87,12 +87,9 @@ export const formatRetryAdvice = (verifyWith = "the broker's state") => `Check $
 /** Describes, for an interrupted command, which changes were completed, in flight or not sent. */
 export function summarizeChanges({completedCount, expectedCount, inFlight}: ChangeTracker): string {
   const count = `${completedCount}${expectedCount === undefined ? '' : ` of ${expectedCount}`}`
-  const sentences = [
-    `Interrupted: ${count} ${count === '1' ? 'change is' : 'changes are'} done.`,
-    ...[...inFlight].map(describeLostResponse),
-    ...(expectedCount !== undefined && completedCount + inFlight.size < expectedCount
-      ? ['The rest was not sent.']
-      : []),
-  ]
+  const sentences = [`Interrupted: ${count} ${count === '1' ? 'change is' : 'changes are'} done.`]
+  for (const request of inFlight) sentences.push(describeLostResponse(request))
+  if (expectedCount !== undefined && completedCount + inFlight.size < expectedCount)
+    sentences.push('The rest was not sent.')
   return sentences.join(' ')
 }

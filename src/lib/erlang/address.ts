@@ -39,17 +39,10 @@ function formatIpv6(groups: readonly number[]): string {
   return firstNonZero === 6 || (firstNonZero === 7 && low > 1) ? `::${ipv4}` : compressIpv6(groups)
 }
 
-/** Replaces the first longest run of zero groups with `::`. */
+/** Replaces the first longest run of zero groups with `::`, which the URL parser does. */
 function compressIpv6(groups: readonly number[]): string {
-  const hex = groups.map((group) => group.toString(16))
-  let [longestStart, longestEnd, runStart] = [0, 0, 0]
-  groups.forEach((group, index) => {
-    if (group !== 0) runStart = index + 1
-    else if (index + 1 - runStart > longestEnd - longestStart) [longestStart, longestEnd] = [runStart, index + 1]
-  })
-  return longestEnd - longestStart < 2
-    ? hex.join(':')
-    : `${hex.slice(0, longestStart).join(':')}::${hex.slice(longestEnd).join(':')}`
+  const address = groups.map((group) => group.toString(16)).join(':')
+  return new URL(`http://[${address}]`).hostname.slice(1, -1)
 }
 
 /** Like `parseAddress`, for a response field. Returns `null` if the value is not a string. */

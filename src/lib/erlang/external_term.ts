@@ -68,12 +68,9 @@ function encodeInteger(value: bigint): Buffer {
   const hex = (value < 0n ? -value : value).toString(16)
   const digits = Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex').reverse()
   const sign = Buffer.from([value < 0n ? 1 : 0])
-  const isSmall = digits.length < 256
-  return Buffer.concat([
-    encodeHeader(isSmall ? tags.smallBig : tags.largeBig, isSmall ? 1 : 4, digits.length),
-    sign,
-    digits,
-  ])
+  const header =
+    digits.length < 256 ? encodeHeader(tags.smallBig, 1, digits.length) : encodeHeader(tags.largeBig, 4, digits.length)
+  return Buffer.concat([header, sign, digits])
 }
 
 function encodeFloat(value: number): Buffer {

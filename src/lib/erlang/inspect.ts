@@ -21,10 +21,8 @@ export function inspect(term: Term, limit = 50): string {
 }
 
 function inspectList(terms: readonly Term[], limit: number): string {
-  if (
-    terms.length > 0 &&
-    terms.slice(0, printableLimit).every((item) => isInteger(item) && isAsciiPrintable(Number(item)))
-  ) {
+  const isCharacter = (item: Term) => isInteger(item) && isAsciiPrintable(Number(item))
+  if (terms.length > 0 && terms.slice(0, printableLimit).every(isCharacter)) {
     const characters = terms.map((item) => String.fromCodePoint(Number(item)))
     return inspectString("'", characters, ' ++ ...')
   }

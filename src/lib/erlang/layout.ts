@@ -3,39 +3,12 @@
  * lines, each holding as many short items as fit. Throughout this module, columns are 0-based and `closerCount` is the
  * number of closing brackets that directly follow a term.
  */
-export type LayoutNode = TextNode | BytesNode | PairNode | GroupNode
-
-interface TextNode {
-  kind: 'text'
-  content: string
-  width: number
-}
-
-interface BytesNode {
-  kind: 'bytes'
-  parts: string[]
-  width: number
-}
-
-interface PairNode {
-  kind: 'pair'
-  key: LayoutNode
-  value: LayoutNode
-  width: number
-}
-
-/**
- * A list, map or tuple. In a tagged tuple, whose first element is an atom, the other elements are indented past the
- * tag.
- */
-interface GroupNode {
-  kind: 'group'
-  isTagged: boolean
-  open: string
-  items: LayoutNode[]
-  close: string
-  width: number
-}
+export type LayoutNode =
+  | {kind: 'text'; content: string; width: number}
+  | {kind: 'bytes'; parts: string[]; width: number}
+  | {kind: 'pair'; key: LayoutNode; value: LayoutNode; width: number}
+  // A list, map or tuple. In a tagged tuple, whose first element is an atom, the others are indented past the tag.
+  | {kind: 'group'; isTagged: boolean; open: string; items: LayoutNode[]; close: string; width: number}
 
 const lineWidth = 80
 /** The end column of an item that must be the last on its line. */
@@ -64,12 +37,12 @@ export function renderFlat(node: LayoutNode): string {
 export function renderWrapped(root: LayoutNode, column = 0): string {
   for (const indentStep of [undefined, 4]) {
     try {
-      return renderNode(root, column, 0, indentStep)
+      return new WrappingRenderer(indentStep).renderNode(root, column, 0)
     } catch (error) {
       if (!(error instanceof TooDeep)) throw error
     }
   }
-  return renderNode(root, column, 0, 1)
+  return new WrappingRenderer(1).renderNode(root, column, 0)
 }
 
 const fits = (width: number, column: number, closerCount: number) => column + width + closerCount < lineWidth - 1
@@ -77,77 +50,62 @@ const fits = (width: number, column: number, closerCount: number) => column + wi
 const isShort = (node: LayoutNode): boolean =>
   node.kind === 'text' || (node.kind === 'pair' && isShort(node.key) && isShort(node.value))
 
-function renderNode(node: LayoutNode, column: number, closerCount: number, indentStep: number | undefined): string {
-  if (node.kind === 'text' || fits(node.width, column, closerCount)) return renderFlat(node)
-  if (node.kind === 'bytes') return `<<${renderBytes(node.parts, column + 2, closerCount)}>>`
-  if (node.kind === 'pair') {
-    const valueColumn = column + (indentStep ?? 4)
-    return `${renderNode(node.key, column, closerCount, indentStep)} =>${newlineWithIndent(valueColumn)}${renderNode(node.value, valueColumn, closerCount, indentStep)}`
-  }
-  const items = node.isTagged
-    ? renderTagged(node.items, column, closerCount, indentStep)
-    : renderItems(node.items, column + node.open.length, closerCount, indentStep)
-  return node.open + items + node.close
-}
+class WrappingRenderer {
+  /** @param indentStep the indent of a tagged tuple's elements; by default the width of its tag */
+  constructor(private readonly indentStep: number | undefined) {}
 
-function renderTagged(
-  [tag, ...remainingItems]: LayoutNode[],
-  column: number,
-  closerCount: number,
-  indentStep: number | undefined,
-): string {
-  if (!tag) return ''
-  const tagIndent = tag.width + 2
-  const columnAfterTag = column + tagIndent
-  if (indentStep !== undefined && indentStep < tagIndent) {
-    if (indentStep > 1 && column + indentStep >= lineWidth / 2) throw new TooDeep()
+  renderNode(node: LayoutNode, column: number, closerCount: number): string {
+    if (node.kind === 'text' || fits(node.width, column, closerCount)) return renderFlat(node)
+    if (node.kind === 'bytes') return `<<${renderBytes(node.parts, column + 2, closerCount)}>>`
+    if (node.kind === 'pair') {
+      const valueColumn = column + (this.indentStep ?? 4)
+      return `${this.renderNode(node.key, column, closerCount)} =>${newlineWithIndent(valueColumn)}${this.renderNode(node.value, valueColumn, closerCount)}`
+    }
+    const items = node.isTagged
+      ? this.renderTagged(node.items, column, closerCount)
+      : this.renderItems(node.items, column + node.open.length, closerCount)
+    return node.open + items + node.close
+  }
+
+  private renderTagged([tag, ...rest]: LayoutNode[], column: number, closerCount: number): string {
+    if (!tag) return ''
+    const tagIndent = tag.width + 2
+    const columnAfterTag = column + tagIndent
+    if (this.indentStep !== undefined && this.indentStep < tagIndent) {
+      if (this.indentStep > 1 && column + this.indentStep >= lineWidth / 2) throw new TooDeep()
+      return renderFlat(tag) + this.renderRemainingItems(rest, column + this.indentStep, columnAfterTag, closerCount)
+    }
+    if (columnAfterTag + 1 >= lineWidth / 2) throw new TooDeep()
+    return `${renderFlat(tag)},${this.renderItems(rest, columnAfterTag, closerCount)}`
+  }
+
+  private renderItems([first, ...rest]: LayoutNode[], column: number, closerCount: number): string {
+    if (!first) return ''
+    const itemCloserCount = rest.length === 0 ? closerCount + 1 : 0
+    const endColumn = isShort(first) && fits(first.width, column, itemCloserCount) ? column + first.width : endOfLine
     return (
-      renderFlat(tag) +
-      renderRemainingItems(remainingItems, column + indentStep, columnAfterTag, closerCount, indentStep)
+      this.renderNode(first, column, itemCloserCount) + this.renderRemainingItems(rest, column, endColumn, closerCount)
     )
   }
-  if (columnAfterTag + 1 >= lineWidth / 2) throw new TooDeep()
-  return `${renderFlat(tag)},${renderItems(remainingItems, columnAfterTag, closerCount, indentStep)}`
-}
 
-function renderItems(
-  [first, ...remainingItems]: LayoutNode[],
-  column: number,
-  closerCount: number,
-  indentStep: number | undefined,
-): string {
-  if (!first) return ''
-  const itemCloserCount = remainingItems.length === 0 ? closerCount + 1 : 0
-  const endColumn = isShort(first) && fits(first.width, column, itemCloserCount) ? column + first.width : endOfLine
-  return (
-    renderNode(first, column, itemCloserCount, indentStep) +
-    renderRemainingItems(remainingItems, column, endColumn, closerCount, indentStep)
-  )
-}
-
-/**
- * Renders the items after the first: on the same line if they are short and fit, otherwise on a new line at `column`.
- */
-function renderRemainingItems(
-  items: LayoutNode[],
-  column: number,
-  startColumn: number,
-  closerCount: number,
-  indentStep: number | undefined,
-): string {
-  let endColumn = startColumn
-  let result = ''
-  items.forEach((item, index) => {
-    const itemCloserCount = index === items.length - 1 ? closerCount + 1 : 0
-    if (isShort(item) && fits(1 + item.width, endColumn, Math.max(itemCloserCount, 1))) {
-      result += `,${renderFlat(item)}`
-      endColumn += 1 + item.width
-    } else {
-      result += `,${newlineWithIndent(column)}${renderNode(item, column, itemCloserCount, indentStep)}`
-      endColumn = isShort(item) && fits(item.width, column, itemCloserCount) ? column + item.width : endOfLine
-    }
-  })
-  return result
+  /**
+   * Renders the items after the first: on the same line if they are short and fit, otherwise on a new line at `column`.
+   */
+  private renderRemainingItems(items: LayoutNode[], column: number, startColumn: number, closerCount: number): string {
+    let endColumn = startColumn
+    let result = ''
+    items.forEach((item, index) => {
+      const itemCloserCount = index === items.length - 1 ? closerCount + 1 : 0
+      if (isShort(item) && fits(1 + item.width, endColumn, Math.max(itemCloserCount, 1))) {
+        result += `,${renderFlat(item)}`
+        endColumn += 1 + item.width
+      } else {
+        result += `,${newlineWithIndent(column)}${this.renderNode(item, column, itemCloserCount)}`
+        endColumn = isShort(item) && fits(item.width, column, itemCloserCount) ? column + item.width : endOfLine
+      }
+    })
+    return result
+  }
 }
 
 function renderBytes(parts: string[], column: number, closerCount: number): string {

@@ -33,10 +33,8 @@ const dialectPattern = new RegExp(
 )
 
 function translate(match: string, ...replaceArgs: unknown[]): string {
-  const {quoted, escaped, start, bracket, members, group, comment} = replaceArgs.at(-1) as Record<
-    string,
-    string | undefined
-  >
+  const groups = replaceArgs.at(-1) as Record<string, string | undefined>
+  const {quoted, escaped, start, bracket, members, group, comment} = groups
   if (quoted !== undefined) return quoted.replaceAll(/\W/g, String.raw`\$&`)
   if (escaped !== undefined)
     return anchors[escaped] ?? (escaped in characterClasses ? `[${characterClasses[escaped]}]` : validateEscape(match))

@@ -64,12 +64,9 @@ function mapNode(term: TermMap, encoding: TermEncoding): LayoutNode {
   return groupNode('#{', '}', items)
 }
 
-const pairNode = (key: LayoutNode, value: LayoutNode): LayoutNode => ({
-  kind: 'pair',
-  key,
-  value,
-  width: key.width + 4 + value.width,
-})
+function pairNode(key: LayoutNode, value: LayoutNode): LayoutNode {
+  return {kind: 'pair', key, value, width: key.width + 4 + value.width}
+}
 
 function binaryNode(bytes: Buffer, encoding: TermEncoding): LayoutNode {
   const content = bytes.toString()

@@ -1,5 +1,5 @@
 import {isUtf8} from 'node:buffer'
-import {compareBytes} from '../byte_order.js'
+import {sortEntries} from '../byte_order.js'
 import {Float} from '../float.js'
 import type {Json, JsonObject} from '../json.js'
 
@@ -43,8 +43,7 @@ export const atomPairs = (entries: ReadonlyArray<readonly [string, Term]>): Term
   entries.map(([key, value]) => new Tuple([new Atom(key), value]))
 
 /** Creates a map with sorted keys, like an Erlang map of up to 32 keys. */
-export const termMap = (object: Readonly<Record<string, Term>>) =>
-  new TermMap(Object.entries(object).sort(([a], [b]) => compareBytes(a, b)))
+export const termMap = (object: Readonly<Record<string, Term>>) => new TermMap(sortEntries(object))
 
 /** One row of a listing: column names and values in output order. In Erlang it is a property list. */
 export type Row = ReadonlyArray<readonly [column: string, value: Term]>
@@ -83,9 +82,6 @@ function jsonToTerm(value: Json): Term {
   if (value === null || typeof value !== 'object' || value instanceof Float) return value
   return isArray(value) ? value.map(jsonToTerm) : propertyList(value)
 }
-
-/** Sorts by UTF-8 bytes, like Erlang. */
-const sortEntries = (object: JsonObject) => Object.entries(object).sort(([a], [b]) => compareBytes(a, b))
 
 const isArray = (value: Json): value is readonly Json[] => Array.isArray(value)
 
