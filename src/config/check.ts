@@ -1,7 +1,7 @@
 import {access, constants, stat} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
 import {isLoopback} from '../client/http/options.js'
-import {ToolError} from '../lib/errors.js'
+import {ConfigError, ToolError} from '../lib/errors.js'
 import {findTrustProblem} from '../lib/file_owners.js'
 import type {Context} from '../output/context.js'
 import {CredentialResolver, type UrlSource, validateToken} from './credentials.js'
@@ -13,14 +13,14 @@ import {
   listSecretKeys,
   type SettingKey,
   type SettingsLayer,
-  settingKeys,
 } from './layers.js'
 import {qualifyNodeName} from './node_name.js'
 import {currentProfileKey, type Profiles} from './profiles.js'
 import {findProxy} from './proxies.js'
-import {resolveProgram, splitCommand} from './secret_commands.js'
+import {resolveProgram, type SecretCommandKey, splitCommand} from './secret_commands.js'
+import {findTlsFiles} from './sources.js'
 import {loadTls} from './tls.js'
-import {isTable} from './toml.js'
+import {isTable, type TomlTable} from './toml.js'
 import {parseUrl} from './urls.js'
 import {parseTemplate} from './via_template.js'
 
@@ -44,11 +44,9 @@ export async function checkProfiles(context: Context, profiles: Profiles): Promi
     else
       findings.push({profile: name, verdict: 'failed', message: `${file} must hold only tables, one for each profile.`})
   }
-  return [
-    ...findings,
-    ...(await checkCurrentProfile(profiles)),
-    ...(await checkRabbitmqadminProfiles(context, profiles)),
-  ]
+  findings.push(...(await checkCurrentProfile(profiles)))
+  findings.push(...(await checkRabbitmqadminProfiles(context, profiles)))
+  return findings
 }
 
 /** Checks that the profile selected with `config use` still exists. */
@@ -56,14 +54,8 @@ async function checkCurrentProfile(profiles: Profiles): Promise<ConfigFinding[]>
   const {current: profile, tables} = profiles
   if (profile === undefined || tables.has(profile)) return []
   if ((await profiles.loadRabbitmqadminConfig())?.names.includes(profile)) return []
-  return [
-    {
-      profile,
-      setting: currentProfileKey,
-      verdict: 'failed',
-      message: 'There is no such profile: choose one with config use.',
-    },
-  ]
+  const message = 'There is no such profile: choose one with config use.'
+  return [{profile, setting: currentProfileKey, verdict: 'failed', message}]
 }
 
 /** Checks rabbitmqadmin's profiles, except those shadowed by an rmqctl profile of the same name. */
@@ -74,9 +66,7 @@ async function checkRabbitmqadminProfiles(context: Context, profiles: Profiles):
     const converted = await catchErrorMessage(() => rabbitmqadminConfig?.convertProfile(profile))
     const {layer, warnings = []} = typeof converted === 'object' ? converted : {}
     const problem =
-      typeof converted === 'string'
-        ? converted
-        : await catchErrorMessage(() => (layer ? checkCombination(layer, context) : ''))
+      typeof converted === 'string' ? converted : await findProblem(() => layer && checkCombination(layer, context))
     if (problem !== '') findings.push({profile, verdict: 'failed', message: problem})
     else findings.push(...warnings.map((message): ConfigFinding => ({profile, verdict: 'warning', message})))
     if (problem === '' && warnings.length === 0) findings.push({profile, verdict: 'ok', message: ''})
@@ -87,7 +77,7 @@ async function checkRabbitmqadminProfiles(context: Context, profiles: Profiles):
 /** Returns one finding per key of a profile, and an additional one if the keys are inconsistent. */
 export async function checkProfile(
   context: Context,
-  table: Readonly<Record<string, unknown>>,
+  table: TomlTable,
   profile: string,
   file: string,
 ): Promise<ConfigFinding[]> {
@@ -96,9 +86,7 @@ export async function checkProfile(
     const location = {profile, setting: key}
     const layer = await catchErrorMessage(() => createProfileLayer({[key]: value}, profile, file))
     const problem =
-      typeof layer === 'string'
-        ? layer
-        : await catchErrorMessage(() => errorChecks[key as SettingKey]?.(layer, context) ?? '')
+      typeof layer === 'string' ? layer : await findProblem(() => errorChecks[key as SettingKey]?.(layer, context))
     const isMalformed = typeof layer === 'string' || (problem !== '' && machineIndependentKeys.has(key))
     const warning = typeof layer === 'string' || problem !== '' ? undefined : warningChecks[key as SettingKey]?.(layer)
     if (problem !== '') findings.push({...location, verdict: 'failed', message: problem, isMalformed})
@@ -107,7 +95,7 @@ export async function checkProfile(
   }
   if (findings.some(({verdict}) => verdict === 'failed')) return findings
   const layer = createProfileLayer(table, profile, file)
-  const combinationProblem = await catchErrorMessage(() => checkCombination(layer, context))
+  const combinationProblem = await findProblem(() => checkCombination(layer, context))
   if (combinationProblem !== '') findings.push({profile, verdict: 'failed', message: combinationProblem})
   else if (layer.values.url === undefined && credentialKeys.some((key) => layer.values[key] !== undefined)) {
     const message = 'Without a url, its credentials are only for http://localhost:15672.'
@@ -134,45 +122,29 @@ const machineIndependentKeys: ReadonlySet<string> = new Set<SettingKey>([
   'node',
 ])
 
-type SettingCheck = (layer: SettingsLayer, context: Context) => string | Promise<string>
+type SettingCheck = (layer: SettingsLayer, context: Context) => unknown
 
-/** Each check returns a description of the problem, or '' if there is none. It may also throw a ToolError. */
+const checkCredentials: SettingCheck = (layer, context) =>
+  new CredentialResolver(context).select([layer], defaultUrlSource)
+
+/** Each check throws a ToolError that describes the problem. Its result is ignored. */
 const errorChecks: {[K in SettingKey]?: SettingCheck} = {
-  url: (layer) => {
-    for (const url of layer.values.url ?? []) parseUrl(url, layer)
-    return ''
-  },
-  endpoint_order: async (layer) => `${await orderEndpoints([], findSetting([layer], 'endpoint_order'), {})}`,
-  username: async (layer, context) => {
-    await new CredentialResolver(context).select([layer], defaultUrlSource)
-    return ''
-  },
-  token: ({values}) => {
-    validateToken(`${values.token}`)
-    return ''
-  },
-  password_file: async (layer, context) => {
-    await new CredentialResolver(context).select([layer], defaultUrlSource)
-    return ''
-  },
+  url: (layer) => layer.values.url?.map((url) => parseUrl(url, layer)),
+  endpoint_order: (layer) => orderEndpoints([], findSetting([layer], 'endpoint_order'), {}),
+  username: checkCredentials,
+  token: ({values}) => validateToken(`${values.token}`),
+  password_file: checkCredentials,
   password_command: (layer, context) => checkSecretCommand(layer, context, 'password_command'),
   token_command: (layer, context) => checkSecretCommand(layer, context, 'token_command'),
   via: checkVia,
-  cacert: async (layer, context) => {
-    await loadTls({cacert: findSetting([layer], 'cacert'), insecure: false}, context)
-    return ''
-  },
-  proxy: (layer) => {
-    findProxy(new URL('http://host.invalid'), findSetting([layer], 'proxy'), {})
-    return ''
-  },
+  cacert: (layer, context) => loadTls({cacert: findSetting([layer], 'cacert'), insecure: false}, context),
+  proxy: (layer) => findProxy(new URL('http://host.invalid'), findSetting([layer], 'proxy'), {}),
   node: ({values}) => {
     try {
       qualifyNodeName(`${values.node}`)
     } catch (cause) {
       throw new ToolError(`The node name ${JSON.stringify(values.node)} is invalid.`, 'dataError', {cause})
     }
-    return ''
   },
 }
 
@@ -188,64 +160,47 @@ const warningChecks: {[K in SettingKey]?: (layer: SettingsLayer) => string | und
 const isUnencrypted = ({protocol, hostname}: URL) => protocol === 'http:' && !isLoopback(hostname)
 const defaultUrlSource: UrlSource = {address: {url: new URL('http://localhost:15672')}}
 
-async function checkCombination(layer: SettingsLayer, context: Context): Promise<string> {
+async function checkCombination(layer: SettingsLayer, context: Context): Promise<void> {
   const [url] = layer.values.url ?? []
   const urlSource = url === undefined ? {...defaultUrlSource, layer} : {address: parseUrl(url, layer), layer}
   await new CredentialResolver(context).select([layer], urlSource)
-  const {
-    cacert,
-    cert,
-    key,
-    key_passphrase: passphrase,
-  } = Object.fromEntries(settingKeys.map((settingKey) => [settingKey, findSetting([layer], settingKey)]))
-  await loadTls({cacert, cert, key, passphrase, insecure: false} as Parameters<typeof loadTls>[0], context)
-  return ''
+  await loadTls(findTlsFiles([layer], [layer]), context)
 }
 
-async function checkSecretCommand(
-  layer: SettingsLayer,
-  {env}: Context,
-  key: 'password_command' | 'token_command',
-): Promise<string> {
+async function checkSecretCommand(layer: SettingsLayer, {env}: Context, key: SecretCommandKey): Promise<void> {
   const [program = ''] = splitCommand(layer.values[key] ?? [], layer.source(key))
   return checkExecutable(env, program, resolveProgram(program, layer.file ?? ''), layer.source(key))
 }
 
-async function checkVia(layer: SettingsLayer, {env}: Context): Promise<string> {
+async function checkVia(layer: SettingsLayer, {env}: Context): Promise<void> {
   const via = findSetting([layer], 'via')
   const [program = ''] = via ? parseTemplate(via) : []
   return checkExecutable(env, program, program, layer.source('via'))
 }
 
 /**
- * Returns a description of the problem, or '' if the program is executable. A name without a slash is looked up in
- * PATH.
+ * A name without a slash is looked up in PATH.
+ *
+ * @throws ConfigError (78) unless the program is executable
  */
-async function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: string, source: string): Promise<string> {
+async function checkExecutable(env: NodeJS.ProcessEnv, program: string, path: string, source: string): Promise<void> {
   const directories = path.includes('/') ? [''] : (env.PATH ?? '').split(delimiter)
-  for (const directory of directories) if (await isExecutable(directory ? join(directory, path) : path)) return ''
-  return `${program} of ${source} is not a program that this machine can run.`
+  for (const directory of directories) if (await isExecutable(directory ? join(directory, path) : path)) return
+  throw new ConfigError(`${program} of ${source} is not a program that this machine can run.`)
 }
 
 async function isExecutable(path: string): Promise<boolean> {
-  const isFile = await stat(path).then(
-    (stats) => stats.isFile(),
-    () => false,
-  )
-  return (
-    isFile &&
-    access(path, constants.X_OK).then(
-      () => true,
-      () => false,
-    )
-  )
+  try {
+    await access(path, constants.X_OK)
+    return (await stat(path)).isFile()
+  } catch {
+    return false
+  }
 }
 
 /** Checks whether other users can modify a config file or read the secrets in it. */
-export async function checkFilePermissions({
-  file,
-  tables,
-}: Pick<Profiles, 'file' | 'tables'>): Promise<ConfigFinding[]> {
+export async function checkFilePermissions(profiles: Pick<Profiles, 'file' | 'tables'>): Promise<ConfigFinding[]> {
+  const {file, tables} = profiles
   const usedKeys = [...tables.values()].filter(isTable).flatMap((table) => Object.keys(table))
   const trustProblem = await findTrustProblem(file)
   if (trustProblem) {
@@ -267,3 +222,10 @@ async function catchErrorMessage<T>(action: () => T | Promise<T>): Promise<T | s
     throw error
   }
 }
+
+/** Returns the message of the ToolError that `check` throws, or '' if it passes. */
+const findProblem = (check: () => unknown): Promise<string> =>
+  catchErrorMessage(async () => {
+    await check()
+    return ''
+  })

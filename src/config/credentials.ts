@@ -15,6 +15,8 @@ export interface UrlSource {
   layer?: SettingsLayer | undefined
 }
 
+type Username = {value: string; source?: string}
+
 interface Secret {
   isToken: boolean
   source: string
@@ -24,7 +26,7 @@ interface Secret {
 /** The selected username and secret, with their sources. */
 export interface SelectedCredentials {
   /** `guest` if no layer sets a username. */
-  username: {value: string; source?: string}
+  username: Username
   /** If absent, the user is prompted for a password. Only `guest` has a default password. */
   secret?: Secret
 }
@@ -125,11 +127,8 @@ export class CredentialResolver {
     if (key === 'password_command' || key === 'token_command') {
       if (this.isUnattended) throw new ConfigError(`The command of ${source} is not run to complete a name.`)
       const {prepareSecretCommand} = await import('./secret_commands.js')
-      return {
-        isToken,
-        source,
-        getValue: this.#memoize(layer, await prepareSecretCommand(this.context, layer, key, this.commandTimeout)),
-      }
+      const runCommand = await prepareSecretCommand(this.context, layer, key, this.commandTimeout)
+      return {isToken, source, getValue: this.#memoize(layer, runCommand)}
     }
     const file = findSetting([layer], 'password_file')
     const text = file ? readFirstLine(file.value, file.source) : `${layer.values[key]}`
@@ -145,18 +144,15 @@ export class CredentialResolver {
   }
 }
 
-const defaultUsername: SelectedCredentials['username'] = {value: 'guest'}
+const defaultUsername: Username = {value: 'guest'}
 
-function findUsername(
-  layer: SettingsLayer,
-  {address, ...urlSource}: UrlSource,
-): SelectedCredentials['username'] | undefined {
+function findUsername(layer: SettingsLayer, {address, ...urlSource}: UrlSource): Username | undefined {
   if (layer === urlSource.layer && address.username !== undefined)
     return {value: address.username, source: layer.source('url')}
   return findSetting([layer], 'username')
 }
 
-function validateUsername(username = defaultUsername): SelectedCredentials['username'] {
+function validateUsername(username = defaultUsername): Username {
   if (username.value.includes(':')) throw new ConfigError('A user name with a colon cannot log in over HTTP.')
   return username
 }

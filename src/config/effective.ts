@@ -5,15 +5,7 @@ import {findSetting, parseBoolean, type SettingKey, type SettingsLayer, type Sou
 import type {ConnectionFlags} from './options.js'
 import {locateConfig} from './profiles.js'
 import {findProxy} from './proxies.js'
-import {
-  findApplicableLayers,
-  findExplicitConfig,
-  findNode,
-  findProfile,
-  findTlsFiles,
-  findUrls,
-  readLayers,
-} from './sources.js'
+import * as sources from './sources.js'
 
 /** The effective value of a setting, and where it comes from. */
 export interface EffectiveSetting {
@@ -32,12 +24,12 @@ export interface EffectiveSetting {
  */
 export async function listEffectiveSettings(flags: ConnectionFlags, context: Context): Promise<EffectiveSetting[]> {
   const {env} = context
-  const explicitConfig = findExplicitConfig(flags, env)
-  const layers = await readLayers(flags, context)
-  const profile = await findProfile(flags, context)
-  const urlSources = findUrls(layers)
-  const applicableLayers = findApplicableLayers(layers, urlSources)
-  const {insecure: _, ...tls} = findTlsFiles(layers, applicableLayers)
+  const explicitConfig = sources.findExplicitConfig(flags, env)
+  const layers = await sources.readLayers(flags, context)
+  const profile = await sources.findProfile(flags, context)
+  const urlSources = sources.findUrls(layers)
+  const applicableLayers = sources.findApplicableLayers(layers, urlSources)
+  const {insecure: _, ...tls} = sources.findTlsFiles(layers, applicableLayers)
   const file = locateConfig(explicitConfig, env)
   const rows: Array<EffectiveSetting | undefined> = [
     {setting: 'config', value: file, origin: explicitConfig?.source ?? builtIn},
@@ -54,7 +46,7 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
     describeSetting('timeout', findSetting(layers, 'timeout')),
     describeSetting('retries', findSetting(layers, 'retries') ?? {value: 2}),
     describeSetting('vhost', findSetting(layers, 'vhost') ?? {value: '/'}),
-    describeSetting('node', findNode(layers)),
+    describeSetting('node', sources.findNode(layers)),
     describeSetting('via', findSetting(layers, 'via')),
     describeSetting('via_always', findSetting(layers, 'via_always')),
     describeSetting('via_secrets_in_argv', findSetting(layers, 'via_secrets_in_argv')),
@@ -70,12 +62,9 @@ export async function listEffectiveSettings(flags: ConnectionFlags, context: Con
 
 const builtIn = 'built in'
 
-type SettingValueWithSource = Pick<SourcedValue<unknown>, 'value'> & {source?: string}
+type ResolvedValue = Pick<SourcedValue<unknown>, 'value'> & {source?: string}
 
-function describeSetting(
-  setting: SettingKey,
-  resolved: SettingValueWithSource | undefined,
-): EffectiveSetting | undefined {
+function describeSetting(setting: SettingKey, resolved: ResolvedValue | undefined): EffectiveSetting | undefined {
   if (!resolved) return undefined
   return {setting, value: redactSecrets(`${resolved.value}`, setting), origin: resolved.source ?? builtIn}
 }
@@ -95,9 +84,9 @@ async function describeUrl(urlSource: UrlSource, applicableLayers: readonly Sett
   ]
 }
 
-const omitSecretValue = ({source}: {source: string}): SettingValueWithSource => ({value: '', source})
+const omitSecretValue = ({source}: {source: string}): ResolvedValue => ({value: '', source})
 
-function describePassword(username: string, secret: {source: string} | undefined): SettingValueWithSource {
+function describePassword(username: string, secret: {source: string} | undefined): ResolvedValue {
   if (secret) return omitSecretValue(secret)
   return username === 'guest' ? {value: ''} : {value: '', source: 'asked for at a terminal'}
 }

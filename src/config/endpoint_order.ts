@@ -1,9 +1,9 @@
 import {mkdir, writeFile} from 'node:fs/promises'
-import {homedir} from 'node:os'
-import {dirname, isAbsolute, join} from 'node:path'
+import {dirname, join} from 'node:path'
 import {findTrustProblem} from '../lib/file_owners.js'
 import {readTextFile} from '../output/input.js'
 import type {SourcedValue} from './layers.js'
+import {locateXdgDirectory} from './profiles.js'
 
 /**
  * Orders the endpoints as listed (`given`), randomly (`random`), or rotated by one on each run (`round-robin`).
@@ -39,12 +39,7 @@ function shuffle<T>(targets: readonly T[]): T[] {
  * begin with the same endpoint. Returns a random value if the file cannot be written or is writable by other users.
  */
 async function incrementRunCounter(env: NodeJS.ProcessEnv): Promise<number> {
-  const cacheHome = env.XDG_CACHE_HOME
-  const file = join(
-    cacheHome && isAbsolute(cacheHome) ? cacheHome : join(env.HOME || homedir(), '.cache'),
-    'rmqctl',
-    'turn',
-  )
+  const file = join(locateXdgDirectory(env, 'XDG_CACHE_HOME', '.cache'), 'rmqctl', 'turn')
   // With `sudo -E`, root uses the home directory of another user, who could have planted a symbolic link there.
   if (await findTrustProblem(file)) return randomInt(1_000_000)
   const previous = await readTextFile(file).catch(() => '')

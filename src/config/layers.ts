@@ -1,6 +1,7 @@
 import {dirname, resolve} from 'node:path'
 import {ConfigError, type ToolError, UsageError} from '../lib/errors.js'
 import {isSecretName} from '../lib/redact.js'
+import type {TomlTable} from './toml.js'
 
 /** The keys of a profile, and the kind of value that each takes. */
 const settingKinds = {
@@ -85,6 +86,9 @@ export function findSetting<K extends SettingKey>(
   return undefined
 }
 
+/** The `createError` of every layer but the flags. */
+export const configError = (message: string) => new ConfigError(message)
+
 export function createFlagLayer(flags: Readonly<Record<string, unknown>>): SettingsLayer {
   const toFlagName = (key: SettingKey) => key.replaceAll('_', '-')
   const values = Object.fromEntries(settingKeys.map((key) => [key, flags[toFlagName(key)]])) as SettingValues
@@ -108,20 +112,11 @@ export function createEnvironmentLayer(env: NodeJS.ProcessEnv): SettingsLayer {
     if (text === undefined || (text === '' && key !== 'password') || settingKinds[key] === 'words') continue
     values[key] = parseSettingText(key, toVariableName(key), text)
   }
-  return {
-    kind: 'environment',
-    values: values as SettingValues,
-    source: toVariableName,
-    createError: (message) => new ConfigError(message),
-  }
+  return {kind: 'environment', values: values as SettingValues, source: toVariableName, createError: configError}
 }
 
 /** @throws ConfigError (78) if a key is unknown or a value has the wrong type */
-export function createProfileLayer(
-  table: Readonly<Record<string, unknown>>,
-  name: string,
-  file: string,
-): SettingsLayer {
+export function createProfileLayer(table: TomlTable, name: string, file: string): SettingsLayer {
   const location = `profile ${JSON.stringify(name)} in ${file}`
   const source = (key: string) => `${key} of ${location}`
   const values: Record<string, unknown> = {}
@@ -130,14 +125,7 @@ export function createProfileLayer(
     const validated = validateTomlValue(key as SettingKey, source(key), value)
     values[key] = pathKeys.has(key as SettingKey) ? resolve(dirname(file), validated as string) : validated
   }
-  return {
-    kind: 'profile',
-    values: values as SettingValues,
-    profile: name,
-    file,
-    source,
-    createError: (message) => new ConfigError(message),
-  }
+  return {kind: 'profile', values: values as SettingValues, profile: name, file, source, createError: configError}
 }
 
 /**
@@ -153,17 +141,15 @@ export function parseSettingArgs(key: SettingKey, args: readonly string[]): unkn
 }
 
 function parseSettingText(key: SettingKey, source: string, text: string): unknown {
-  switch (settingKinds[key]) {
+  const kind = settingKinds[key]
+  switch (kind) {
     case 'texts':
       return splitUrls(text)
     case 'switch':
       return parseBoolean(source, text)
     case 'seconds':
     case 'count':
-      if (!/^\d{1,15}$/.test(text))
-        throw new ConfigError(
-          `${source} must be ${numberDescriptions[settingKinds[key] as keyof typeof numberDescriptions]}.`,
-        )
+      if (!/^\d{1,15}$/.test(text)) throw new ConfigError(`${source} must be ${numberDescriptions[kind]}.`)
       return Number(text)
     default:
       return text
@@ -181,10 +167,11 @@ const numberDescriptions = {seconds: 'a whole number of seconds', count: 'a whol
 const isString = (value: unknown) => typeof value === 'string'
 
 function validateTomlValue(key: SettingKey, source: string, value: unknown): unknown {
-  switch (settingKinds[key]) {
+  const kind = settingKinds[key]
+  switch (kind) {
     case 'words':
     case 'texts': {
-      if (settingKinds[key] === 'words' && isString(value)) return value
+      if (kind === 'words' && isString(value)) return value
       const list = isString(value) ? [value] : value
       if (Array.isArray(list) && list.length > 0 && list.every(isString)) return list
       throw new ConfigError(`${source} must be a string or a list of strings.`)
@@ -195,9 +182,7 @@ function validateTomlValue(key: SettingKey, source: string, value: unknown): unk
     case 'seconds':
     case 'count':
       if (Number.isSafeInteger(value) && (value as number) >= 0) return value
-      throw new ConfigError(
-        `${source} must be ${numberDescriptions[settingKinds[key] as keyof typeof numberDescriptions]}.`,
-      )
+      throw new ConfigError(`${source} must be ${numberDescriptions[kind]}.`)
     case 'text':
       if (isString(value)) return value
       throw new ConfigError(`${source} must be a string.`)

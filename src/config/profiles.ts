@@ -5,7 +5,7 @@ import type {Context} from '../output/context.js'
 import {readTextFileSync} from '../output/input.js'
 import {createProfileLayer, type SettingsLayer} from './layers.js'
 import type {RabbitmqadminConfig} from './rabbitmqadmin/file.js'
-import {isTable, parseToml} from './toml.js'
+import {isTable, parseToml, type TomlTable} from './toml.js'
 
 /** A value, and the flag or environment variable that supplied it. */
 export interface ExplicitValue {
@@ -25,7 +25,7 @@ export class Profiles {
   /** @param content the parsed TOML document */
   constructor(
     readonly file: string,
-    content: Readonly<Record<string, unknown>>,
+    content: TomlTable,
     private readonly context: Context,
   ) {
     const {[currentProfileKey]: current, ...tables} = content
@@ -109,7 +109,11 @@ export async function readProfiles(
 /** Returns the path of the config file, which need not exist. */
 export function locateConfig(explicitConfig: ExplicitValue | undefined, env: NodeJS.ProcessEnv): string {
   if (explicitConfig) return resolve(explicitConfig.value)
-  const configHome = env.XDG_CONFIG_HOME
-  const directory = configHome && isAbsolute(configHome) ? configHome : join(env.HOME || homedir(), '.config')
-  return join(directory, 'rmqctl', 'config.toml')
+  return join(locateXdgDirectory(env, 'XDG_CONFIG_HOME', '.config'), 'rmqctl', 'config.toml')
+}
+
+/** Returns the directory in an XDG variable if it is absolute, or else `fallback` in the home directory. */
+export function locateXdgDirectory(env: NodeJS.ProcessEnv, variable: string, fallback: string): string {
+  const directory = env[variable]
+  return directory && isAbsolute(directory) ? directory : join(env.HOME || homedir(), fallback)
 }

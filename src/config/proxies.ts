@@ -1,8 +1,6 @@
-import type {HttpProxy} from '../client/http/options.js'
-import {isLoopback} from '../client/http/options.js'
-import {ConfigError} from '../lib/errors.js'
+import {type HttpProxy, isLoopback} from '../client/http/options.js'
 import {stripUserinfo} from '../lib/redact.js'
-import type {SourcedValue} from './layers.js'
+import {configError, type SourcedValue} from './layers.js'
 import {readUserinfo} from './urls.js'
 
 /**
@@ -23,7 +21,7 @@ export function findProxy(
     ? [setting.source, setting.value]
     : readVariable(`${url.protocol.slice(0, -1)}_proxy`, env)
   if (!text || isLoopback(host) || matchesNoProxy(host, port, readVariable('no_proxy', env)[1] ?? '')) return undefined
-  const createError = setting?.layer.createError ?? ((message: string) => new ConfigError(message))
+  const createError = setting?.layer.createError ?? configError
   return parseProxy(text, source, (problem) => createError(`The proxy ${stripUserinfo(text)} of ${source} ${problem}.`))
 }
 

@@ -56,15 +56,11 @@ export async function resolveSettings(
   const node = resolveNode(findNode(layers), hasUrl)
   const urlSources = findUrls(layers)
   const timeout = findSetting(layers, 'timeout')?.value
-  const targets = await resolveTargets(
-    layers,
-    urlSources,
-    new CredentialResolver(context, timeout, isUnattended),
-    context,
-  )
+  const resolver = new CredentialResolver(context, timeout, isUnattended)
+  const targets = await resolveTargets(layers, urlSources, resolver, context)
   const order = findSetting(layers, 'endpoint_order')
   return {
-    targets: order ? await orderTargets(targets, order, env) : targets,
+    targets: order ? await (await import('./endpoint_order.js')).orderEndpoints(targets, order, env) : targets,
     ...(timeout !== undefined && {timeout}),
     retries: findSetting(layers, 'retries')?.value ?? 2,
     vhost: findSetting(layers, 'vhost')?.value ?? '/',
@@ -129,9 +125,4 @@ async function resolveTargets(
     })
   }
   return targets
-}
-
-async function orderTargets(targets: Target[], order: SourcedValue<string>, env: NodeJS.ProcessEnv): Promise<Target[]> {
-  const {orderEndpoints} = await import('./endpoint_order.js')
-  return orderEndpoints(targets, order, env)
 }

@@ -3,6 +3,7 @@ import {dirname, resolve} from 'node:path'
 import {ConfigError, TimedOut} from '../lib/errors.js'
 import {assertTrusted} from '../lib/file_owners.js'
 import {shellSplit} from '../lib/shell_split.js'
+import {pluralize} from '../lib/text.js'
 import type {Context} from '../output/context.js'
 import {decodeText} from '../output/input.js'
 import type {Io} from '../output/io.js'
@@ -11,6 +12,8 @@ import type {SettingsLayer} from './layers.js'
 /** In seconds. Long enough for a user to touch a security key. */
 const maxTimeout = 60
 const maxOutputBytes = 100_000
+
+export type SecretCommandKey = 'password_command' | 'token_command'
 
 /**
  * Validates a profile's `password_command` or `token_command`, such as a call to a password manager.
@@ -21,7 +24,7 @@ const maxOutputBytes = 100_000
 export async function prepareSecretCommand(
   {io}: Context,
   layer: SettingsLayer,
-  key: 'password_command' | 'token_command',
+  key: SecretCommandKey,
   timeout = maxTimeout,
 ): Promise<() => Promise<string>> {
   const {file = '', values} = layer
@@ -40,17 +43,10 @@ export const resolveProgram = (program: string, file: string) =>
 
 /** @throws ConfigError (78) if the command is empty or uses shell syntax */
 export function splitCommand(command: string | readonly string[], source: string): readonly string[] {
-  const argv = toArgv(command, source)
-  if (!argv[0]) throw new ConfigError(`${source} names no program.`)
-  return argv
-}
-
-function toArgv(command: string | readonly string[], source: string): readonly string[] {
-  if (typeof command !== 'string') return command
-  const argv = shellSplit(command)
-  if (!argv) {
+  const argv = typeof command === 'string' ? shellSplit(command) : command
+  if (!argv)
     throw new ConfigError(`${source} is run without a shell: put special characters in quotes, or run a script.`)
-  }
+  if (!argv[0]) throw new ConfigError(`${source} names no program.`)
   return argv
 }
 
@@ -81,10 +77,8 @@ async function runSecretCommand(
   }, timeout * 1000)
   try {
     const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null]
-    if (isTimedOut) {
-      const unit = timeout === 1 ? 'second' : 'seconds'
-      throw new TimedOut('idle', `The command of ${source} did not end within ${timeout} ${unit}.`)
-    }
+    if (isTimedOut)
+      throw new TimedOut('idle', `The command of ${source} did not end within ${pluralize(timeout, 'second')}.`)
     if (code !== 0) throw new ConfigError(`The command of ${source} failed (${signal ?? `exit code ${code}`}).`)
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException

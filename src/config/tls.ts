@@ -9,10 +9,8 @@ import {readTextFile} from '../output/input.js'
  *
  * @throws ConfigError (78) if a file is unreadable or invalid, or the key does not match the certificate
  */
-export async function loadTls(
-  {cacert, cert, key = cert, passphrase, insecure}: TlsFiles,
-  context: Context,
-): Promise<TlsOptions> {
+export async function loadTls(files: TlsFiles, context: Context): Promise<TlsOptions> {
+  const {cacert, cert, key = cert, passphrase, insecure} = files
   const tls: TlsOptions = {rejectUnauthorized: !insecure}
   if (cacert) {
     tls.ca = await readTlsFile(cacert)
@@ -63,12 +61,8 @@ async function promptForPassphrase(
 
 type KeyPairFiles = {cert: TlsFile; key: TlsFile} & Pick<TlsFiles, 'passphrase'>
 
-function validateKeyPair(
-  {cert, key, passphrase}: KeyPairFiles,
-  certPem: string,
-  keyPem: string,
-  secret?: string,
-): void {
+function validateKeyPair(files: KeyPairFiles, certPem: string, keyPem: string, secret?: string): void {
+  const {cert, key, passphrase} = files
   const [leaf] = parseCertificates(cert, certPem)
   let isMatch: boolean | undefined
   try {

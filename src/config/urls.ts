@@ -32,17 +32,14 @@ export function parseUrl(text: string, layer: SettingsLayer): ParsedUrl {
     )
   if (url.hostname.includes(',')) throw createError('must be a single URL')
 
-  const address: ParsedUrl = {
-    url,
-    ...readUserinfo(url, () => createError('has a user or password that cannot be decoded')),
-  }
+  const userinfo = readUserinfo(url, () => createError('has a user or password that cannot be decoded'))
   url.username = ''
   url.password = ''
   url.pathname = url.pathname
     .replace(/\/+$/, '')
     .replace(/\/api$/, '')
     .replace(/\/+$/, '')
-  return address
+  return {url, ...userinfo}
 }
 
 /** Percent-decodes the username and password of a URL. Throws the result of `createError` if they are malformed. */

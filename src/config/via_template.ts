@@ -52,14 +52,10 @@ export const hasNodePlaceholder = (template: ViaTemplate): boolean =>
  * Substitutes the placeholders. {command} becomes a shell-quoted command line. Without it, the command's arguments are
  * appended.
  */
-export function fillTemplate(
-  template: ViaTemplate,
-  placeholders: NodePlaceholders,
-  command: readonly string[],
-): string[] {
-  const values = new Map(Object.entries({...placeholders, command: shellJoin(command)}))
+export function fillTemplate(template: ViaTemplate, placeholders: NodePlaceholders, argv: readonly string[]): string[] {
+  const values = new Map(Object.entries({...placeholders, command: shellJoin(argv)}))
   const tokens = template.map((token) =>
     token.replace(placeholderPattern, (text, name: string) => values.get(name) ?? text),
   )
-  return findPlaceholders(template).includes('command') ? tokens : [...tokens, ...command]
+  return findPlaceholders(template).includes('command') ? tokens : [...tokens, ...argv]
 }

@@ -3,7 +3,7 @@ import {isDeepStrictEqual} from 'node:util'
 import {parse, TomlError} from 'smol-toml'
 
 import {ConfigError} from '../../lib/errors.js'
-import {scanStatements, type TomlStatement} from './statements.js'
+import {type Span, scanStatements, type TomlStatement} from './statements.js'
 
 export type ProfileValue = string | number | boolean | readonly string[]
 
@@ -93,11 +93,6 @@ function appendProfile(text: string, name: string, changes: ProfileChanges): str
 function insertLines(text: string, offset: number, eol: string, lines: string): string {
   const head = text.slice(0, offset)
   return `${head}${head === '' || head.endsWith('\n') ? '' : eol}${lines}${text.slice(offset)}`
-}
-
-interface Span {
-  start: number
-  end: number
 }
 
 /** Finds the spans of the document that belong to a profile, including the comments inside them. */

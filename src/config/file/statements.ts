@@ -1,15 +1,18 @@
 import {parse} from 'smol-toml'
 
-/** A table header or key/value pair in a TOML document, with its offsets. */
-export interface TomlStatement {
+/** A range of offsets in a document. */
+export interface Span {
+  start: number
+  end: number
+}
+
+/** A table header or key/value pair in a TOML document. It spans whole lines, including the final newline. */
+export interface TomlStatement extends Span {
   isHeader: boolean
   /** The dotted key. For a pair, it does not include the key of the enclosing table. */
   path: readonly string[]
-  /** `start` and `end` span whole lines, including the final newline. */
-  start: number
-  end: number
   /** The span of a pair's value, without any trailing comment. */
-  value: {start: number; end: number}
+  value: Span
 }
 
 /** Lists the statements of a valid TOML document in order. Only blank lines and comments lie between them. */

@@ -57,11 +57,8 @@ export async function rewriteFile(
 async function resolveSymlinks(file: string): Promise<string> {
   let path = file
   for (let linkCount = 0; linkCount < 40; linkCount++) {
-    const isLink = await lstat(path).then(
-      (stats) => stats.isSymbolicLink(),
-      () => false,
-    )
-    if (!isLink) return realpath(path).catch(() => path)
+    const stats = await lstat(path).catch(() => undefined)
+    if (!stats?.isSymbolicLink()) return realpath(path).catch(() => path)
     path = resolve(dirname(path), await readlink(path))
   }
   throw new ConfigError(`The file ${file} is a circular link.`)

@@ -1,5 +1,6 @@
+import {resolve} from 'node:path'
 import {ConfigError} from '../../lib/errors.js'
-import type {SettingKey, SettingsLayer, SettingValues} from '../layers.js'
+import {configError, type SettingKey, type SettingsLayer, type SettingValues} from '../layers.js'
 
 /** A rabbitmqadmin profile converted to rmqctl's settings. */
 export interface ConvertedProfile {
@@ -24,15 +25,8 @@ export function createLayer(
   options: Pick<SettingsLayer, 'skipsHostnameCheck' | 'replacesApiPath'>,
 ): SettingsLayer {
   const source = (key: SettingKey) => describeKey(sourceKeys[key] ?? key, location)
-  return {
-    kind: 'profile',
-    profile: location.profile,
-    values,
-    file: location.file,
-    source,
-    createError: (message) => new ConfigError(message),
-    ...options,
-  }
+  const {profile, file} = location
+  return {kind: 'profile', profile, values, file, source, createError: configError, ...options}
 }
 
 /** Returns a single warning that lists all unknown keys, or an empty array if there are none. */
@@ -54,3 +48,6 @@ export const joinHostAndPort = (host: string, port: number) =>
 
 /** Returns a path prefix with a leading slash and no trailing slash, or '' for the root. */
 export const normalizePrefix = (text: string) => text.replace(/^\/*/, '/').replace(/\/+$/, '')
+
+/** Resolves a path relative to the working directory, unless it is absent or empty. */
+export const resolvePath = (text: string | undefined) => text && resolve(text)

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 import {parse, TomlError} from 'smol-toml'
 import {ConfigError} from '../../lib/errors.js'
 import {readTextFile} from '../../output/input.js'
-import {isTable} from '../toml.js'
+import {isTable, type TomlTable} from '../toml.js'
 import type {ConvertedProfile} from './conversion.js'
 import {type IniDocument, IniError, parseIni, readSection} from './ini.js'
 import {convertV1Profile} from './v1.js'
@@ -38,8 +38,10 @@ export async function readRabbitmqadminConfig(env: NodeJS.ProcessEnv): Promise<R
     throw new ConfigError(`The file ${file} cannot be read (${code}).`)
   }
   const toml = parseAsToml(text)
-  if (toml instanceof Map)
-    return {file, names: [...toml.keys()], convertProfile: (name) => convertTomlProfile(toml, name, file)}
+  if (toml instanceof Map) {
+    const convertProfile = (profile: string) => convertV2Profile(toml.get(profile) ?? {}, {profile, file})
+    return {file, names: [...toml.keys()], convertProfile}
+  }
   try {
     const ini = parseIni(text)
     const names = [...ini.keys()].filter((name) => name !== 'DEFAULT')
@@ -57,7 +59,7 @@ const v1OnlyKeys = /^(ssl.*|declare_vhost|request_timeout)$/
  * Returns the tables of a TOML document, or the line number of its syntax error. Some files without strings are valid
  * in both formats; for those, returns `undefined` if they contain keys specific to v1.
  */
-function parseAsToml(text: string): Map<string, Readonly<Record<string, unknown>>> | number | undefined {
+function parseAsToml(text: string): Map<string, TomlTable> | number | undefined {
   try {
     const tables = Object.entries<unknown>(parse(text))
     const pairs = tables.flatMap(([, table]) => (isTable(table) ? Object.entries(table) : []))
@@ -70,12 +72,6 @@ function parseAsToml(text: string): Map<string, Readonly<Record<string, unknown>
     throw error
   }
 }
-
-const convertTomlProfile = (
-  tables: ReadonlyMap<string, Readonly<Record<string, unknown>>>,
-  profile: string,
-  file: string,
-) => convertV2Profile(tables.get(profile) ?? {}, {profile, file})
 
 function convertIniProfile(
   ini: IniDocument,

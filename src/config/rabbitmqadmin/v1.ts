@@ -1,17 +1,7 @@
-import {resolve} from 'node:path'
-
 import {ConfigError} from '../../lib/errors.js'
 import type {SettingValues} from '../layers.js'
-import {
-  type ConvertedProfile,
-  createLayer,
-  describeKey,
-  describeUnknownKeys,
-  joinHostAndPort,
-  normalizePrefix,
-  type ProfileLocation,
-  parsePort,
-} from './conversion.js'
+import * as conversion from './conversion.js'
+import {type ConvertedProfile, describeKey, type ProfileLocation, resolvePath} from './conversion.js'
 
 /** All options of rabbitmqadmin v1, including the output options, which rmqctl ignores. */
 const knownKeys = new Set([
@@ -37,11 +27,8 @@ const knownKeys = new Set([
  * @throws ConfigError (78) if a value is invalid
  */
 export function convertV1Profile(section: ReadonlyMap<string, string>, location: ProfileLocation): ConvertedProfile {
-  const warnings = describeUnknownKeys(
-    [...section.keys()].filter((key) => !knownKeys.has(key)),
-    1,
-    location,
-  )
+  const unknownKeys = [...section.keys()].filter((key) => !knownKeys.has(key))
+  const warnings = conversion.describeUnknownKeys(unknownKeys, 1, location)
   const getString = (key: string) => section.get(key) || undefined
   const getBoolean = (key: string) => {
     const value = section.get(key) ?? ''
@@ -57,7 +44,7 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
 
   const baseUri = parseBaseUri(getString('base_uri'), location, warnings)
   const host = baseUri.host ?? getString('hostname') ?? 'localhost'
-  const port = parsePort(baseUri.port ?? getString('port') ?? '15672', location)
+  const port = conversion.parsePort(baseUri.port ?? getString('port') ?? '15672', location)
   const scheme = getBoolean('ssl') || baseUri.isTls ? 'https' : 'http'
   const username = baseUri.username ?? section.get('username')
   const password = baseUri.password ?? section.get('password')
@@ -70,8 +57,9 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
   if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
     throw new ConfigError(`${describeKey('request_timeout', location)} must be a whole number of seconds.`)
 
+  const prefix = conversion.normalizePrefix(getString('path_prefix') ?? '')
   const values: SettingValues = {
-    url: [`${scheme}://${joinHostAndPort(host, port)}${normalizePrefix(getString('path_prefix') ?? '')}/api`],
+    url: [`${scheme}://${conversion.joinHostAndPort(host, port)}${prefix}/api`],
     ...(username !== undefined && {username}),
     ...(password !== undefined && {password}),
     ...(vhost !== undefined && {vhost}),
@@ -90,18 +78,10 @@ export function convertV1Profile(section: ReadonlyMap<string, string>, location:
     ...{insecure: 'ssl_insecure', timeout: 'request_timeout'},
   }
   const options = getBoolean('ssl_disable_hostname_verification') ? {skipsHostnameCheck: true} : {}
-  return {layer: createLayer(values, sourceKeys, location, options), warnings}
+  return {layer: conversion.createLayer(values, sourceKeys, location, options), warnings}
 }
 
-const resolvePath = (text: string | undefined) => text && resolve(text)
-
-interface BaseUri {
-  isTls: boolean
-  host?: string | undefined
-  port?: string | undefined
-  username?: string | undefined
-  password?: string | undefined
-}
+type BaseUri = {isTls: boolean} & Partial<Record<'host' | 'port' | 'username' | 'password', string | undefined>>
 
 /**
  * Splits a base URI without percent-decoding it. As in rabbitmqadmin, the path is ignored. Unlike in rabbitmqadmin,

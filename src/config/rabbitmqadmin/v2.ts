@@ -1,17 +1,8 @@
-import {resolve} from 'node:path'
-
 import {ConfigError} from '../../lib/errors.js'
 import type {SettingValues} from '../layers.js'
-import {
-  type ConvertedProfile,
-  createLayer,
-  describeKey,
-  describeUnknownKeys,
-  joinHostAndPort,
-  normalizePrefix,
-  type ProfileLocation,
-  parsePort,
-} from './conversion.js'
+import type {TomlTable} from '../toml.js'
+import * as conversion from './conversion.js'
+import {type ConvertedProfile, describeKey, type ProfileLocation, resolvePath} from './conversion.js'
 
 const keyTypes = {
   base_uri: 'string',
@@ -26,23 +17,15 @@ const keyTypes = {
   ca_certificate_bundle_path: 'string',
   client_certificate_file_path: 'string',
   client_private_key_file_path: 'string',
-  ...{non_interactive: 'boolean', quiet: 'boolean', verbose: 'boolean', table_style: 'string'},
+  non_interactive: 'boolean',
+  quiet: 'boolean',
+  verbose: 'boolean',
+  table_style: 'string',
 } as const
 
-interface V2Profile {
-  base_uri?: string
-  tls?: boolean
-  scheme?: string
-  hostname?: string
-  port?: number
-  path_prefix?: string
-  username?: string
-  password?: string
-  virtual_host?: string
-  ca_certificate_bundle_path?: string
-  client_certificate_file_path?: string
-  client_private_key_file_path?: string
-}
+type ValueTypes = {string: string; boolean: boolean; number: number}
+
+type V2Profile = {[Key in keyof typeof keyTypes]?: ValueTypes[(typeof keyTypes)[Key]]}
 
 /**
  * Converts a table of a rabbitmqadmin v2 config file. In v2, the path prefix replaces `/api`, `tls` changes the default
@@ -50,16 +33,13 @@ interface V2Profile {
  *
  * @throws ConfigError (78) if a value is invalid
  */
-export function convertV2Profile(
-  rawTable: Readonly<Record<string, unknown>>,
-  location: ProfileLocation,
-): ConvertedProfile {
+export function convertV2Profile(rawTable: TomlTable, location: ProfileLocation): ConvertedProfile {
   const unknownKeys = Object.keys(rawTable).filter((key) => !Object.hasOwn(keyTypes, key))
-  const warnings = describeUnknownKeys(unknownKeys, 2, location)
+  const warnings = conversion.describeUnknownKeys(unknownKeys, 2, location)
   if (unknownKeys.includes('vhost')) warnings.push(`rabbitmqadmin 2 calls the virtual host virtual_host, not vhost.`)
   const table = validateTypes(rawTable, location)
   const {username, password, virtual_host: vhost} = table
-  const url = `${buildOrigin(table, location)}${normalizePrefix(table.path_prefix ?? '/api')}`
+  const url = `${buildOrigin(table, location)}${conversion.normalizePrefix(table.path_prefix ?? '/api')}`
   const cacert = resolvePath(table.ca_certificate_bundle_path)
   const [cert, key] = [resolvePath(table.client_certificate_file_path), resolvePath(table.client_private_key_file_path)]
   const values: SettingValues = {
@@ -77,15 +57,11 @@ export function convertV2Profile(
     cert: 'client_certificate_file_path',
     key: 'client_private_key_file_path',
   }
-  return {
-    layer: createLayer(values, sourceKeys, location, url.endsWith('/api') ? {} : {replacesApiPath: true}),
-    warnings,
-  }
+  const options = url.endsWith('/api') ? {} : {replacesApiPath: true}
+  return {layer: conversion.createLayer(values, sourceKeys, location, options), warnings}
 }
 
-const resolvePath = (text: string | undefined) => text && resolve(text)
-
-function validateTypes(rawTable: Readonly<Record<string, unknown>>, location: ProfileLocation): V2Profile {
+function validateTypes(rawTable: TomlTable, location: ProfileLocation): V2Profile {
   for (const [key, type] of Object.entries(keyTypes)) {
     if (rawTable[key] !== undefined && typeof rawTable[key] !== type) {
       const expected = type === 'boolean' ? 'true or false' : `a ${type}`
@@ -96,10 +72,8 @@ function validateTypes(rawTable: Readonly<Record<string, unknown>>, location: Pr
 }
 
 /** Only the scheme, host and port of a base URI are used. The username, password and path have separate keys. */
-function buildOrigin(
-  {base_uri: uri, tls = false, scheme = 'http', hostname, port}: V2Profile,
-  location: ProfileLocation,
-): string {
+function buildOrigin(profile: V2Profile, location: ProfileLocation): string {
+  const {base_uri: uri, tls = false, scheme = 'http', hostname, port} = profile
   if (!/^https?$/.test(scheme)) throw new ConfigError(`${describeKey('scheme', location)} must be http or https.`)
   if (uri !== undefined && !(URL.canParse(uri) && /^https?:/i.test(uri)))
     throw new ConfigError(`${describeKey('base_uri', location)} must be a URL of http or https.`)
@@ -108,5 +82,5 @@ function buildOrigin(
   const defaultPort = usesTls ? 15_671 : 15_672
   const host = base ? base.hostname : (hostname ?? 'localhost')
   const effectivePort = base ? base.port || defaultPort : (port ?? defaultPort)
-  return `${usesTls ? 'https' : scheme}://${joinHostAndPort(host, parsePort(`${effectivePort}`, location))}`
+  return `${usesTls ? 'https' : scheme}://${conversion.joinHostAndPort(host, conversion.parsePort(`${effectivePort}`, location))}`
 }
