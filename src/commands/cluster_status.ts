@@ -1,5 +1,5 @@
 import {ApiCommand} from '../cli/base/api.js'
-import {describeGaps, printReport} from '../cli/base/description.js'
+import {describeGaps, printReport} from '../cli/base/node_report.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {ClusterReport} from '../cli/views/cluster_status.js'
 import * as cluster from '../client/api/cluster.js'

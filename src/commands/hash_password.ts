@@ -3,7 +3,7 @@ import {createHash, randomBytes} from 'node:crypto'
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {BaseCommand} from '../cli/base/base.js'
-import {secret} from '../cli/parser/masking.js'
+import {secret} from '../cli/parser/redact_argv.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {readPassword} from '../output/prompt.js'
 

@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {createQueueTargets, lossFlags} from '../cli/base/counted_queues.js'
+import {createQueueTargets, lossFlags} from '../cli/base/queue_targets.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'

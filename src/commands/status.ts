@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {describeGaps, printReport} from '../cli/base/description.js'
+import {describeGaps, printReport} from '../cli/base/node_report.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {StatusReport} from '../cli/views/status.js'
 import {isUnit} from '../cli/views/units.js'

@@ -11,7 +11,7 @@ import type {AlignedListOptions, FormatOptions} from '../../output/formatters/fo
 import {type FormatterName, loadFormatter, machineReadableFormatters} from '../../output/formatters/index.js'
 import type {Io} from '../../output/io.js'
 import {foldText} from '../../output/terminal.js'
-import {builtRegistry} from '../parser/built.js'
+import {builtRegistry} from '../parser/built_registry.js'
 import {globalFlags, ignoredFlags, tableFlags} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
 import {type CommandClass, type CommandConfig, createCommand, type Effect} from '../parser/load.js'
@@ -313,7 +313,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
   /** Runs another command on the same broker: `this.config.runCommand`. */
   private async runCommand(id: string, argv: string[]): Promise<void> {
-    const {parseNested} = await import('../parser/prepare.js')
+    const {parseNested} = await import('../parser/parse_nested.js')
     const {context} = this
     const {Class, invocation} = await parseNested(context, this.invocation.manifest.registry, {id, argv})
     await createCommand(Class, {invocation, context, ...this.inheritedConfig}).start()
@@ -333,7 +333,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     options: Input<F, B, A> = this.ctor as never,
     argv?: string[],
   ): Promise<Only<ParserOutput<F, B, A>, 'args' | 'argv' | 'flags'>> {
-    const {parseNested} = await import('../parser/prepare.js')
+    const {parseNested} = await import('../parser/parse_nested.js')
     const Class = options as unknown as CommandClass
     const {manifest, command} = this.invocation
     const nested = argv && (await parseNested(this.context, manifest.registry, {id: command?.id ?? '', argv, Class}))
@@ -386,7 +386,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
 
 /** Runs the command that it is called on, as in `ListQueues.run()`. @throws ToolError */
 async function runClass(this: unknown, argv: string[] = process.argv.slice(2)): Promise<never> {
-  const {findId, parseNested} = await import('../parser/prepare.js')
+  const {findId, parseNested} = await import('../parser/parse_nested.js')
   const Class = this as CommandClass
   const context = createContext()
   const id = Class.id ?? (await findId(builtRegistry, Class))

@@ -14,7 +14,7 @@ import {
   isCipher,
   isHash,
 } from '../flags/ciphers.js'
-import {secret} from '../parser/masking.js'
+import {secret} from '../parser/redact_argv.js'
 import type {Printer} from './print.js'
 
 export const encryptionFlags = {

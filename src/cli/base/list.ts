@@ -160,12 +160,12 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   private async applySortAndLimit(items: readonly R[]): Promise<readonly R[]> {
     const {sort, reverse, limit} = this.listFlags
     if (sort === undefined && !reverse && limit === undefined) return items
-    const {sortAndLimit} = await import('./arrange.js')
+    const {sortAndLimit} = await import('./list_options.js')
     return sortAndLimit(items, sort === undefined ? undefined : this.columns[sort], this.listFlags)
   }
 
   private async itemsInAllVhosts(fields: string[]): Promise<R[]> {
-    const {listInAllVhosts} = await import('./arrange.js')
+    const {listInAllVhosts} = await import('./list_options.js')
     return listInAllVhosts(this.client, (vhost) => {
       this.flags.vhost = vhost
       return this.items(fields)
@@ -247,7 +247,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     const {describeMissingAccess} = await import('../../client/api/access.js')
     const missing = await describeMissingAccess(client, vhost)
     if (missing !== undefined || vhost === undefined || this.explicitVhost !== undefined) return missing
-    const {hasItemsInOtherVhosts} = await import('./arrange.js')
+    const {hasItemsInOtherVhosts} = await import('./list_options.js')
     const existsElsewhere = await hasItemsInOtherVhosts(client, vhost, (other) => {
       this.flags = {...flags, vhost: other}
       return this.items(fields).then((items) => this.filterItems(items))

@@ -7,7 +7,7 @@ import {selectionFlags, yesFlag} from '../parser/flags.js'
 import type {Effect} from '../parser/load.js'
 import type {Selection} from '../views/conditions.js'
 import {ApiCommand} from './api.js'
-import type {RemovalTargets, RemovalWording} from './selected.js'
+import type {RemovalTargets, RemovalWording} from './bulk_removal.js'
 
 /**
  * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and
@@ -83,7 +83,7 @@ export abstract class RemovalCommand<T extends typeof Command, R> extends ApiCom
 
   /** Imported lazily, since only a selection needs it. */
   private async createBulkRemoval(selection: Selection) {
-    const {BulkRemoval} = await import('./selected.js')
+    const {BulkRemoval} = await import('./bulk_removal.js')
     const {client, flags, statics, targets} = this
     return new BulkRemoval<R>({
       client,

@@ -10,7 +10,7 @@ import type {ConnectionFlags} from '../../config/options.js'
 import {UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
 import {readPassword} from '../../output/prompt.js'
-import {secret} from '../parser/masking.js'
+import {secret} from '../parser/redact_argv.js'
 
 export const settingArgs = {
   profile: Args.string({required: true, description: 'Name of the profile'}),

@@ -5,7 +5,7 @@ import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import type {Invocation} from './invocation.js'
 import type {CommandConfig} from './load.js'
-import {redactCommandLine} from './masking.js'
+import {redactCommandLine} from './redact_argv.js'
 import {formatUsage} from './usage.js'
 
 /**

@@ -5,7 +5,7 @@ import {assertNodeIsNotCount, assertSingleMatch, expandFlagAliases} from './flag
 import {getArgDefinitions, getCompatibleFlagDefinitions, getFlagDefinitions, globalFlags} from './flags.js'
 import {type Invocation, lastValue} from './invocation.js'
 import type {CommandClass} from './load.js'
-import {isFlagVisible, redactCommandLine} from './masking.js'
+import {isFlagVisible, redactCommandLine} from './redact_argv.js'
 import {type FlagDefinitions, type Options, type ParsedTokens, parseTokens, resolveFlagName} from './tokenize.js'
 import {isDryRunByVariable} from './variables.js'
 

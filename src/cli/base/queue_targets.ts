@@ -6,8 +6,8 @@ import type {HttpClient} from '../../client/http/client.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {selectPlural} from '../../lib/text.js'
 import type {Condition, Selection} from '../views/conditions.js'
+import type {RemovalTargets} from './bulk_removal.js'
 import {RemovalCommand} from './removal.js'
-import type {RemovalTargets} from './selected.js'
 
 type Queue = queues.Queue
 

@@ -1,11 +1,11 @@
 import {ToolError, UsageError} from '../../lib/errors.js'
 import type {Context} from '../../output/context.js'
+import {parseCommandFlags} from './command_flags.js'
 import {findCommand} from './find_command.js'
 import type {Invocation} from './invocation.js'
 import {parseCommandLine} from './invocation.js'
 import {type CommandClass, loadCommand} from './load.js'
 import {type Registry, readManifest} from './manifest.js'
-import {parseCommandFlags} from './read_options.js'
 import {identifyTool} from './tools.js'
 
 interface NestedCommand {

@@ -5,7 +5,7 @@ import {ToolError} from '../../lib/errors.js'
 import {formatCount} from '../../lib/numbers.js'
 import {type Columns, toRow} from '../../output/columns.js'
 import type {Selection} from '../views/conditions.js'
-import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './bulk_delete.js'
+import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './revalidate_removal.js'
 
 /** The objects that --match and --where select from, and how to remove them. */
 export interface RemovalTargets<R> {
