@@ -2,7 +2,7 @@ import {type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import type {HttpClient} from '../http/client.js'
 
 /**
- * Updates part of an object that the API can only replace as a whole: `PUT /api{path}`. The API has no conditional
+ * Updates part of an object that the API can only replace as a whole: `PUT /api/…`. The API has no conditional
  * requests, so a concurrent change between the read and the PUT is lost. The PUT therefore follows the read
  * immediately. If its response is lost, it is retried only if a new read yields the same body.
  *

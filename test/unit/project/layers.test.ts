@@ -1,4 +1,4 @@
-import {readdirSync, readFileSync} from 'node:fs'
+import {existsSync, readdirSync, readFileSync} from 'node:fs'
 import {posix} from 'node:path'
 import {fileURLToPath} from 'node:url'
 
@@ -29,6 +29,8 @@ const imports = [...sources].flatMap(([from, source]) =>
     to: `${posix.join(posix.dirname(from), path)}.ts`,
   })),
 )
+
+const sendsRequest = /\bclient\s*\.(get|list|put|post|delete)[<(]/
 
 type Import = (typeof imports)[number]
 
@@ -85,7 +87,7 @@ describe('src', () => {
   })
 
   it('sends requests only from client/api/, and from the rabbitmqadmin emulation', () => {
-    const senders = findSources(/\bclient\.(get|list|put|post|delete)[<(]/)
+    const senders = findSources(sendsRequest)
     expect(senders.filter((file) => !/^(client\/api|cli\/rabbitmqadmin)\//.test(file))).toEqual([])
   })
 
@@ -103,6 +105,28 @@ describe('src', () => {
 
   it('sleeps only through lib/clock.ts', () => {
     expect(findSources(/node:timers/)).toEqual(['lib/clock.ts'])
+  })
+
+  it('documents every exported function of client/ and operations/', () => {
+    const undocumented = /(?<!\*\/\n)^export (async |function |const \w+(: \w+)? = (async )?[(<])/m
+    expect(findSources(undocumented).filter((file) => /^(client|operations)\//.test(file))).toEqual([])
+  })
+
+  it('names the endpoint of every function in client/api/ that sends a request', () => {
+    const declarations = [...sources]
+      .filter(([file]) => file.startsWith('client/api/'))
+      .flatMap(([, source]) => source.split(/\n\n(?=\S)/))
+    const senders = declarations.filter(
+      (text) => /^export (async|function|const)/m.test(text) && sendsRequest.test(text),
+    )
+    expect(senders.length).toBeGreaterThan(100)
+    expect(senders.filter((text) => !/`(GET|PUT|POST|DELETE) \/api\//.test(text))).toEqual([])
+  })
+
+  it.each(['docs/architecture.md', 'CONTRIBUTING.md'])('has the files that %s names', (page) => {
+    const paths = readFileSync(`${root}/../${page}`, 'utf8').match(/(?<=`)(src|test|scripts)\/[a-z_/.]+(?=`)/g) ?? []
+    expect(paths.length).toBeGreaterThan(10)
+    expect(paths.filter((path) => !existsSync(`${root}/../${path}`))).toEqual([])
   })
 
   it('has no variable at module level', () => {
