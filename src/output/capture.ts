@@ -2,6 +2,7 @@ import {Readable} from 'node:stream'
 
 import type {Context} from './context.js'
 import {type Input, Io, type Output} from './io.js'
+import {Shutdown} from './signals.js'
 
 interface CaptureOptions {
   /** The stream on which the output is printed later. The output is laid out for that stream, but without colours. */
@@ -33,7 +34,9 @@ export class Capture {
       } as Output,
       stderr: {...pipeCapabilities, ...bufferCapabilities, write: (text) => (this.stderr += text)} as Output,
     }
-    this.context = {...parent, io: new Io(streams, parent.io.options, parent.io)}
+    const io = new Io(streams, parent.io.options, parent.io)
+    const shutdown = new Shutdown(parent.shutdown)
+    this.context = {io, env: parent.env, signal: shutdown.signal, shutdown}
   }
 
   /** The raw bytes written to stdout. */

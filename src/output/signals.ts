@@ -22,6 +22,11 @@ export class Shutdown {
   readonly #hooks = new Set<ShutdownHook>()
   readonly #controller = new AbortController()
   readonly signal = this.#controller.signal
+  /** Prints why stdout cannot be written. The context sets it. */
+  reportError = (_message: string) => {}
+
+  /** @param parent holds the hooks. A nested command has its own `signal`, so that a line of a batch runs to its end. */
+  constructor(private readonly parent?: Shutdown) {}
 
   /**
    * Registers a shutdown hook, which runs before the process terminates early. If it returns a promise, the process
@@ -30,6 +35,7 @@ export class Shutdown {
    * @returns a function that removes the hook
    */
   addHook(hook: ShutdownHook): () => void {
+    if (this.parent) return this.parent.addHook(hook)
     if (this.#hooks.size === 0) for (const name of terminationSignals) process.on(name, this.#onSignal)
     this.#hooks.add(hook)
     return () => {
@@ -53,7 +59,7 @@ export class Shutdown {
     const cancel = () => {
       for (const name of deferrableSignals) process.off(name, abort)
     }
-    if (!this.signal.aborted) for (const name of deferrableSignals) process.on(name, abort)
+    for (const name of deferrableSignals) process.on(name, abort)
     return cancel
   }
 
@@ -74,7 +80,7 @@ export class Shutdown {
   failOutput({code = ''}: NodeJS.ErrnoException): void {
     this.#runHooks(() => {
       if (code === 'EPIPE') process.exit(exitCodes.closedPipe)
-      process.stderr.write(`Error: the output cannot be written: ${outputErrorReasons[code] ?? code}.\n`)
+      this.reportError(`Error: the output cannot be written: ${outputErrorReasons[code] ?? code}.`)
       process.exit(exitCodes.output)
     })
   }

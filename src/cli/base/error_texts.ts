@@ -1,6 +1,6 @@
 import {AmqpError, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as overview from '../../client/api/overview.js'
-import * as releases from '../../client/api/versions.js'
+import * as versions from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {type ExitName, ToolError} from '../../lib/errors.js'
 
@@ -57,7 +57,7 @@ export const missingPasswordError = (exit: ExitName) =>
 export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
   const usageError = (text: string) => new ToolError(text, 'usage', {layout: 'block'})
   if (error instanceof QueueNotFound)
-    return (await releases.isBrokerAtLeast(client, '4.1')) ? usageError('No such queue was found') : error
+    return (await versions.isBrokerAtLeast(client, '4.1')) ? usageError('No such queue was found') : error
   if (!(error instanceof AmqpError && error.code === 'precondition_failed')) return error
   if ((await overview.getMajorVersion(client)) >= 4) return error
   return usageError(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty')

@@ -1,6 +1,6 @@
 import type {ReceivedMessage} from '../../client/api/messages.js'
 import type {Queue} from '../../client/api/queue.js'
-import * as releases from '../../client/api/versions.js'
+import * as versions from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Row} from '../../lib/erlang/term.js'
 import type {JsonObject} from '../../lib/json.js'
@@ -67,14 +67,14 @@ export async function countRemainingRequeues(
   queue: Queue,
   messages: readonly ReceivedMessage[],
 ): Promise<number | undefined> {
-  if (queue.type !== 'quorum' || messages.length === 0 || (await releases.isBrokerAtLeast(client, '4.3')))
+  if (queue.type !== 'quorum' || messages.length === 0 || (await versions.isBrokerAtLeast(client, '4.3')))
     return undefined
   const limits = [queue.arguments['x-delivery-limit'], queue.effective_policy_definition?.['delivery-limit']]
   const configuredLimits = limits.filter((limit) => typeof limit === 'number')
   const limit =
     configuredLimits.length > 0
       ? Math.min(...configuredLimits)
-      : (await releases.isBrokerAtLeast(client, '4.0'))
+      : (await versions.isBrokerAtLeast(client, '4.0'))
         ? defaultDeliveryLimit
         : -1
   if (limit < 0) return undefined

@@ -141,7 +141,9 @@ export async function toCloseReason(client: HttpClient, explanation: string): Pr
 export async function findByClient(client: HttpClient, addressOrName: string): Promise<string[]> {
   const connections = await listAllProtocols(client, ['name', 'user_provided_name'])
   return connections
-    .filter(({name, user_provided_name: own}) => own === addressOrName || name.startsWith(`${addressOrName} -> `))
+    .filter(
+      ({name, user_provided_name}) => user_provided_name === addressOrName || name.startsWith(`${addressOrName} -> `),
+    )
     .map(({name}) => name)
 }
 

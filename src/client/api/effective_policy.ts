@@ -221,8 +221,8 @@ function listUnsupportedSettings(type: string, version: string): Set<string> {
   const cached = unsupportedSettingsCache.get(key)
   if (cached) return cached
   const {always = '', since = {}, before = {}} = unsupportedByQueueType[type] ?? {}
-  const newlyUnsupported = Object.entries(since).filter(([release]) => isAtLeast(version, release))
-  const notYetSupported = Object.entries(before).filter(([release]) => !isAtLeast(version, release))
+  const newlyUnsupported = Object.entries(since).filter(([minVersion]) => isAtLeast(version, minVersion))
+  const notYetSupported = Object.entries(before).filter(([minVersion]) => !isAtLeast(version, minVersion))
   const conditional = [...newlyUnsupported, ...notYetSupported].map(([, names]) => names)
   const settings = new Set([always, ...conditional].flatMap((names) => names.split(' ')))
   unsupportedSettingsCache.set(key, settings)

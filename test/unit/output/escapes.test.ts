@@ -115,6 +115,5 @@ it('few modules write to the streams of the process: that for all text, and thos
     'output/io.ts',
     'output/progress.ts',
     'output/screen/watch.ts',
-    'output/signals.ts',
   ])
 })

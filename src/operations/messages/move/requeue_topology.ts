@@ -1,7 +1,7 @@
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import {countOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
-import * as releases from '../../../client/api/versions.js'
+import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll} from '../../../lib/parallel.js'
@@ -43,7 +43,7 @@ export class RequeueTopology {
 
   static async open(client: HttpClient, source: ResourceRef, origins: DeadLetterOrigins): Promise<RequeueTopology> {
     const topology = new RequeueTopology(client, source, origins)
-    const hasLastDeathHeaders = await releases.isBrokerAtLeast(client, '4.0')
+    const hasLastDeathHeaders = await versions.isBrokerAtLeast(client, '4.0')
     await topology.route
       .open(() => topology.#build(origins, hasLastDeathHeaders))
       .catch(async (error) => {
