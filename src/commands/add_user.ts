@@ -57,7 +57,7 @@ export default class AddUser extends ActionCommand<typeof AddUser> {
     const password = this.args.password ?? (await readPassword(this.context, prompt, this.isQuiet))
     if (password === undefined) throw missingPasswordError('dataError')
     if (!isHashed) return {password}
-    if (!isBase64(password)) throw new ToolError(invalidHashMessage, 'dataError', {layout: 'block'})
+    if (!isBase64(password)) throw ToolError.block(invalidHashMessage, 'dataError')
     return {password_hash: password}
   }
 }

@@ -53,7 +53,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
   private compare() {
     const {vhost, override: overrides} = this.flags
     const options = {context: this.context, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
-    return Comparison.fromFiles(this.client, this.args.file as unknown as string[], options, toScopeOptions(this.flags))
+    return Comparison.fromFiles(this.client, this.args.file, options, toScopeOptions(this.flags))
   }
 
   protected override banner() {

@@ -36,6 +36,6 @@ export default class AuthenticateUser extends ActionCommand<typeof AuthenticateU
     if (await users.verifyPassword(this.client, username, password)) return 'Success'
     const reason = password === '' ? blankPasswordReason : '- invalid credentials'
     const text = `Error: failed to authenticate user "${username}"\nuser '${username}' ${reason}`
-    throw new ToolError(text, 'dataError', {layout: 'block'})
+    throw ToolError.block(text, 'dataError')
   }
 }

@@ -32,7 +32,7 @@ export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   /** The topic, if the arguments name one, and the prefix. */
   private get query(): {topic: string; prefix: string} {
     const {tool, topic} = this.invocation
-    const args = this.args.prefix as unknown as string[]
+    const args = this.args.prefix
     const [first = '', second] = args
     const isTopic = topic === tool.topic && tool.subtopics.includes(first) && second !== undefined
     if (args.length > (isTopic ? 2 : 1)) throw UsageError.tooManyArguments()

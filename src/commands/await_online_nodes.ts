@@ -40,6 +40,6 @@ export default class AwaitOnlineNodes extends WaitCommand<typeof AwaitOnlineNode
   }
 
   protected override async createWaitError() {
-    return new ToolError(this.timeoutMessage, 'software', {layout: 'block'})
+    return ToolError.block(this.timeoutMessage, 'software')
   }
 }

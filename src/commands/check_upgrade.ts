@@ -82,29 +82,20 @@ export default class CheckUpgrade extends ApiCommand<typeof CheckUpgrade> {
     const {file} = this.flags
     const cluster = file ?? (await overview.getClusterName(this.client))
     const state = file === undefined ? await fetchPreUpgradeState(this.client) : await readFile(this.context, file)
-    const to = this.args.release ?? findNextVersion(state.from) ?? state.from
-    const upgrade = {...state, to, path: findUpgradePath(state.from, to)}
+    const {from} = state
+    const to = this.args.release ?? findNextVersion(from) ?? from
+    const upgrade = {...state, to, path: findUpgradePath(from, to)}
     const findings = prependCommandFlags(runUpgradeRules(upgrade), toConnectionArgs(this.invocation.options))
     const blockerCount = findings.filter(({level}) => blockingLevels.has(level)).length
     const text = formatFindings(findings, createFindingStyle(this.io.stdout, this.flags.verbose))
     const conclusion = blockerCount === 0 ? formatConclusion(upgrade, findings) : ''
     await this.printResultAs({
-      text: `${formatHeading(cluster, upgrade)}\n\n${text}${conclusion}${this.formatFullPathAdvice(state.from)}`,
-      object: fromJson({
-        cluster,
-        from: state.from,
-        to,
-        path: upgrade.path ?? null,
-        findings: findings.map(findingToJson),
-      }),
+      text: `${formatHeading(cluster, upgrade)}\n\n${text}${conclusion}${this.formatFullPathAdvice(from)}`,
+      object: fromJson({cluster, from, to, path: upgrade.path ?? null, findings: findings.map(findingToJson)}),
       rows: findings.map((finding) => Object.entries(toFindingRow(finding))),
     })
-    if (blockerCount > 0)
-      throw new ToolError(
-        `${blockerCount === 1 ? 'One thing' : `${blockerCount} things`} must be repaired before the upgrade.`,
-        'unavailable',
-        {layout: 'bare'},
-      )
+    const subject = blockerCount === 1 ? 'One thing' : `${blockerCount} things`
+    if (blockerCount > 0) throw ToolError.bare(`${subject} must be repaired before the upgrade.`, 'unavailable')
   }
 
   /** How to check the whole upgrade path, if only its first version was checked. */
@@ -133,9 +124,8 @@ async function readFile(context: Context, file: string): Promise<PreUpgradeState
 function formatHeading(cluster: string, {from, to, path}: UpgradeContext): string {
   const between = path?.slice(0, -1) ?? []
   const versions = path?.length === 0 ? from : `${from} → ${to}`
-  return [cluster, `RabbitMQ ${versions}`, ...(between.length > 0 ? [`by way of ${formatList(between)}`] : [])].join(
-    ' · ',
-  )
+  const detour = between.length > 0 ? ` · by way of ${formatList(between)}` : ''
+  return `${cluster} · RabbitMQ ${versions}${detour}`
 }
 
 function formatConclusion({path}: UpgradeContext, findings: readonly Finding[]): string {

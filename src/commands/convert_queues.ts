@@ -53,20 +53,16 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
     parseMatchFlag(this.flags.match)
     if (this.flags['all-vhosts'] && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts exclude each other')
-    if (this.flags['all-vhosts'] && this.names.length > 0)
+    if (this.flags['all-vhosts'] && this.args.queue)
       throw new UsageError('--all-vhosts takes no names of queues: use --match')
   }
 
-  private get names() {
-    return (this.args.queue ?? []) as unknown as string[]
-  }
-
   private async compare() {
-    const {client, flags, names} = this
+    const {client, flags} = this
     const vhostNames = flags['all-vhosts'] ? (await vhosts.list(client, ['name'])).map(({name}) => name) : [flags.vhost]
     const {definitions, notes} = await planQuorumConversion(client, {
       vhosts: vhostNames,
-      names,
+      names: this.args.queue ?? [],
       isMatch: parseMatchFlag(flags.match),
       ignoresClients: flags['ignore-clients'],
     })

@@ -33,10 +33,10 @@ export default class DeleteBinding extends ActionCommand<typeof DeleteBinding> {
         (key === undefined || each.routing_key === key) &&
         (argument === undefined || bindings.hasSameArguments(each, binding)),
     )
-    const [first, ...others] = matches
+    const [first] = matches
     if (!first)
       throw new ToolError(`there is no such binding of ${describeBinding(this.args, this.flags)}.`, 'dataError')
-    if (others.length > 0) {
+    if (matches.length > 1) {
       const lines = matches.map(
         (each) => `--routing-key ${JSON.stringify(each.routing_key)} with arguments ${JSON.stringify(each.arguments)}`,
       )

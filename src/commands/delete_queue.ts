@@ -94,19 +94,17 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     ]
     return {
       ...createQueueTargets(client, flags, selection),
-      async remove(queue: queues.Queue) {
-        try {
-          await queues.remove(client, flags.vhost, queue.name, queues.hasStaleCounts(queue) ? [] : checks)
-        } catch (error) {
-          // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
-          if (error instanceof QueueNotFound) throw await queues.explainNotFound(client, flags.vhost, queue.name)
-          if (!(error instanceof AmqpError) || error.code !== 'precondition_failed') throw error
-          throw new RemovalSkipped(
-            error.subject.endsWith('in use') ? 'it has a consumer by now' : 'it has messages by now',
-          )
-        }
-      },
+      remove: (queue: queues.Queue) => this.removeSelected(queue, queues.hasStaleCounts(queue) ? [] : checks),
     }
+  }
+
+  private async removeSelected({name}: queues.Queue, checks: queues.DeleteCondition[]) {
+    await queues.remove(this.client, this.flags.vhost, name, checks).catch(async (error) => {
+      // 3.10.8 responds with 404 for a queue whose node is down, and keeps it.
+      if (error instanceof QueueNotFound) throw await queues.explainNotFound(this.client, this.flags.vhost, name)
+      if (!(error instanceof AmqpError) || error.code !== 'precondition_failed') throw error
+      throw new RemovalSkipped(error.subject.endsWith('in use') ? 'it has a consumer by now' : 'it has messages by now')
+    })
   }
 
   private get conditions() {

@@ -38,7 +38,7 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
         this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
       const isNew = (await overview.getMajorVersion(this.client)) >= 4
-      throw new ToolError(formatShovelNotFound(await this.node(), vhost, isNew), 'unavailable', {layout: 'block'})
+      throw ToolError.block(formatShovelNotFound(await this.node(), vhost, isNew), 'unavailable')
     }
   }
 }

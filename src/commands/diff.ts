@@ -47,14 +47,10 @@ export default class Diff extends ApiCommand<typeof Diff> {
   static override limits = {idleMs: 0}
   static override effect = 'read' as const
 
-  private get files() {
-    return (this.args.file ?? []) as unknown as string[]
-  }
-
   protected override validate() {
     const {from} = this.flags
-    if (from === undefined && this.files.length === 0) throw UsageError.notEnoughArguments()
-    if (from !== undefined && this.files.length > 0) throw new UsageError('give either files or --from')
+    if (from === undefined && !this.args.file) throw UsageError.notEnoughArguments()
+    if (from !== undefined && this.args.file) throw new UsageError('give either files or --from')
   }
 
   protected override resolveSettings() {
@@ -65,8 +61,9 @@ export default class Diff extends ApiCommand<typeof Diff> {
   /** With --from, objects that exist only on the target cluster are shown too. */
   private async compare(): Promise<Comparison> {
     const {flags, client, explicitVhost} = this
+    const {file: files = []} = this.args
     const options = {context: this.context, vhost: explicitVhost, defaultVhost: flags.vhost, overrides: flags.override}
-    if (flags.from === undefined) return Comparison.fromFiles(client, this.files, options, toScopeOptions(flags))
+    if (flags.from === undefined) return Comparison.fromFiles(client, files, options, toScopeOptions(flags))
     const settings = await resolveCluster(flags.from, {...flags, vhost: undefined}, this.context)
     const source = connect(this.io, settings, {idleMs: 0})
     try {
@@ -101,6 +98,6 @@ export default class Diff extends ApiCommand<typeof Diff> {
       await assertAccess(client, changes).catch((error: Error) =>
         this.io.warn(`Note: apply would fail: ${error.message}`),
       )
-    if (flags['exit-code'] && changes.length > 0) throw new ToolError('', 'differs', {layout: 'bare'})
+    if (flags['exit-code'] && changes.length > 0) throw ToolError.bare('', 'differs')
   }
 }

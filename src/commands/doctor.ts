@@ -7,6 +7,7 @@ import {checkFilePermissions} from '../config/check.js'
 import {connect} from '../config/connect.js'
 import {resolveSettings, type Settings} from '../config/resolve.js'
 import {ToolError} from '../lib/errors.js'
+import {groupBy} from '../lib/text.js'
 import {ClusterView} from '../operations/diagnostics/cluster.js'
 import {type CheckResult, messageToResult} from '../operations/diagnostics/connectivity/check_results.js'
 import {checkEndpoint} from '../operations/diagnostics/connectivity/endpoint.js'
@@ -63,16 +64,11 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     const checks = await this.checkConnectivity(settings)
     const failures = checks.filter(({verdict}) => verdict === 'failed')
     const {findings, hidden} = failures.length === 0 ? await this.checkCluster(settings) : {findings: [], hidden: []}
+    const results = checks.map(({isAccessDenied: _, ...result}) => result)
     await this.printResultAs({
       text: describeChecks(this.io.stdout, checks, this.flags.verbose) + this.describe(findings, failures.length === 0),
-      object: fromJson({
-        checks: checks.map(({isAccessDenied: _, ...check}) => ({...check})),
-        findings: findings.map(findingToJson),
-        hidden,
-      }),
-      rows: [...checks.map(({isAccessDenied: _, ...row}) => row), ...findings.map(toFindingRow)].map((row) =>
-        Object.entries(row),
-      ),
+      object: fromJson({checks: results, findings: findings.map(findingToJson), hidden}),
+      rows: [...results, ...findings.map(toFindingRow)].map((row) => Object.entries(row)),
     })
     if (hidden.length > 0) this.io.warn(`Not looked at, since the user may not see them: ${hidden.join(', ')}.`)
     if (failures.length > 0) {
@@ -134,13 +130,11 @@ const toFindingRow = (finding: Finding): Record<keyof Omit<Check, 'isAccessDenie
 function describeChecks(stdout: Output, checks: readonly Check[], showsAll: boolean): string {
   const color = stdout.hasColor ? colorizeCell : (text: string) => text
   const visible = checks.filter(({verdict}) => showsAll || verdict !== 'ok')
-  const groups = [...new Set(visible.map(({endpoint}) => endpoint))].map((endpoint) => {
-    const lines = visible
-      .filter((check) => check.endpoint === endpoint)
-      .map(({check, verdict, detail, next}) => {
-        const description = escapeLineForTerminal([detail, next].filter(Boolean).join(': '))
-        return [`${verdict.padEnd(7)}  ${check}`, description] as const
-      })
+  const groups = [...groupBy(visible, ({endpoint}) => endpoint)].map(([endpoint, group]) => {
+    const lines = group.map(({check, verdict, detail, next}) => {
+      const description = escapeLineForTerminal([detail, next].filter(Boolean).join(': '))
+      return [`${verdict.padEnd(7)}  ${check}`, description] as const
+    })
     const text = formatDescriptionList(lines, getWrapWidth(stdout))
     return `${endpoint || 'Configuration file'}\n${text.replace(/^ {2}(\w+)/gm, (_, verdict) => `  ${color(verdict, 'verdict')}`)}\n`
   })

@@ -42,9 +42,8 @@ export default class Dump extends ApiCommand<typeof Dump> {
   }
 
   protected override banner() {
-    return this.args.file === undefined || this.args.file === '-'
-      ? undefined
-      : `Writing definitions to ${this.args.file} ...`
+    const {file = '-'} = this.args
+    return file === '-' ? undefined : `Writing definitions to ${file} ...`
   }
 
   protected override async work() {

@@ -4,7 +4,7 @@ import {ActionCommand} from '../cli/base/action.js'
 import {FeatureFlagUnsupported} from '../client/api/broker_errors.js'
 import * as features from '../client/api/features.js'
 import * as nodeVersions from '../client/api/node_versions.js'
-import {ToolError, UsageError} from '../lib/errors.js'
+import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 
 export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatureFlag> {
   static override summary = 'Enable a feature flag, or all stable ones'
@@ -37,13 +37,12 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
   protected override async perform() {
     const {feature_flag: name} = this.args
     const hasOptedIn = this.flags['opt-in'] || this.flags.experimental
-    if (name === 'all' && hasOptedIn) throw createOptInError()
+    if (name === 'all' && hasOptedIn) throw ToolError.block(optInMessage, 'usage')
     try {
       await (name === 'all' ? this.enableAll() : features.enableFlag(this.client, name, hasOptedIn))
     } catch (error) {
       if (!(error instanceof FeatureFlagUnsupported)) throw error
-      const text = `This feature flag is not supported by node ${await this.node()}`
-      throw new ToolError(text, 'usage', {layout: 'block'})
+      throw ToolError.block(`This feature flag is not supported by node ${await this.node()}`, 'usage')
     }
   }
 
@@ -51,7 +50,8 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
   private async enableAll() {
     const enabled = await features.enableAllFlags(this.client)
     if (enabled.length > 0) return
-    const members = await nodeVersions.list(this.client).catch(ignoreToolError)
+    // A request that only serves a warning must not fail the command.
+    const members = await nodeVersions.list(this.client).catch(ignoreError(ToolError))
     const mismatch = members && nodeVersions.findMismatch(members)
     if (mismatch)
       this.warn(
@@ -60,15 +60,6 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
   }
 }
 
-/** A request that only serves a warning must not fail the command. */
-function ignoreToolError(error: unknown): undefined {
-  if (!(error instanceof ToolError)) throw error
-}
-
-const createOptInError = () =>
-  new ToolError(
-    // "if to enable" is a typo in rabbitmqctl.
-    '`--opt-in` (aliased as `--experimental`) flag is not allowed when enabling all feature flags.\nUse --opt-in with a specific feature flag name if to enable an opt-in flag',
-    'usage',
-    {layout: 'block'},
-  )
+/** "if to enable" is a typo in rabbitmqctl. */
+const optInMessage =
+  '`--opt-in` (aliased as `--experimental`) flag is not allowed when enabling all feature flags.\nUse --opt-in with a specific feature flag name if to enable an opt-in flag'

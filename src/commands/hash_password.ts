@@ -51,11 +51,10 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
 
   protected override async work() {
     const password = this.args.cleartext_password ?? (await readPassword(this.context, 'Password: ', this.isQuiet))
-    if (password === undefined) throw new ToolError('not_enough_args', 'unavailable', {layout: 'block'})
+    if (password === undefined) throw ToolError.block('not_enough_args', 'unavailable')
     const salt = randomBytes(4)
     const algorithm = algorithms.get(this.flags['hashing-algorithm'].toLowerCase()) ?? 'sha256'
-    await this.printValue(
-      Buffer.concat([salt, createHash(algorithm).update(salt).update(password).digest()]).toString('base64'),
-    )
+    const hash = createHash(algorithm).update(salt).update(password).digest()
+    await this.printValue(Buffer.concat([salt, hash]).toString('base64'))
   }
 }

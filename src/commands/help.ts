@@ -44,21 +44,12 @@ export default class Help extends BaseCommand<typeof Help> {
       const page = this.flags['list-commands'] ? pages.formatCommandList : pages.formatIndex
       return this.io.print(`${page({...this.invocation, topic}, this.io.stdout)}\n`)
     }
-    if (!tool.isCompatibilityMode)
-      throw new ToolError(
-        await describeUnknownCommand({manifest, tool, topic, args: [], rawArgv: []}, name, name),
-        'usage',
-        {
-          layout: 'bare',
-        },
-      )
+    if (!tool.isCompatibilityMode) {
+      const text = await describeUnknownCommand({manifest, tool, topic, args: [], rawArgv: []}, name, name)
+      throw ToolError.bare(text, 'usage')
+    }
     const suggestion = findClosestMatch(name, listCommands(manifest, topic).keys())
-    throw new ToolError(
-      `\nCommand '${name}' not found.${suggestion ? ` \nDid you mean '${suggestion}'? \n` : ''}`,
-      'usage',
-      {
-        layout: 'block',
-      },
-    )
+    const advice = suggestion ? ` \nDid you mean '${suggestion}'? \n` : ''
+    throw ToolError.block(`\nCommand '${name}' not found.${advice}`, 'usage')
   }
 }

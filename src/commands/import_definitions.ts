@@ -61,9 +61,8 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
   }
 
   protected override async work() {
-    const selected = this.selectDefinitions(
-      await parseDefinitions(await readDefinitionsText(this.io, this.args.file_path)),
-    )
+    const text = await readDefinitionsText(this.io, this.args.file_path)
+    const selected = this.selectDefinitions(await parseDefinitions(text))
     this.size = Object.values(selected).flat().length
     const isUnchanged = this.flags['skip-if-unchanged'] && (await definitions.isAlreadyImported(this.client, selected))
     // The import may change the caller's password, so what the output needs is requested before it.

@@ -31,22 +31,17 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
     return `Listing consumers in vhost ${this.flags.vhost} ...`
   }
 
-  protected override async items(requiredFields: string[]) {
-    if (!requiredFields.includes('user_provided_name'))
-      return consumers.list(this.client, this.flags.vhost, requiredFields)
-    const items = await consumers.list(this.client, this.flags.vhost, [
-      ...requiredFields,
-      'channel_details.connection_name',
-    ])
+  protected override async items(fields: string[]) {
+    const {vhost} = this.flags
+    if (!fields.includes('user_provided_name')) return consumers.list(this.client, vhost, fields)
+    const items = await consumers.list(this.client, vhost, [...fields, 'channel_details.connection_name'])
     return withClientNames(this.client, items, ({channel_details: {connection_name: name}}) => name)
   }
 
   /** rabbitmqctl always prints the columns in this order, whatever order is requested. */
   protected override row(names: readonly string[], item: Consumer) {
-    const row = super.row(
-      Object.keys(consumerColumns).filter((name) => names.includes(name)),
-      item,
-    )
+    const ordered = Object.keys(consumerColumns).filter((name) => names.includes(name))
+    const row = super.row(ordered, item)
     const group = this.byQueue.get(item.queue.name) ?? []
     group.push(row)
     this.byQueue.set(item.queue.name, group)

@@ -42,8 +42,7 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
     const {node = ''} = this.flags
     if (!this.isNoOp) {
       const reason = await health.checkNode(this.client, this.settings.node?.name)
-      if (reason !== undefined)
-        throw new ToolError(`Error: health check failed. Message: ${reason}`, 'software', {layout: 'block'})
+      if (reason !== undefined) throw ToolError.block(`Error: health check failed. Message: ${reason}`, 'software')
       await this.printValue('Health check passed')
     } else if (this.isObjectFormat) await this.printValue(termMap({node, result: 'ok'}))
   }

@@ -1,9 +1,6 @@
 import * as Args from '@oclif/core/args'
-import * as Flags from '@oclif/core/flags'
 import {ActionCommand} from '../cli/base/action.js'
-import {pairsFlag} from '../cli/flags/pairs.js'
-import {readInputMessages} from '../cli/flags/published_messages.js'
-import {timeout, vhost} from '../cli/parser/flags.js'
+import {publishFlags, readInputMessages} from '../cli/flags/published_messages.js'
 import * as messages from '../client/api/messages.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {pluralize} from '../lib/text.js'
@@ -30,28 +27,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   }
   static override verifyWith = 'list_queues'
   static override args = {payload: Args.string({description: 'Text of the message, or - for standard input'})}
-  static override flags = {
-    ...vhost,
-    exchange: Flags.string({
-      helpValue: '<exchange>',
-      summary: 'Exchange to publish to (default: the default exchange)',
-    }),
-    'routing-key': Flags.string({
-      helpValue: '<key>',
-      summary: 'Routing key; for the default exchange the name of a queue',
-    }),
-    header: pairsFlag('Header such as retries=3; JSON if it parses, else text; may be repeated'),
-    property: pairsFlag('AMQP property such as content_type=application/json; may be repeated'),
-    transient: Flags.boolean({summary: 'Do not keep the message when the broker restarts'}),
-    file: Flags.string({helpValue: '<file>', summary: 'Take the payload from a file'}),
-    'each-line': Flags.boolean({summary: 'Publish each line of the payload as a message of its own'}),
-    from: Flags.string({helpValue: '<file>', summary: 'Publish messages from JSON lines; - reads standard input'}),
-    'allow-data-loss': Flags.boolean({
-      summary:
-        'With --from: leave out headers that the management API cannot publish, and let a full queue drop its oldest messages',
-    }),
-    ...timeout,
-  }
+  static override flags = publishFlags
 
   private publishedCount = 0
   /** With --from, the line number of the last published message. */

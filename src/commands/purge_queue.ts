@@ -46,11 +46,9 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   }
 
   protected override async perform() {
-    try {
-      await queues.purge(this.client, this.flags.vhost, this.args.queue)
-    } catch (error) {
+    await queues.purge(this.client, this.flags.vhost, this.args.queue).catch(async (error) => {
       if (!(error instanceof QueueNotFound) || (await overview.getMajorVersion(this.client)) < 4) throw error
       throw objectNotFoundError()
-    }
+    })
   }
 }

@@ -17,6 +17,6 @@ export default class SetLogLevel extends ViaCommand<typeof SetLogLevel> {
   protected override validate() {
     const {log_level: level} = this.args
     const message = `level ${level} is not supported. Try one of ${levels.join(', ')}`
-    if (!levels.includes(level)) throw new ToolError(message, 'unavailable', {layout: 'block'})
+    if (!levels.includes(level)) throw ToolError.block(message, 'unavailable')
   }
 }

@@ -20,7 +20,7 @@ export default class Validate extends BaseCommand<typeof Validate> {
   static override access = 'no broker'
 
   protected override async work() {
-    const desired = await loadDesiredState(this.args.file as unknown as string[], {
+    const desired = await loadDesiredState(this.args.file, {
       context: this.context,
       vhost: this.flags.vhost,
       defaultVhost: '/',

@@ -41,6 +41,11 @@ export class ToolError extends Error {
   readonly exitCode: number
   readonly layout: ErrorLayout
 
+  /** An error that is printed on the lines below `Error:`, as most errors of rabbitmqctl are. */
+  static block = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'block'})
+  /** An error that is printed without `Error:`. */
+  static bare = (message: string, exit: ExitName) => new ToolError(message, exit, {layout: 'bare'})
+
   /** @param message one sentence, without secrets */
   constructor(message: string, exit: ExitName, options: ToolErrorOptions = {}) {
     super(message, options)

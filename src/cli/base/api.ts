@@ -260,13 +260,11 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
 
   /** The node that a JSON or YAML result names. It is empty if the request fails, because the work has succeeded. */
   protected async nodeForResult(): Promise<string> {
-    try {
-      return await this.node()
-    } catch (error) {
+    return this.node().catch((error) => {
       if (!(error instanceof ToolError)) throw error
       this.warn(`the command succeeded, but the name of the node is unknown: ${error.message}`)
       return ''
-    }
+    })
   }
 
   /** Wraps a result as rabbitmqctl does: JSON and YAML include the node. */

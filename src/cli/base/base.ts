@@ -270,14 +270,8 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
   protected get listOptions(): AlignedListOptions {
     const {stdout, options} = this.io
     const banner = this.isQuiet ? undefined : this.fullBanner()
-    return {
-      width: stdout.columns,
-      isAscii: options.isAscii,
-      columns: {},
-      keyFields: [],
-      hasExplicitColumns: false,
-      banner,
-    }
+    const {isAscii} = options
+    return {width: stdout.columns, isAscii, columns: {}, keyFields: [], hasExplicitColumns: false, banner}
   }
 
   /** A value in the chosen format, redacted, with its newline. */

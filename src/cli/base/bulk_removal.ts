@@ -5,21 +5,8 @@ import {ToolError} from '../../lib/errors.js'
 import {formatCount} from '../../lib/numbers.js'
 import {type Columns, toRow} from '../../output/columns.js'
 import type {Selection} from '../views/conditions.js'
+import type {RemovalTargets} from './revalidate_removal.js'
 import {type RemovalOutcome, removeWithRevalidation, type SelectionSnapshot} from './revalidate_removal.js'
-
-/** The objects that --match and --where select from, and how to remove them. */
-export interface RemovalTargets<R> {
-  /** Lists all objects in their current state. @param fields the response fields that each item must have */
-  list(fields: string[]): Promise<R[]>
-  /** @throws RemovalSkipped */
-  remove(item: R): Promise<unknown>
-  /** Whether the object can be removed only by name. */
-  isProtected?(item: R): boolean
-  /** Describes what would be lost with these objects, as a sentence. */
-  describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
-  /** Explains why the flags do not allow removing these objects, as a sentence. */
-  findBlocker?(items: readonly R[]): string | undefined
-}
 
 /** The nouns for the objects and the verbs for their removal. */
 export interface RemovalWording {
@@ -67,25 +54,17 @@ export class BulkRemoval<R> {
     const blocker = items.length > 0 ? targets.findBlocker?.(items) : undefined
     if (items.length === 0 || !isAllowed || blocker !== undefined) {
       await this.printMatches(snapshot)
-      if (items.length > 0) throw await this.createRefusalError(items, blocker, isAllowed)
+      if (items.length > 0) throw ToolError.bare(await this.describeRefusal(items, blocker, isAllowed), 'differs')
       return
     }
     client.changes.expectedCount = items.length
-    const outcomes = await removeWithRevalidation(snapshot, {
-      takeSnapshot: () => this.takeSnapshot([]),
-      remove: (item) => targets.remove(item),
-      findBlocker: (item) => targets.findBlocker?.([item]),
-    })
+    const outcomes = await removeWithRevalidation(snapshot, targets, () => this.takeSnapshot([]))
     await this.printOutcomes(outcomes)
     const failed = outcomes.filter(({error}) => error)
     if (failed.length > 0) throw createFailureError(failed, outcomes.length, wording)
   }
 
-  private async createRefusalError(
-    items: readonly R[],
-    blocker: string | undefined,
-    isAllowed: boolean,
-  ): Promise<ToolError> {
+  private async describeRefusal(items: readonly R[], blocker: string | undefined, isAllowed: boolean) {
     const {targets, wording} = this.options
     const {many, verb, done} = wording
     const sentences = [
@@ -96,14 +75,16 @@ export class BulkRemoval<R> {
       blocker,
       !isAllowed && `Add --yes to ${verb} ${items.length === 1 ? 'it' : 'them'}.`,
     ]
-    return new ToolError(sentences.filter(Boolean).join(' '), 'differs', {layout: 'bare'})
+    return sentences.filter(Boolean).join(' ')
   }
 
   private async takeSnapshot(columnNames: readonly string[]): Promise<SelectionSnapshot<R>> {
-    const {columns, selection, targets} = this.options
+    const {client, columns, selection, targets, vhost} = this.options
     const fields = [this.nameColumn, ...columnNames].flatMap((name) => columns[name]?.requiredFields ?? [])
     const all = await targets.list([...new Set([...fields, ...selection.requiredFields])])
-    if (all.length === 0) await this.assertVhostExists()
+    // An unknown virtual host has no objects, which would look like success.
+    if (all.length === 0 && vhost !== undefined && !(await vhosts.exists(client, vhost)))
+      throw await vhosts.explainNotFound(client, vhost)
     const matching = all.filter((item) => selection.includes(item))
     const isProtected = (item: R) => isReserved(this.nameOf(item)) || targets.isProtected?.(item) === true
     const selected = matching.filter((item) => !isProtected(item))
@@ -112,12 +93,6 @@ export class BulkRemoval<R> {
       selected: new Map(selected.map((item) => [this.nameOf(item), item])),
       protectedCount: matching.length - selected.length,
     }
-  }
-
-  /** An unknown virtual host has no objects, which would look like success. */
-  private async assertVhostExists(): Promise<void> {
-    const {client, vhost} = this.options
-    if (vhost !== undefined && !(await vhosts.exists(client, vhost))) throw await vhosts.explainNotFound(client, vhost)
   }
 
   private get nameColumn(): string {
@@ -148,9 +123,8 @@ export class BulkRemoval<R> {
   private async printOutcomes(outcomes: readonly RemovalOutcome[]): Promise<void> {
     const {one, many, done} = this.options.wording
     const removed = outcomes.filter(({result}) => result === 'done').length
-    const lines = [
-      `${removed === 0 ? 'No' : formatCount(removed)} ${removed === 1 ? `${one} was` : `${many} were`} ${done}.`,
-    ]
+    const subject = removed === 1 ? `${one} was` : `${many} were`
+    const lines = [`${removed === 0 ? 'No' : formatCount(removed)} ${subject} ${done}.`]
     const reasons = new Set(outcomes.flatMap(({result, reason}) => (result === 'done' ? [] : [reason])))
     for (const reason of reasons) {
       const remaining = outcomes.filter((outcome) => outcome.reason === reason)

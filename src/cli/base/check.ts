@@ -31,7 +31,7 @@ export abstract class CheckCommand<T extends typeof Command> extends ApiCommand<
     const text = this.flags.silent ? silent : message
     if (!passed) {
       const report = this.isObjectFormat ? (await this.formatValue(termMap(object))).trimEnd() : text
-      throw new ToolError(report, 'unavailable', {layout: 'bare'})
+      throw ToolError.bare(report, 'unavailable')
     }
     if (this.isObjectFormat) await this.printValue(termMap(object))
     else if (text !== '') await this.printValue(text)

@@ -80,15 +80,11 @@ interface CipherArgs {
 }
 
 /** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
-export function validateCipher(
-  {value}: CipherArgs,
-  {cipher, hash, iterations}: EncryptionMethod,
-  messages: CipherMessages,
-): void {
+export function validateCipher({value}: CipherArgs, method: EncryptionMethod, messages: CipherMessages): void {
   if (messages.missingValue !== undefined && value === undefined) throw new UsageError(messages.missingValue)
-  if (!isCipher(cipher)) throw UsageError.badArgument(messages.cipher)
-  if (!isHash(hash)) throw UsageError.badArgument(messages.hash)
-  if (iterations <= 0) throw UsageError.badArgument(messages.iterations)
+  if (!isCipher(method.cipher)) throw UsageError.badArgument(messages.cipher)
+  if (!isHash(method.hash)) throw UsageError.badArgument(messages.hash)
+  if (method.iterations <= 0) throw UsageError.badArgument(messages.iterations)
 }
 
 /** Encrypts or decrypts the value. */
@@ -106,7 +102,7 @@ export async function runCipher(
   const provided = [args.value, args.passphrase].filter((arg) => arg !== undefined)
   const prompts = ['Value to encode: ', 'Passphrase: '].slice(provided.length)
   const entered = prompts.length === 0 ? [] : await readSecrets(context, prompts, isQuiet)
-  if (!entered) throw new ToolError('not_enough_args', 'unavailable', {layout: 'block'})
+  if (!entered) throw ToolError.block('not_enough_args', 'unavailable')
   const [value = '', passphrase = ''] = [...provided, ...entered]
   return convert(value, passphrase, method).catch((error: Error) => {
     throw new ToolError(messages.value, 'unavailable', {layout: 'block', cause: error})

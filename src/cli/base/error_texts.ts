@@ -48,17 +48,16 @@ export const superStreamErrorTexts: ErrorTexts = {
 
 /** The exit code differs from command to command. */
 export const missingPasswordError = (exit: ExitName) =>
-  new ToolError('Password is not provided via argument or stdin', exit, {layout: 'block'})
+  ToolError.block('Password is not provided via argument or stdin', exit)
 
 /**
  * Converts an error of delete_queue to that of rabbitmqctl. Up to 3.x, an unmet condition is a usage error. From 4.1
  * on, an unknown queue has a different message.
  */
 export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
-  const usageError = (text: string) => new ToolError(text, 'usage', {layout: 'block'})
   if (error instanceof QueueNotFound)
-    return (await versions.isBrokerAtLeast(client, '4.1')) ? usageError('No such queue was found') : error
+    return (await versions.isBrokerAtLeast(client, '4.1')) ? ToolError.block('No such queue was found', 'usage') : error
   if (!(error instanceof AmqpError && error.code === 'precondition_failed')) return error
   if ((await overview.getMajorVersion(client)) >= 4) return error
-  return usageError(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty')
+  return ToolError.block(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty', 'usage')
 }

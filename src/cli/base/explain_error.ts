@@ -21,12 +21,14 @@ export interface ErrorContext {
 
 /** Converts an error to rabbitmqctl's message for this command, and adds advice. */
 export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
-  const {client, timeoutError} = context
+  const {client, timeoutError, nodeSource = '--node'} = context
   const unknown = UnknownOutcome.findInCauses(error)
   if (unknown) return withRetryAdvice(error as ToolError, unknown, context)
   if (isTimeout(error)) return timeoutError()
   if (!(error instanceof ToolError) && client.recentRequests.length > 0) return toUnexpectedResponse(error, client)
-  if (error instanceof NodeNotRunning) return withNodeAdvice(error, context)
+  // The node name may come from a variable or a profile that the user has forgotten.
+  if (error instanceof NodeNotRunning)
+    return new ToolError(`${error.message} Set the URL of ${error.subject}, or do without ${nodeSource}.`, error.exit)
   if (!(error instanceof BrokerError)) return error
   const converted = await toRabbitmqctlError(error, context)
   const isMisspelt = error instanceof VhostNotFound && context.stderr.isInteractive && !context.isObjectFormat
@@ -47,19 +49,10 @@ function toUnexpectedResponse(error: Error, {url, recentRequests}: HttpClient) {
   return new UnexpectedResponse(message, {cause: error})
 }
 
-/** The node name may come from a variable or a profile that the user has forgotten. */
-function withNodeAdvice({message, subject, exit}: NodeNotRunning, {nodeSource = '--node'}: ErrorContext) {
-  return new ToolError(`${message} Set the URL of ${subject}, or do without ${nodeSource}.`, exit)
-}
-
-async function toRabbitmqctlError(
-  error: BrokerError,
-  {texts, isObjectFormat, findNode}: ErrorContext,
-): Promise<ToolError> {
+async function toRabbitmqctlError(error: BrokerError, {texts, isObjectFormat, findNode}: ErrorContext) {
   const errorText = texts[error.name]?.(error.subject)
   if (!errorText) return error
   const {text, exit, json} = errorText
-  if (!json || !isObjectFormat) return new ToolError(text, exit, {layout: 'block'})
-  const object = {message: json, node: await findNode(), result: 'error'}
-  return new ToolError(JSON.stringify(object), exit, {layout: 'bare'})
+  if (!json || !isObjectFormat) return ToolError.block(text, exit)
+  return ToolError.bare(JSON.stringify({message: json, node: await findNode(), result: 'error'}), exit)
 }

@@ -161,7 +161,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     const {sort, reverse, limit} = this.listFlags
     if (sort === undefined && !reverse && limit === undefined) return items
     const {sortAndLimit} = await import('./list_options.js')
-    return sortAndLimit(items, sort === undefined ? undefined : this.columns[sort], this.listFlags)
+    return sortAndLimit(items, sort === undefined ? undefined : this.columns[sort], reverse, limit)
   }
 
   private async itemsInAllVhosts(fields: string[]): Promise<R[]> {
@@ -216,9 +216,9 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   /** Names the columns that the API lacks, as the end of a sentence. */
   private describeUnavailable(names: string[]): string | undefined {
     const {columns} = this
-    const empty = names.flatMap((name) =>
-      columns[name]?.nearest ? [`${name} (nearest: ${columns[name].nearest})`] : [],
-    )
+    const empty = names
+      .filter((name) => columns[name]?.nearest)
+      .map((name) => `${name} (nearest: ${columns[name]?.nearest})`)
     return empty.length > 0 ? `has no ${empty.join(', ')}` : undefined
   }
 

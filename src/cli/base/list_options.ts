@@ -6,22 +6,13 @@ import {Float} from '../../lib/float.js'
 import {formatCell} from '../../output/cell.js'
 import type {Column} from '../../output/columns.js'
 
-interface SortOptions {
-  reverse: boolean
-  limit?: number | undefined
-}
-
 /**
  * Applies --sort, --reverse and --limit.
  *
  * @param items in their natural order, which breaks ties
  * @param column the column to sort by
  */
-export function sortAndLimit<R>(
-  items: readonly R[],
-  column: Column<never> | undefined,
-  {reverse, limit}: SortOptions,
-): R[] {
+export function sortAndLimit<R>(items: readonly R[], column?: Column<never>, reverse = false, limit?: number): R[] {
   const entries = items.map((item) => ({item, value: column?.read(item as never) ?? null}))
   if (column) entries.sort((one, other) => compare(one.value, other.value, reverse ? -1 : 1))
   else if (reverse) entries.reverse()

@@ -25,7 +25,7 @@ export async function printReport(printer: Printer, report: NodeReport): Promise
   const isText = format === 'string' || format === 'table'
   if (isText && io.stdout.isInteractive) return printInteractive(io, report.sections)
   if (report.gaps.length > 0) io.warn(`Warning: the management API ${describeGaps(report)}.`)
-  if (format === 'json' || format === 'yaml') await printer.printValue(report.object)
+  if (printer.isObjectFormat) await printer.printValue(report.object)
   else if (format === 'erlang') await printer.printValue(report.term)
   else if (isText) printSections(io, report.sections)
   else await printer.printValue(formatSections(report.sections))
@@ -39,13 +39,12 @@ function printSections(io: Io, sections: readonly Section[]): void {
 /** Omits lines without a value, such as `OS: `, and lists them in one note. */
 function printInteractive(io: Io, sections: readonly Section[]): void {
   const isEmpty = (line: string) => line.endsWith(': ')
+  const omitEmpty = (lines: readonly string[]) =>
+    lines.filter((line) => !isEmpty(line)).map((line) => line.replaceAll(': , ', ': unknown, '))
   const missing = sections.flatMap(({lines}) => lines.filter(isEmpty)).map((line) => line.slice(0, -': '.length))
   printSections(
     io,
-    sections.map(({heading, lines}) => ({
-      heading,
-      lines: lines.filter((line) => !isEmpty(line)).map((line) => line.replaceAll(': , ', ': unknown, ')),
-    })),
+    sections.map(({heading, lines}) => ({heading, lines: omitEmpty(lines)})),
   )
   if (missing.length > 0)
     io.warn(`\nNot known to the management API: ${missing.join(', ')}. With --via, the node itself tells them.`)

@@ -6,8 +6,8 @@ import type {HttpClient} from '../../client/http/client.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {selectPlural} from '../../lib/text.js'
 import type {Condition, Selection} from '../views/conditions.js'
-import type {RemovalTargets} from './bulk_removal.js'
 import {RemovalCommand} from './removal.js'
+import type {RemovalTargets} from './revalidate_removal.js'
 
 type Queue = queues.Queue
 
@@ -38,13 +38,12 @@ export const createQueueTargets = (
     const unknown = counts.filter((each) => each === 'unknown')
     const total = nonEmpty.reduce((sum, each) => sum + each, 0)
     const describeGroup = (group: unknown[], contents: string) =>
-      group.length > 0
-        ? [`${formatCount(group.length)} of them ${selectPlural(group, 'holds', 'hold')} ${contents}.`]
-        : []
-    return [
-      ...describeGroup(nonEmpty, formatQuantity(total, 'message')),
-      ...describeGroup(unknown, describeMessages('unknown')),
-    ].join(' ')
+      group.length > 0 && `${formatCount(group.length)} of them ${selectPlural(group, 'holds', 'hold')} ${contents}.`
+    const sentences = [
+      describeGroup(nonEmpty, formatQuantity(total, 'message')),
+      describeGroup(unknown, describeMessages('unknown')),
+    ]
+    return sentences.filter(Boolean).join(' ')
   },
   findBlocker(items) {
     const staleCount = items.filter(queues.hasStaleCounts).length

@@ -7,7 +7,8 @@ import {selectionFlags, yesFlag} from '../parser/flags.js'
 import type {Effect} from '../parser/load.js'
 import type {Selection} from '../views/conditions.js'
 import {ApiCommand} from './api.js'
-import type {RemovalTargets, RemovalWording} from './bulk_removal.js'
+import type {RemovalWording} from './bulk_removal.js'
+import type {RemovalTargets} from './revalidate_removal.js'
 
 /**
  * A command that removes one object by name. Outside compatibility mode, it also removes all objects that --match and

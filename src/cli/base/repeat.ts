@@ -1,5 +1,6 @@
 import {clock} from '../../lib/clock.js'
 import {isDataError, isTransient, ToolError} from '../../lib/errors.js'
+import {pluralize} from '../../lib/text.js'
 import {Capture} from '../../output/capture.js'
 import type {CommandConfig} from '../parser/load.js'
 import {type CommandClass, createCommand} from '../parser/load.js'
@@ -55,14 +56,13 @@ export async function repeatUntilPassed(
       reason = error.message.replace(/^Error: /, '')
       onRetry(reason)
     }
-    if (clock.now() + waitMs >= deadline)
-      throw createTimeoutError(invocation.name, seconds, passedAt === undefined ? reason : '')
+    if (clock.now() + waitMs >= deadline) {
+      const cause = (passedAt === undefined && reason) || 'it has passed only just now, and its numbers may be old.'
+      throw new ToolError(
+        `${invocation.name} did not pass within ${pluralize(seconds, 'second')}: ${cause}`,
+        'temporary',
+      )
+    }
     await clock.sleep(waitMs)
   }
 }
-
-const createTimeoutError = (name: string, seconds: number, reason: string) =>
-  new ToolError(
-    `${name} did not pass within ${seconds} ${seconds === 1 ? 'second' : 'seconds'}: ${reason || 'it has passed only just now, and its numbers may be old.'}`,
-    'temporary',
-  )

@@ -3,6 +3,20 @@ import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
 
+/** The objects that --match and --where select from, and how to remove them. */
+export interface RemovalTargets<R> {
+  /** Lists all objects in their current state. @param fields the response fields that each item must have */
+  list(fields: string[]): Promise<R[]>
+  /** @throws RemovalSkipped */
+  remove(item: R): Promise<unknown>
+  /** Whether the object can be removed only by name. */
+  isProtected?(item: R): boolean
+  /** Describes what would be lost with these objects, as a sentence. */
+  describeLoss?(items: readonly R[]): string | undefined | Promise<string | undefined>
+  /** Explains why the flags do not allow removing these objects, as a sentence. */
+  findBlocker?(items: readonly R[]): string | undefined
+}
+
 /** The objects at one point in time. */
 export interface SelectionSnapshot<R> {
   /** The names of all objects. */
@@ -25,13 +39,6 @@ export interface RemovalOutcome {
 /** Thrown by a removal that the broker declined because a condition no longer holds. */
 export class RemovalSkipped extends Error {}
 
-interface RemovalSteps<R> {
-  takeSnapshot(): Promise<SelectionSnapshot<R>>
-  /** @throws RemovalSkipped */
-  remove(item: R): Promise<unknown>
-  findBlocker(item: R): string | undefined
-}
-
 /**
  * If listing takes longer than this, a snapshot is valid for that long instead. Otherwise a large broker would mostly
  * be listing.
@@ -44,7 +51,8 @@ const maxSnapshotAgeMs = 500
  */
 export async function removeWithRevalidation<R>(
   initial: SelectionSnapshot<R>,
-  steps: RemovalSteps<R>,
+  targets: RemovalTargets<R>,
+  takeSnapshot: () => Promise<SelectionSnapshot<R>>,
 ): Promise<RemovalOutcome[]> {
   const pending = [...initial.selected.keys()].sort()
   const outcomes: RemovalOutcome[] = []
@@ -53,12 +61,12 @@ export async function removeWithRevalidation<R>(
   while (pending.length > 0) {
     const expiresAt = clock.now() + Math.max(maxSnapshotAgeMs, listDurationMs)
     const processName = async (name: string) =>
-      outcomes.push({name, ...(await removeIfSelected(name, snapshot, steps))})
+      outcomes.push({name, ...(await removeIfSelected(name, snapshot, targets))})
     await consumeConcurrently(pending, processName, () => clock.now() < expiresAt)
     if (pending.length === 0) break
     const startedAt = clock.now()
     try {
-      snapshot = await steps.takeSnapshot()
+      snapshot = await takeSnapshot()
     } catch (error) {
       for (const name of pending.splice(0)) outcomes.push({name, ...toFailure(error)})
     }
@@ -70,15 +78,14 @@ export async function removeWithRevalidation<R>(
 async function removeIfSelected<R>(
   name: string,
   {names, selected}: SelectionSnapshot<R>,
-  steps: RemovalSteps<R>,
+  targets: RemovalTargets<R>,
 ): Promise<Omit<RemovalOutcome, 'name'>> {
   const item = selected.get(name)
   if (item === undefined)
     return names.has(name) ? {result: 'skipped', reason: 'it no longer matches'} : {result: 'done'}
-  const blocker = steps.findBlocker(item)
-  if (blocker !== undefined) return {result: 'skipped', reason: 'it was declared anew'}
+  if (targets.findBlocker?.([item]) !== undefined) return {result: 'skipped', reason: 'it was declared anew'}
   try {
-    await steps.remove(item)
+    await targets.remove(item)
     return {result: 'done'}
   } catch (error) {
     if (error instanceof RemovalSkipped) return {result: 'skipped', reason: error.message}

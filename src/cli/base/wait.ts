@@ -49,9 +49,9 @@ export abstract class WaitCommand<T extends typeof Command> extends ApiCommand<T
   protected abstract findBlocker(): Promise<string | undefined>
 
   protected async createWaitError(): Promise<ToolError> {
-    if (!this.isObjectFormat) return new ToolError(this.timeoutMessage, 'unavailable', {layout: 'block'})
+    if (!this.isObjectFormat) return ToolError.block(this.timeoutMessage, 'unavailable')
     const object = termMap({message: this.timeoutMessage, node: `${this.flags.node}`, result: 'error'})
-    return new ToolError((await this.formatValue(object)).trimEnd(), 'unavailable', {layout: 'bare'})
+    return ToolError.bare((await this.formatValue(object)).trimEnd(), 'unavailable')
   }
 
   /** For a command that waits for other nodes, in a single-node cluster. */

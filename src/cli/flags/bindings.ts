@@ -2,6 +2,7 @@
 
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import type {InferredFlags} from '@oclif/core/interfaces'
 
 import type {BindingIdentity} from '../../client/api/bindings.js'
 import {timeout, vhost} from '../parser/flags.js'
@@ -22,12 +23,7 @@ export const bindingFlags = {
 
 type BindingArgs = {source: string; destination: string}
 
-interface BindingFlags {
-  vhost: string
-  'routing-key'?: string | undefined
-  argument?: string[] | undefined
-  'to-exchange': boolean
-}
+type BindingFlags = InferredFlags<typeof bindingFlags> & {vhost: string}
 
 export const parseBinding = async (args: BindingArgs, flags: BindingFlags): Promise<BindingIdentity> => ({
   vhost: flags.vhost,

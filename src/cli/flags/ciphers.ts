@@ -136,12 +136,7 @@ function getCipherParameters({cipher}: EncryptionMethod) {
 }
 
 /** Erlang cannot derive a key with a variable-length hash. */
-function deriveKey(
-  passphrase: string,
-  salt: Buffer,
-  length: number,
-  {hash, iterations}: EncryptionMethod,
-): Promise<Buffer> {
+function deriveKey(passphrase: string, salt: Buffer, length: number, {hash, iterations}: EncryptionMethod) {
   if (hash.startsWith('shake')) throw new RangeError('a hash of variable length')
   return promisify(pbkdf2)(passphrase, salt, iterations, length, hashes[hash] ?? '')
 }

@@ -74,9 +74,8 @@ function toFileError(error: unknown, path: string, operation: 'write to' | 'read
     EACCES: `No permissions to ${operation} file ${path} or its parent directory`,
     EISDIR: `Path ${path} is a directory`,
   }
-  return createDataError(
-    messages[path === '' ? 'EISDIR' : code] ?? `Could not ${operation} file ${path}: ${code.toLowerCase()}`,
-  )
+  const message = messages[path === '' ? 'EISDIR' : code]
+  return createDataError(message ?? `Could not ${operation} file ${path}: ${code.toLowerCase()}`)
 }
 
-const createDataError = (text: string) => new ToolError(text, 'dataError', {layout: 'block'})
+const createDataError = (text: string) => ToolError.block(text, 'dataError')

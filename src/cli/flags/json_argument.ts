@@ -6,7 +6,7 @@ import {ToolError} from '../../lib/errors.js'
 import {isTooDeep, type Json, type JsonObject, parseUserJson} from '../../lib/json.js'
 import type {Io} from '../../output/io.js'
 
-const createJsonError = (message: string) => new ToolError(message, 'unavailable', {layout: 'block'})
+const createJsonError = (message: string) => ToolError.block(message, 'unavailable')
 const createDecodingError = () => createJsonError('JSON decoding error. Reason: badarg')
 
 /**
@@ -16,11 +16,9 @@ const createDecodingError = () => createJsonError('JSON decoding error. Reason: 
  * @throws ToolError (69)
  */
 export async function parseJsonArgument(io: Io, text: string): Promise<Json> {
-  try {
-    return (await parseUserJson(text)) as Json
-  } catch {
+  return (await parseUserJson(text).catch(async () => {
     throw io.options.isCompatibilityMode ? createDecodingError() : await createDetailedError(text)
-  }
+  })) as Json
 }
 
 /**
@@ -59,10 +57,7 @@ async function describeSyntaxError(text: string): Promise<string> {
     parse(text, undefined, {onDuplicateKey: ({newValue}) => newValue})
     return 'it cannot be read'
   } catch (error) {
-    return (error as Error).message.replace(
-      /at position (\d+)$/,
-      (_, position) => `at character ${Number(position) + 1}`,
-    )
+    return (error as Error).message.replace(/at position (\d+)$/, (_, index) => `at character ${Number(index) + 1}`)
   }
 }
 

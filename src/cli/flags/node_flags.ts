@@ -1,4 +1,5 @@
 import * as Flags from '@oclif/core/flags'
+import type {InferredFlags} from '@oclif/core/interfaces'
 
 import {UsageError} from '../../lib/errors.js'
 
@@ -7,10 +8,7 @@ export const pluginModeFlags = {
   offline: Flags.boolean({allowNo: true, summary: "Use only the files on the node's machine"}),
 }
 
-interface PluginModeFlags {
-  online?: boolean | undefined
-  offline?: boolean | undefined
-}
+type PluginModeFlags = Partial<InferredFlags<typeof pluginModeFlags>>
 
 export function assertSingleMode({online: isOnline, offline: isOffline}: PluginModeFlags): void {
   if (isOnline && isOffline) throw UsageError.badArgument('Cannot set both online and offline')

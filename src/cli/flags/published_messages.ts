@@ -1,6 +1,8 @@
 import {isUtf8} from 'node:buffer'
 import {stat} from 'node:fs/promises'
 import type {Readable} from 'node:stream'
+import * as Flags from '@oclif/core/flags'
+import type {InferredFlags} from '@oclif/core/interfaces'
 import {findUnpublishableHeaders} from '../../client/api/message_losses.js'
 import {
   type Message,
@@ -14,19 +16,33 @@ import {isObject, type JsonObject, parseUserJson} from '../../lib/json.js'
 import {NotText} from '../../output/input.js'
 import {openInput, readBytes, readTextLines, splitLines} from '../../output/input_streams.js'
 import type {Io} from '../../output/io.js'
-import {parsePairs} from './pairs.js'
+import {timeout, vhost} from '../parser/flags.js'
+import {pairsFlag, parsePairs} from './pairs.js'
 
-interface PublishFlags {
-  exchange?: string | undefined
-  'routing-key'?: string | undefined
-  header?: string[] | undefined
-  property?: string[] | undefined
-  transient: boolean
-  file?: string | undefined
-  'each-line': boolean
-  from?: string | undefined
-  'allow-data-loss': boolean
+export const publishFlags = {
+  ...vhost,
+  exchange: Flags.string({
+    helpValue: '<exchange>',
+    summary: 'Exchange to publish to (default: the default exchange)',
+  }),
+  'routing-key': Flags.string({
+    helpValue: '<key>',
+    summary: 'Routing key; for the default exchange the name of a queue',
+  }),
+  header: pairsFlag('Header such as retries=3; JSON if it parses, else text; may be repeated'),
+  property: pairsFlag('AMQP property such as content_type=application/json; may be repeated'),
+  transient: Flags.boolean({summary: 'Do not keep the message when the broker restarts'}),
+  file: Flags.string({helpValue: '<file>', summary: 'Take the payload from a file'}),
+  'each-line': Flags.boolean({summary: 'Publish each line of the payload as a message of its own'}),
+  from: Flags.string({helpValue: '<file>', summary: 'Publish messages from JSON lines; - reads standard input'}),
+  'allow-data-loss': Flags.boolean({
+    summary:
+      'With --from: leave out headers that the management API cannot publish, and let a full queue drop its oldest messages',
+  }),
+  ...timeout,
 }
+
+type PublishFlags = InferredFlags<typeof publishFlags>
 
 /** A message to publish. With `--from`, it has its line number and the queue to restore it to. */
 export type InputMessage = Message & {queue?: string | undefined; line?: number}
@@ -94,16 +110,13 @@ async function* readRecords(io: Io, file: string, flags: PublishFlags): AsyncGen
     }
   } catch (error) {
     if (!(error instanceof NotText)) throw error
-    throw new ToolError(
-      `line ${lineNumber + 1} of --from is cut off within a character, or ${error.code}.`,
-      'dataError',
-    )
+    throw createLineError(lineNumber + 1, `is cut off within a character, or ${error.code}`)
   }
 }
 
 /** Parses a message as `get_messages` prints it. @throws ToolError (65) with the line number */
 async function parseRecord(text: string, line: number, flags: PublishFlags): Promise<InputMessage> {
-  const createError = (reason: string) => new ToolError(`line ${line} of --from ${reason}.`, 'dataError')
+  const createError = (reason: string) => createLineError(line, reason)
   const value = await parseUserJson(text).catch(() => undefined)
   if (!isObject(value) || typeof value.payload !== 'string')
     throw createError(
@@ -111,12 +124,8 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
         ? 'is cut off. If the disk was full when it was written, its message is still in the queue: delete the line'
         : 'is no message of get_messages --formatter json_stream',
     )
-  const {
-    payload,
-    payload_encoding: encoding = 'string',
-    payload_bytes: size,
-    ...message
-  } = value as unknown as ReceivedMessage
+  const message = value as unknown as ReceivedMessage
+  const {payload, payload_encoding: encoding = 'string', payload_bytes: size} = message
   if (size !== undefined && Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8').length !== Number(size))
     throw createError('has only a part of its payload: get it again without --truncate')
   const {headers, ...properties} = (isObject(message.properties) ? message.properties : {}) as MessageProperties
@@ -141,6 +150,9 @@ async function parseRecord(text: string, line: number, flags: PublishFlags): Pro
     ...(!isRedirected && {queue: message.queue}),
   }
 }
+
+const createLineError = (line: number, reason: string) =>
+  new ToolError(`line ${line} of --from ${reason}.`, 'dataError')
 
 const readPayloadFile = (io: Io, file: string): Promise<Buffer> =>
   readBytes(io, file).catch((error) => Promise.reject(createReadError(file, error)))

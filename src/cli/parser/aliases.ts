@@ -29,13 +29,9 @@ export async function expandAlias(
   if (text === undefined) return undefined
   const expansion = splitAlias(text)
   if (!expansion) throw new ConfigError(`The alias ${name} in ${file} has a quote that is not closed.`)
-  const confirmationFlag = expansion
-    .map((arg) => /^--(?:yes|allow[-_]data[-_]loss)(?==|$)/.exec(arg)?.[0])
-    .find(Boolean)
-  if (confirmationFlag)
-    throw new ConfigError(
-      `The alias ${name} in ${file} contains ${confirmationFlag}, which must be on the command line.`,
-    )
+  const [confirmation] = expansion.flatMap((arg) => /^--(?:yes|allow[-_]data[-_]loss)(?==|$)/.exec(arg) ?? [])
+  if (confirmation)
+    throw new ConfigError(`The alias ${name} in ${file} contains ${confirmation}, which must be on the command line.`)
   if (expansion.some((arg) => /^--via(?:=|$)/.test(arg)))
     await assertTrusted(file, `The program of the alias ${name} is not run`)
   const topic = invocation.topic === tool.topic ? [] : [invocation.topic]
@@ -48,19 +44,9 @@ export async function expandAlias(
   const end = after.includes('--') ? after.indexOf('--') : after.length
   const argv = [...topic, ...after.slice(0, end), ...before, ...after.slice(end)]
   const {tokens, args, options} = await parseCommandLine(argv)
-  const inAlias = await parseTokens(
-    tokenize(expansion),
-    getFlagDefinitions({flags: match.command.entry.flags as FlagDefinitions}),
-  )
-  return {
-    ...invocation,
-    ...match,
-    argv,
-    tokens,
-    aliasArgCount: inAlias.args.length - 1,
-    args: args.slice(nameLength),
-    options,
-  }
+  const definitions = getFlagDefinitions({flags: match.command.entry.flags as FlagDefinitions})
+  const aliasArgCount = (await parseTokens(tokenize(expansion), definitions)).args.length - 1
+  return {...invocation, ...match, argv, tokens, aliasArgCount, args: args.slice(nameLength), options}
 }
 
 /** The text of each alias by its name; none if the file cannot be read. */

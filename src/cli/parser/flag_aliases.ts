@@ -1,4 +1,5 @@
 import {UsageError} from '../../lib/errors.js'
+import {lastValue} from './invocation.js'
 import type {Token} from './tokenize.js'
 import {type FlagDefinitions, type Options, resolveFlagName, tokenize} from './tokenize.js'
 
@@ -35,7 +36,7 @@ export function assertSingleMatch(tokens: readonly Token[], options: Options): v
 
 /** @throws UsageError for `-n 5`, which is a count in other tools but a node here */
 export function assertNodeIsNotCount(options: Options, definitions: FlagDefinitions): void {
-  const [number = ''] = [options.get('node') ?? ''].flat().slice(-1) as string[]
+  const number = lastValue(options, 'node') ?? ''
   const intendedFlag = ['count', 'limit'].find((name) => resolveFlagName(`--${name}`, definitions) !== undefined)
   if (/^\d+$/.test(number) && intendedFlag !== undefined)
     throw new UsageError(`-n names a node: for a number, use --${intendedFlag} ${number}`)

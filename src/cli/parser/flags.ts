@@ -190,12 +190,12 @@ export function getFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTab
 }
 
 /** Like `getFlagDefinitions`, for compatibility mode. */
-export const getCompatibleFlagDefinitions = (Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput =>
-  Object.fromEntries(
-    Object.entries(getFlagDefinitions(Class, isTable)).filter(
-      ([name]) => !(name in {...yesFlag, ...Class.extensionFlags}),
-    ),
+export function getCompatibleFlagDefinitions(Class: Omit<CommandDefinition, 'args'>, isTable = true): FlagInput {
+  const extensions = {...yesFlag, ...Class.extensionFlags}
+  return Object.fromEntries(
+    Object.entries(getFlagDefinitions(Class, isTable)).filter(([name]) => !(name in extensions)),
   )
+}
 
 /**
  * Returns the arguments that a command line takes. Where a command has --match and --where, they replace the first one,
@@ -208,6 +208,4 @@ export const getArgDefinitions = (Class: CommandDefinition, options: GivenFlags)
 export const selectsObjects = ({extensionFlags = {}}: CommandDefinition, options: GivenFlags): boolean =>
   Object.keys(selectionFlags).some((name) => name in extensionFlags && options.has(name))
 
-interface GivenFlags {
-  has(name: string): boolean
-}
+type GivenFlags = Pick<ReadonlySet<string>, 'has'>

@@ -70,8 +70,8 @@ function toSingleLine(message: string): string {
 
 /** Suggests a correction for an unknown column. */
 async function findAdvice(error: UsageError, {command, args}: Invocation): Promise<string | undefined> {
-  const unknown = error instanceof UnknownColumns ? error.names.join(',') : undefined
-  if (!command || unknown === undefined) return undefined
+  if (!command || !(error instanceof UnknownColumns)) return undefined
+  const unknown = error.names.join(',')
   const {findClosestMatch} = await import('../../lib/suggestion.js')
   const suggestion = findClosestMatch(unknown, command.entry.columns ?? [])
   if (suggestion) return `Did you mean ${suggestion}?`

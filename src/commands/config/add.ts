@@ -7,7 +7,6 @@ import {
   validateSettings,
 } from '../../cli/flags/profile_settings.js'
 import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
-import type {Profiles} from '../../config/profiles.js'
 import {ToolError} from '../../lib/errors.js'
 
 export default class Add extends ConfigCommand<typeof Add> {
@@ -30,24 +29,20 @@ export default class Add extends ConfigCommand<typeof Add> {
   }
 
   protected override async prepare() {
+    const {profile} = this.args
     const {ask, 'dry-run': isDryRun} = this.flags
-    await this.prepareEdit((profiles) => this.assertProfileIsNew(profiles))
+    await this.prepareEdit(({file, tables}) => {
+      const message = `Profile ${JSON.stringify(profile)} already exists in ${file}: use config edit to change it.`
+      if (tables.has(profile)) throw new ToolError(message, 'dataError')
+    })
     if (ask !== undefined && !isDryRun)
-      this.changes = await promptAndAddSecret(this.context, this.changes, ask, this.args.profile)
-    const warnings = await validateSettings(this.context, this.changes, {}, this.args.profile, this.file)
+      this.changes = await promptAndAddSecret(this.context, this.changes, ask, profile)
+    const warnings = await validateSettings(this.context, this.changes, {}, profile, this.file)
     if (!this.isQuiet && !isDryRun) for (const warning of warnings) this.io.warn(`Warning: ${warning}`)
   }
 
   protected override banner() {
     return `Adding profile ${JSON.stringify(this.args.profile)} to ${this.file} ...`
-  }
-
-  private assertProfileIsNew({file, tables}: Profiles) {
-    if (!tables.has(this.args.profile)) return
-    throw new ToolError(
-      `Profile ${JSON.stringify(this.args.profile)} already exists in ${file}: use config edit to change it.`,
-      'dataError',
-    )
   }
 
   protected override work() {

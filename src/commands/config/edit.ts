@@ -8,7 +8,6 @@ import {
 } from '../../cli/flags/profile_settings.js'
 import {repeatable} from '../../cli/parser/flags.js'
 import {type ProfileChanges, upsertProfile} from '../../config/file/edits.js'
-import type {Profiles} from '../../config/profiles.js'
 import {isTable} from '../../config/toml.js'
 import {NoProfile} from '../../lib/errors.js'
 
@@ -35,7 +34,9 @@ export default class Edit extends ConfigCommand<typeof Edit> {
   protected override async prepare() {
     const {profile} = this.args
     const {ask, 'dry-run': isDryRun} = this.flags
-    await this.prepareEdit((profiles) => this.assertProfileExists(profiles))
+    await this.prepareEdit(({file, tables}) => {
+      if (!tables.has(profile)) throw new NoProfile(profile, file)
+    })
     if (ask !== undefined && !isDryRun)
       this.changes = await promptAndAddSecret(this.context, this.changes, ask, profile)
     const table = (await this.profiles()).tables.get(profile)
@@ -45,10 +46,6 @@ export default class Edit extends ConfigCommand<typeof Edit> {
 
   protected override banner() {
     return `Changing profile ${JSON.stringify(this.args.profile)} in ${this.file} ...`
-  }
-
-  private assertProfileExists({file, tables}: Profiles) {
-    if (!tables.has(this.args.profile)) throw new NoProfile(this.args.profile, file)
   }
 
   protected override work() {

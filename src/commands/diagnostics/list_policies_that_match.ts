@@ -6,7 +6,7 @@ import {vhost} from '../../cli/parser/flags.js'
 import {objectNotFoundError, QueueNotFound} from '../../client/api/broker_errors.js'
 import * as matching from '../../client/api/matching_policies.js'
 import {TermMap, termMap} from '../../lib/erlang/term.js'
-import {ToolError} from '../../lib/errors.js'
+import {ignoreError, ToolError} from '../../lib/errors.js'
 import {toRow} from '../../output/columns.js'
 
 export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPoliciesThatMatch> {
@@ -35,20 +35,16 @@ export default class ListPoliciesThatMatch extends ApiCommand<typeof ListPolicie
   }
 
   protected override async work() {
-    try {
-      const rows = (await this.policies()).map((policy) =>
-        toRow(mirroringPolicyColumns, Object.keys(mirroringPolicyColumns), policy),
-      )
-      if (this.isObjectFormat)
-        await this.printValue(termMap({policies: rows.map((row) => new TermMap(row)), result: 'ok'}))
-      else if (rows.length > 0) await this.printRows(rows)
-      else await this.printValue([])
-    } catch (error) {
-      if (!(error instanceof QueueNotFound)) throw error
+    const policies = await this.policies().catch(ignoreError(QueueNotFound))
+    if (!policies) {
       if (!this.isObjectFormat) throw objectNotFoundError()
-      const message = 'object (queue, exchange) not found'
-      await this.printValue(termMap({message, policies: [], result: 'error'}))
+      return this.printValue(termMap({message: 'object (queue, exchange) not found', policies: [], result: 'error'}))
     }
+    const rows = policies.map((policy) => toRow(mirroringPolicyColumns, Object.keys(mirroringPolicyColumns), policy))
+    if (this.isObjectFormat)
+      await this.printValue(termMap({policies: rows.map((row) => new TermMap(row)), result: 'ok'}))
+    else if (rows.length > 0) await this.printRows(rows)
+    else await this.printValue([])
   }
 
   private policies() {

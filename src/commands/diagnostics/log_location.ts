@@ -27,7 +27,7 @@ export default class LogLocation extends ApiCommand<typeof LogLocation> {
     const {node = '', all} = this.flags
     const logs = await nodes.listLogFiles(this.client, node)
     const main = logs.find((log) => !log.startsWith('<')) ?? logs[0]
-    if (main === undefined) throw new ToolError('No log files configured on the node', 'unavailable', {layout: 'block'})
+    if (main === undefined) throw ToolError.block('No log files configured on the node', 'unavailable')
     const paths = all ? logs : [main]
     return printMessage(this, paths.join('\n'), {result: 'ok', node_name: node, paths})
   }

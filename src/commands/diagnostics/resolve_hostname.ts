@@ -63,7 +63,7 @@ export default class ResolveHostname extends BaseCommand<typeof ResolveHostname>
       const message = 'Hostname does not resolve (resolution failed with an nxdomain)'
       const object = termMap({result: 'error', node, message})
       const text = this.isObjectFormat ? (await this.formatValue(object)).trimEnd() : `Error:\n${message}`
-      throw new ToolError(text, 'dataError', {layout: 'bare'})
+      throw ToolError.bare(text, 'dataError')
     }
     const object = termMap({result: 'ok', node, hostname, address_family: family, addresses})
     await this.printValue(this.isObjectFormat ? object : addresses.join('\n'))

@@ -46,10 +46,7 @@ export default class Start extends MigrationCommand<typeof Start> {
   protected override async work() {
     await assertDistinctClusters(this.old, this.client)
     await assertMarkerMatches(this.old, this.client)
-    const failure: unknown = await this.planRunner.apply().then(
-      () => undefined,
-      (error) => error,
-    )
+    const failure: unknown = await this.planRunner.apply().catch((error) => error)
     if (failure && !isPartialFailure(failure)) throw failure
     await this.connectQueues()
     if (failure) throw failure

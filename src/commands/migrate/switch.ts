@@ -39,14 +39,10 @@ export default class Switch extends MigrationCommand<typeof Switch> {
   static override verifyWith = 'migrate status'
   static override effect = 'write' as const
 
-  private get names() {
-    return (this.args.queue ?? []) as unknown as string[]
-  }
-
   protected override validate() {
     super.validate()
     const {match, all, back, gently} = this.flags
-    if (Number(this.names.length > 0) + Number(match !== undefined) + Number(all) !== 1)
+    if (Number(this.args.queue !== undefined) + Number(match !== undefined) + Number(all) !== 1)
       throw new UsageError('name queues, or use either --match or --all')
     if (back && gently) throw new UsageError('--back and --gently exclude each other')
     parseMatchFlag(match)
@@ -72,11 +68,10 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     if (reversed.length > 0 && !flags['allow-data-loss']) await this.assertNoLoss(reversed)
     if (pending.length > 0) await switchLinks(client, pending, home, flags.gently)
     const [stuck] = await waitForLinks(client, selected)
-    if (stuck)
-      throw new ToolError(
-        `the messages of '${stuck.link.name}' do not move: ${stuck.reason}. Nothing is lost.`,
-        'unavailable',
-      )
+    if (stuck) {
+      const {link, reason} = stuck
+      throw new ToolError(`the messages of '${link.name}' do not move: ${reason}. Nothing is lost.`, 'unavailable')
+    }
     const subject = selected.length === 1 ? `'${selected[0]?.name}'` : `${selected.length} queues`
     this.printConclusion(`The consumers of ${subject} can be on the ${home} cluster now.`)
   }
@@ -100,18 +95,17 @@ export default class Switch extends MigrationCommand<typeof Switch> {
 
   /** @throws ToolError (65) for a queue that is not connected, or a virtual host without any */
   private selectLinks(links: readonly MigrationLink[]): MigrationLink[] {
-    const isMatch = parseMatchFlag(this.flags.match)
-    const missing = this.names.find((name) => !links.some((link) => link.name === name))
+    const {queue: names = []} = this.args
+    const {match, vhost} = this.flags
+    const isMatch = parseMatchFlag(match)
+    const missing = names.find((name) => !links.some((link) => link.name === name))
     if (missing !== undefined)
-      throw new ToolError(
-        `'${missing}' in vhost '${this.flags.vhost}' is not connected: run migrate start.`,
-        'dataError',
-      )
+      throw new ToolError(`'${missing}' in vhost '${vhost}' is not connected: run migrate start.`, 'dataError')
     if (links.length === 0)
       throw new ToolError(
-        `no queue in vhost '${this.flags.vhost}' is connected: name another one with --vhost, or run migrate start.`,
+        `no queue in vhost '${vhost}' is connected: name another one with --vhost, or run migrate start.`,
         'dataError',
       )
-    return links.filter(({name}) => (this.names.length === 0 || this.names.includes(name)) && isMatch(name))
+    return links.filter(({name}) => (names.length === 0 || names.includes(name)) && isMatch(name))
   }
 }

@@ -46,9 +46,9 @@ export default class IsEnabled extends ApiCommand<typeof IsEnabled> {
       return printMessage(this, message, {message, result: 'ok'})
     }
     const message = `${capitalize(`${describePlugins(missing)} not enabled on node ${node}. `)}Enabled plugins and dependencies: ${active.join(', ')}`
-    if (!this.isObjectFormat) throw new ToolError(message, 'unavailable', {layout: 'block'})
+    if (!this.isObjectFormat) throw ToolError.block(message, 'unavailable')
     const text = await this.formatValue(termMap({message, result: 'error'}))
-    throw new ToolError(text.trimEnd(), 'unavailable', {layout: 'bare'})
+    throw ToolError.bare(text.trimEnd(), 'unavailable')
   }
 }
 

@@ -41,8 +41,7 @@ export default class Rebalance extends ApiCommand<typeof Rebalance> {
     const {type} = this.args
     const types = ['all', ...(await leaders.listTypes(this.client)).sort()]
     if (types.includes(type)) return
-    const message = `type ${type} is not supported. Try one of ${types.join(', ')}.`
-    throw new ToolError(message, 'unavailable', {layout: 'block'})
+    throw ToolError.block(`type ${type} is not supported. Try one of ${types.join(', ')}.`, 'unavailable')
   }
 
   protected override banner() {

@@ -38,7 +38,7 @@ export default class Shrink extends ListCommand<typeof Shrink, replicas.ReplicaC
   protected override async items() {
     const {node} = this.args
     if (this.supportsAllRaftTypes && !(await replicas.isRunning(this.client, node)))
-      throw new ToolError(`{:node_not_running, ${inspect(atom(node))}}`, 'unavailable', {layout: 'block'})
+      throw ToolError.block(`{:node_not_running, ${inspect(atom(node))}}`, 'unavailable')
     const changes = await replicas.shrink(this.client, node)
     return this.flags['errors-only'] ? filterFailedChanges(changes) : changes
   }

@@ -31,6 +31,6 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
   protected override async perform() {
     const {name} = this.args
     if (await superStreams.remove(this.client, this.flags.vhost, name)) return `Super stream ${name} has been deleted`
-    throw new ToolError('stream_not_found', 'software', {layout: 'block'})
+    throw ToolError.block('stream_not_found', 'software')
   }
 }

@@ -36,7 +36,7 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
   protected override async perform() {
     const {name, policy: age} = this.args
     const desiredMs = parseMaxAgeMs(age)
-    if (desiredMs === undefined) throw new ToolError('invalid_max_age', 'unavailable', {layout: 'block'})
+    if (desiredMs === undefined) throw ToolError.block('invalid_max_age', 'unavailable')
     const {ageMs, policy} = await this.fetchRetention()
     if (ageMs === desiredMs) return
     await this.preferVia('can set the retention of a stream only through a policy')

@@ -97,10 +97,8 @@ export async function prepareJob({number, argv}: BatchLine, batch: BatchContext)
 }
 
 /** Passes -q and -s of the batch on to a command. */
-function withQuiet(invocation: Invocation, {quiet, silent}: BatchContext): Invocation {
-  if (!quiet && !silent) return invocation
+function withQuiet(invocation: Invocation, batch: BatchContext): Invocation {
   const options = new Map(invocation.options)
-  if (quiet) options.set('quiet', true)
-  if (silent) options.set('silent', true)
+  for (const name of ['quiet', 'silent'] as const) if (batch[name]) options.set(name, true)
   return {...invocation, options}
 }

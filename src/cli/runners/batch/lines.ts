@@ -56,11 +56,9 @@ function splitLine(line: string): string[] | string {
 /** Shell operators. Within an argument they are ordinary characters: `^(a|b)$`, `<rabbit@one.1.2.3>`. */
 const operatorPattern = /^(?:[|&;]+>?|\d*>[>&]?|<+(?!.*>$))|[|&;]+$/
 
-const unquote = (text: string) =>
-  text.startsWith('\\')
-    ? text.slice(1)
-    : text.startsWith("'")
-      ? text.slice(1, -1)
-      : text.slice(1, -1).replace(/\\([$`"\\])/g, '$1')
+function unquote(text: string): string {
+  if (text.startsWith('\\')) return text.slice(1)
+  return text.startsWith("'") ? text.slice(1, -1) : text.slice(1, -1).replace(/\\([$`"\\])/g, '$1')
+}
 
 const describeShellSyntax = (syntax: string) => `${syntax} works only in a shell: put it in single quotes`

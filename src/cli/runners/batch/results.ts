@@ -68,11 +68,8 @@ export function summarizeFailures(jobs: readonly BatchJob[], cause?: string): To
   const failed = jobs.filter(({exitCode}) => exitCode !== undefined && exitCode !== exitCodes.success)
   const notRun = jobs.filter(({exitCode}) => exitCode === undefined)
   if (failed.length === 0 && notRun.length === 0) return undefined
-  const parts = [
-    ...(done.length > 0 ? [`done: ${formatLineRanges(done)}`] : []),
-    ...(failed.length > 0 ? [`failed: ${formatLineRanges(failed)}`] : []),
-    ...(notRun.length > 0 ? [`not run: ${formatLineRanges(notRun)}`] : []),
-  ]
+  const groups = Object.entries({done, failed, 'not run': notRun}).filter(([, group]) => group.length > 0)
+  const parts = groups.map(([label, group]) => `${label}: ${formatLineRanges(group)}`)
   const [first] = failed
   const exit = done.length > 0 || !first ? 'partial' : toExitName(first.exitCode ?? exitCodes.software)
   return new ToolError(`${cause ?? 'not all commands succeeded'}; ${parts.join('; ')}.`, exit)

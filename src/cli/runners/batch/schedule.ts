@@ -17,17 +17,10 @@ export async function runAll<J extends {access: ResourceAccess}>(
   const failures: unknown[] = []
   let wake = () => {}
   const nextCompletion = () => new Promise<void>((resolve) => (wake = resolve))
-  const isBlocked = ({access}: J) => {
-    if (running.size >= parallel) return true
-    for (const other of running) if (isConflicting(access, other.access)) return true
-    return false
-  }
+  const isBlocked = ({access}: J) =>
+    running.size >= parallel || [...running].some((other) => isConflicting(access, other.access))
   const start = async (job: J) => {
-    try {
-      await run(job)
-    } catch (error) {
-      failures.push(error)
-    }
+    await run(job).catch((error) => failures.push(error))
     running.delete(job)
     wake()
   }

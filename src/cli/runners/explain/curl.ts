@@ -59,19 +59,15 @@ function formatCurlCommand(request: RecordedRequest, secrets: SecretVariables): 
 /** The flags for the proxy and for TLS. */
 function formatTransportFlags({endpoint: {target}}: RecordedRequest, secrets: SecretVariables): string[] {
   const {proxy, files} = target
-  return [
-    ...(proxy ? [`-x ${shellJoin([proxy.url.origin])}`] : ["--noproxy '*'"]),
-    ...(proxy?.authorization
-      ? [`--proxy-user ${secrets.quoteVariable('PROXY_USER', 'user:password for the proxy')}`]
-      : []),
-    ...(files?.cacert ? [`--cacert ${quoteArgument(files.cacert.value)}`] : []),
-    ...(files?.cert ? [`--cert ${quoteArgument(files.cert.value)}`] : []),
-    ...(files?.key ? [`--key ${quoteArgument(files.key.value)}`] : []),
-    ...(files?.passphrase
-      ? [`--pass ${secrets.quoteVariable('RMQCTL_KEY_PASSPHRASE', 'the passphrase of the key')}`]
-      : []),
-    ...(files?.insecure ? ['-k'] : []),
-  ]
+  const args = [proxy ? `-x ${shellJoin([proxy.url.origin])}` : "--noproxy '*'"]
+  if (proxy?.authorization)
+    args.push(`--proxy-user ${secrets.quoteVariable('PROXY_USER', 'user:password for the proxy')}`)
+  for (const name of ['cacert', 'cert', 'key'] as const)
+    if (files?.[name]) args.push(`--${name} ${quoteArgument(files[name].value)}`)
+  if (files?.passphrase)
+    args.push(`--pass ${secrets.quoteVariable('RMQCTL_KEY_PASSPHRASE', 'the passphrase of the key')}`)
+  if (files?.insecure) args.push('-k')
+  return args
 }
 
 /** Replaces secrets with shell variables, and describes each variable in a comment. */

@@ -8,24 +8,15 @@ import type {ManifestEntry} from '../../parser/manifest.js'
 const maxBodyLength = 2000
 
 /** Describes what would serve a command, with which requests or which command line, and why. */
-export function formatExplanation(
-  name: string,
-  {limitation}: ManifestEntry,
-  {route, call, recorder}: Recording,
-): string {
+export function formatExplanation(name: string, entry: ManifestEntry, {route, call, recorder}: Recording): string {
   if (route === 'local') return `${name} is answered by this program: nothing is sent to a broker or a node.`
-  if (!call)
-    return [
-      `${name} is served by the management API.`,
-      ...formatRequests(recorder),
-      ...describeLimitation(limitation),
-    ].join('\n')
+  if (!call) {
+    const limitation = entry.limitation ? [`Over HTTP: ${entry.limitation}.`] : []
+    return [`${name} is served by the management API.`, ...formatRequests(recorder), ...limitation].join('\n')
+  }
+  const heading = `${name} is served by the node's own tool, reached by ${call.source}, ${call.rationale}:`
   const stdin = call.stdin === undefined ? [] : ['The password goes to its standard input.']
-  return [
-    `${name} is served by the node's own tool, reached by ${call.source}, ${call.rationale}:`,
-    shellJoin(call.redactedArgv),
-    ...stdin,
-  ].join('\n')
+  return [heading, shellJoin(call.redactedArgv), ...stdin].join('\n')
 }
 
 function formatRequests({requests, polledRequest}: Recorder): string[] {
@@ -38,8 +29,6 @@ function formatRequests({requests, polledRequest}: Recorder): string[] {
     ? [...lines, `GET ${polledRequest.endpoint.buildUrl(polledRequest)}  (repeated until the answer is as expected)`]
     : lines
 }
-
-const describeLimitation = (limitation: string | undefined) => (limitation ? [`Over HTTP: ${limitation}.`] : [])
 
 const truncateBody = (text: string) =>
   text.length > maxBodyLength ? `${text.slice(0, maxBodyLength)}… (${text.length} characters)` : text

@@ -16,13 +16,12 @@ export async function matchProfiles(
 ): Promise<string[]> {
   const profiles = await readProfiles(findExplicitConfig({config}, context.env), context)
   const known = [...new Set([...profiles.tables.keys(), ...((await profiles.loadRabbitmqadminConfig())?.names ?? [])])]
-  const [exclusions, inclusions] = [true, false].map((isExclusion) =>
-    requested.filter((each) => each.startsWith('!') === isExclusion).map((each) => toRegExp(stripNegation(each))),
-  ) as [RegExp[], RegExp[]]
-  const isMatch = (patterns: readonly RegExp[], name: string) => patterns.some((pattern) => pattern.test(name))
-  const matches = known.filter(
-    (name) => (inclusions.length === 0 || isMatch(inclusions, name)) && !isMatch(exclusions, name),
-  )
+  const exclusions = requested.filter((each) => each.startsWith('!'))
+  const inclusions = requested.filter((each) => !each.startsWith('!'))
+  const isMatch = (patterns: string[], name: string) =>
+    patterns.some((each) => toRegExp(stripNegation(each)).test(name))
+  const included = known.filter((name) => inclusions.length === 0 || isMatch(inclusions, name))
+  const matches = included.filter((name) => !isMatch(exclusions, name))
   // With a misspelt `!name`, a change would reach the cluster that was meant to be excluded.
   const missing = requested.map(stripNegation).find((each) => !known.some((name) => toRegExp(each).test(name)))
   if (matches.length > 0 && missing === undefined) return matches

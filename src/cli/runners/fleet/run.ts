@@ -119,11 +119,8 @@ async function runAll({io, shutdown}: Context, runs: readonly ClusterRun[]): Pro
 async function printAll(context: Context, runs: readonly ClusterRun[], format?: string): Promise<void> {
   const {io} = context
   const first = runs.find(({exitCode}) => exitCode === exitCodes.success)
-  if (first?.command instanceof ListCommand)
-    await first.command.printMerged(
-      context,
-      runs.flatMap(({items}) => items),
-    )
+  const items = runs.flatMap((run) => run.items)
+  if (first?.command instanceof ListCommand) await first.command.printMerged(context, items)
   else if (format === 'json') io.writeRedacted(io.stdout, `${await stringify(await Promise.all(runs.map(toObject)))}\n`)
   else if (!(runs[0]?.command instanceof ListCommand))
     for (const {profile, capture} of runs) {
@@ -143,12 +140,7 @@ async function toObject({profile, exitCode = 0, capture}: ClusterRun) {
 async function toResult(output: Buffer): Promise<Json> {
   if (!isUtf8(output)) return [...output]
   const text = output.toString().trim()
-  if (text === '') return null
-  try {
-    return (await parse(text)) as Json
-  } catch {
-    return text
-  }
+  return text === '' ? null : ((await parse(text).catch(() => text)) as Json)
 }
 
 /**
@@ -163,8 +155,7 @@ function summarize(runs: readonly ClusterRun[]): ToolError | undefined {
   const isDiffering =
     isUnchanged || failed.every(({exitCode, capture}) => exitCode === exitCodes.differs && capture.stderr === '')
   const exitCode = codes.size === 1 ? first : isDiffering ? exitCodes.differs : exitCodes.partial
-  const text = isDiffering
-    ? ''
-    : `${failed.length} of ${runs.length} clusters failed: ${failed.map(({profile}) => profile).join(', ')}.`
-  return new ToolError(text, toExitName(exitCode), {exitCode, layout: isDiffering ? 'bare' : 'inline'})
+  if (isDiffering) return new ToolError('', toExitName(exitCode), {exitCode, layout: 'bare'})
+  const text = `${failed.length} of ${runs.length} clusters failed: ${failed.map(({profile}) => profile).join(', ')}.`
+  return new ToolError(text, toExitName(exitCode), {exitCode})
 }
