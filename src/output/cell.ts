@@ -55,5 +55,6 @@ function removeType(type: Term, value: Term): Term {
 const selectTuples = (terms: readonly Term[], length: number) =>
   terms.flatMap((term) => (term instanceof Tuple && term.elements.length === length ? [term.elements] : []))
 
-const toCharlist = (term: Term): Term =>
+/** Converts a binary or an atom to a list of code points. */
+export const toCharlist = (term: Term): Term =>
   Array.from(typeof term === 'string' ? term : (atomName(term) ?? ''), (character) => character.codePointAt(0) ?? 0)

@@ -65,7 +65,5 @@ export const amqpConnectionColumns = {
   ...fields<Connection>(fromProtocol)('protocol'),
   ...extension(displayAs('size', paths('recv_oct_details.rate', 'send_oct_details.rate'))),
   pid: connectionPidColumn,
-  client_properties: column<Connection>(['client_properties'], ({client_properties: table}) =>
-    table ? amqpTable(table) : null,
-  ),
+  client_properties: connectionColumns.client_properties,
 } satisfies Columns<Connection>

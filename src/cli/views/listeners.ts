@@ -45,16 +45,13 @@ export const toListenerMap = (listener: Listener): Term => {
   return termMap({interface: formatInterface(listener), node, port, protocol, purpose: describePurpose(listener)})
 }
 
-export const toListenerRow = (listener: Listener): Row => {
-  const {node, port, protocol} = listener
-  return [
-    ['node', atom(node)],
-    ['protocol', atom(protocol)],
-    ['interface', formatInterface(listener)],
-    ['port', port],
-    ['purpose', describePurpose(listener)],
-  ]
-}
+export const toListenerRow = (listener: Listener): Row => [
+  ['node', atom(listener.node)],
+  ['protocol', atom(listener.protocol)],
+  ['interface', formatInterface(listener)],
+  ['port', listener.port],
+  ['purpose', describePurpose(listener)],
+]
 
 export const formatPorts = (listeners: readonly Listener[]) =>
   listeners

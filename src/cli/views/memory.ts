@@ -81,8 +81,4 @@ export const toMemoryProplist = (memory: MemoryBreakdown): Term =>
     }),
   )
 
-const toUsageMap = ({bytes, percentage}: {bytes: number; percentage: Float}) =>
-  atomMap([
-    ['bytes', bytes],
-    ['percentage', percentage],
-  ])
+const toUsageMap = (usage: {bytes: number; percentage: Float}) => atomMap(Object.entries(usage))

@@ -9,27 +9,15 @@ import {fromJson} from '../../output/columns.js'
 import {alignColumns} from '../../output/layout.js'
 
 /** Converts a message to a table row, with the fields that the API returns. */
-export const toMessageRow = ({
-  exchange,
-  routing_key,
-  message_count,
-  payload,
-  payload_bytes,
-  payload_encoding,
-  ...otherFields
-}: ReceivedMessage): Row =>
-  Object.entries({exchange, routing_key, message_count, payload, payload_bytes, payload_encoding, ...otherFields}).map(
-    ([name, value]) => [name, fromJson(value)],
-  )
+export function toMessageRow(message: ReceivedMessage): Row {
+  const {exchange, routing_key, message_count, payload, payload_bytes, payload_encoding, ...otherFields} = message
+  const fields = {exchange, routing_key, message_count, payload, payload_bytes, payload_encoding, ...otherFields}
+  return Object.entries(fields).map(([name, value]) => [name, fromJson(value)])
+}
 
 /** Formats a message in human-readable form: its exchange and routing key, its properties, and its payload. */
-export function formatMessage({
-  exchange,
-  routing_key: key,
-  redelivered,
-  properties,
-  ...message
-}: ReceivedMessage): string {
+export function formatMessage(message: ReceivedMessage): string {
+  const {exchange, routing_key: key, redelivered, properties} = message
   const {headers = {}, ...otherProperties} = (Array.isArray(properties) ? {} : properties) as JsonObject & {
     headers?: JsonObject
   }

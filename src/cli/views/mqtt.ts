@@ -9,15 +9,8 @@ export const mqttColumns = {
     ['client_properties'],
     ({client_properties: properties}) => (properties?.client_id as string | undefined) ?? null,
   ),
-  ...unavailableColumns(
-    'channels',
-    'consumer_tags',
-    'unacked_pubs',
-    'awaiting_ack',
-    'awaiting_seqno',
-    'message_id',
-    'clean_sess',
-  ),
+  ...unavailableColumns('channels', 'consumer_tags', 'unacked_pubs', 'awaiting_ack', 'awaiting_seqno'),
+  ...unavailableColumns('message_id', 'clean_sess'),
   ...unavailableColumns('will_msg', 'exchange', 'ssl_login_name', 'retainer_pid', 'user_property', 'prefetch'),
   ...unavailableColumns('messages_unconfirmed', 'messages_unacknowledged'),
 } satisfies Columns<Connection>

@@ -1,20 +1,21 @@
 import type {NodeStatus} from '../../client/api/status.js'
 import type {Term} from '../../lib/erlang/term.js'
 import type {Section} from '../../output/sections.js'
-import {toStatusObject} from './status/object.js'
 import {toStatusSections} from './status/sections.js'
-import {toStatusTerm} from './status/term.js'
-import {StatusValues} from './status/values.js'
+import {toStatusObject, toStatusTerm} from './status/term.js'
+import {listGaps, type StatusValues, toStatusValues} from './status/values.js'
 
 /** The output of `status` as text sections, as a JSON object and as an Erlang term. */
 export class StatusReport {
   readonly #values: StatusValues
+  readonly gaps: string[]
 
   constructor(
     status: NodeStatus,
     readonly unit: string,
   ) {
-    this.#values = new StatusValues(status)
+    this.#values = toStatusValues(status)
+    this.gaps = listGaps(this.#values)
   }
 
   get sections(): Section[] {
@@ -27,9 +28,5 @@ export class StatusReport {
 
   get term(): Term {
     return toStatusTerm(this.#values)
-  }
-
-  get gaps(): string[] {
-    return this.#values.gaps
   }
 }

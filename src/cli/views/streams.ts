@@ -1,5 +1,6 @@
 import type {StreamClient} from '../../client/api/streams.js'
 import {type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
+import {groupValues} from '../../lib/text.js'
 import {column, fromAtoms, unavailable} from '../../output/columns.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 
@@ -21,13 +22,7 @@ export function groupTermsByConnection<T extends StreamClient>(
   format: FormatterName,
 ): Term[] | undefined {
   if (items.length === 0 || (format !== 'erlang' && format !== 'string')) return undefined
-  const rowsByConnection = new Map<string, Term[]>()
-  for (const item of items) {
-    const {name} = item.connection_details
-    const rows = rowsByConnection.get(name) ?? []
-    rowsByConnection.set(name, rows)
-    rows.push(rowToTerm(toRow(item)))
-  }
-  const terms = [...rowsByConnection.values()]
+  const groups = groupValues(items, (item) => item.connection_details.name)
+  const terms = groups.map((group) => group.map((item) => rowToTerm(toRow(item))))
   return format === 'erlang' ? [terms] : terms
 }

@@ -1,31 +1,18 @@
 import {formatNumberTerm} from '../../lib/erlang/print.js'
 import {Float} from '../../lib/float.js'
 
-const toPowers = (base: number, names: readonly string[]) =>
-  names.map((name, index): [string, number] => [name, base ** (index + 1)])
-
+const prefixes = ['kilo', 'mega', 'giga', 'tera', 'peta']
 const letters = ['k', 'm', 'g', 't', 'p']
+
+const toPowers = (base: number, names: readonly string[], suffixes: readonly string[]) =>
+  names.flatMap((name, index) => suffixes.map((suffix): [string, number] => [name + suffix, base ** (index + 1)]))
 
 /** The keys are in lower case. */
 const bytesByUnit = new Map<string, number>([
   ['bytes', 1],
-  ...toPowers(1000, letters),
-  ...toPowers(
-    1000,
-    letters.map((letter) => `${letter}b`),
-  ),
-  ...toPowers(
-    1000,
-    ['kilo', 'mega', 'giga', 'tera', 'peta'].map((prefix) => `${prefix}bytes`),
-  ),
-  ...toPowers(
-    1024,
-    letters.map((letter) => `${letter}i`),
-  ),
-  ...toPowers(
-    1024,
-    letters.map((letter) => `${letter}ib`),
-  ),
+  ...toPowers(1000, letters, ['', 'b']),
+  ...toPowers(1000, prefixes, ['bytes']),
+  ...toPowers(1024, letters, ['i', 'ib']),
   // rabbitmqctl treats `gi` like `g`.
   ['gi', 1000 ** 3],
   ['gib', 1000 ** 3],

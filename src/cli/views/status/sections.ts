@@ -1,6 +1,6 @@
 import {orNone, type Section, section} from '../../../output/sections.js'
 import {formatAlarm} from '../checks.js'
-import {formatListener} from '../listeners.js'
+import {formatListenerLine} from '../listeners.js'
 import {formatMemoryLines} from '../memory.js'
 import {formatBytes} from '../units.js'
 import type {StatusValues} from './values.js'
@@ -11,19 +11,19 @@ export function toStatusSections(values: StatusValues, unit: string): Section[] 
   return [
     section('Runtime', formatRuntime(values)),
     section('Plugins', [
-      `Enabled plugin file: ${orEmpty(values.paths.plugins)}`,
+      `Enabled plugin file: ${orEmpty(values.pluginsFile)}`,
       'Enabled plugins:',
       '',
       ...values.plugins.map(formatListItem),
     ]),
     section('Data directory', [
       `Node data directory: ${orEmpty(db_dir)}`,
-      `Raft data directory: ${orEmpty(values.paths.raft)}`,
+      `Raft data directory: ${orEmpty(values.raftDirectory)}`,
     ]),
     section('Config files', config_files.map(formatListItem)),
     section('Log file(s)', log_files.map(formatListItem)),
     section('Alarms', orNone(values.alarms.map(formatAlarm))),
-    ...(values.hasTags ? [section('Tags', orNone(formatTags(values)))] : []),
+    ...(values.isAtLeast4 ? [section('Tags', orNone(formatTags(values)))] : []),
     section('Memory', formatMemory(values, unit)),
     ...(values.showsFileDescriptors ? [section('File Descriptors', formatFileDescriptors(values))] : []),
     section('Free Disk Space', [
@@ -31,7 +31,7 @@ export function toStatusSections(values: StatusValues, unit: string): Section[] 
       `Free disk space: ${formatBytes(disk_free, unit)}`,
     ]),
     section('Totals', formatTotals(values)),
-    section('Listeners', orNone(values.listeners.map(formatListener).map((text) => text.replace(/^i/, 'I')))),
+    section('Listeners', orNone(values.listeners.map(formatListenerLine))),
   ]
 }
 
@@ -62,10 +62,8 @@ function formatRuntime(values: StatusValues): string[] {
 
 const formatTags = ({tags = {}}: StatusValues) => Object.entries(tags).map(([name, value]) => `${name}: ${value}`)
 
-function formatMemory(
-  {node: {memory, mem_calculation_strategy: strategy, mem_limit}}: StatusValues,
-  unit: string,
-): string[] {
+function formatMemory({node}: StatusValues, unit: string): string[] {
+  const {memory, mem_calculation_strategy: strategy, mem_limit} = node
   return [
     `Total memory used: ${formatBytes(memory?.total[strategy ?? memory.strategy], unit)}`,
     `Calculation strategy: ${orEmpty(strategy ?? memory?.strategy)}`,
@@ -83,8 +81,8 @@ function formatFileDescriptors({isAtLeast4, fileDescriptors}: StatusValues): str
   ]
 }
 
-const formatTotals = ({status: {connections, vhosts, overview}}: StatusValues) => [
-  `Connection count: ${connections}`,
-  `Queue count: ${orEmpty(overview.object_totals?.queues)}`,
-  `Virtual host count: ${vhosts}`,
+const formatTotals = ({totals}: StatusValues) => [
+  `Connection count: ${totals.connection_count}`,
+  `Queue count: ${orEmpty(totals.queue_count)}`,
+  `Virtual host count: ${totals.virtual_host_count}`,
 ]

@@ -1,6 +1,6 @@
 import {isCoreApplication} from '../../../client/api/erlang_applications.js'
-import {type NodeAlarm, toAlarms} from '../../../client/api/nodes.js'
-import type {NodeDetails, NodeStatus, StatusOverview} from '../../../client/api/status.js'
+import {toAlarms} from '../../../client/api/nodes.js'
+import type {NodeDetails, NodeStatus} from '../../../client/api/status.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.js'
@@ -9,135 +9,71 @@ import {sortListeners} from '../listeners.js'
 /** RabbitMQ uses fewer file descriptors than the system allows: 19903 of 20000. */
 const reservedFileDescriptors = 97
 
-/** The values that all output formats of `status` share. */
-export class StatusValues {
-  readonly node: NodeDetails
-  readonly overview: StatusOverview
-  /** Paths from the application environment of the node. */
-  readonly paths: {plugins: string | undefined; raft: string | undefined}
+export type StatusValues = ReturnType<typeof toStatusValues>
 
-  constructor(readonly status: NodeStatus) {
-    this.node = status.node
-    this.overview = status.overview
-    const environment = status.environment === undefined ? [] : parseTerm(status.environment)
-    const raftDirectory = termToString(getProplistValue(environment, 'ra', 'data_dir'))
-    this.paths = {
-      plugins: termToString(getProplistValue(environment, 'rabbit', 'enabled_plugins_file')),
-      raft: raftDirectory && `${raftDirectory}/${status.node.name}`,
-    }
+/** Derives the values that all output formats of `status` share. */
+export function toStatusValues({node, overview, environment, connections, vhosts}: NodeStatus) {
+  const {product_name, product_version, rabbitmq_version} = overview
+  const applications = node.applications ?? []
+  // The overview has some fields only for the serving node.
+  const ownOverview = overview.node === node.name ? overview : undefined
+  const version = ownOverview ? rabbitmq_version : (applications.find(({name}) => name === 'rabbit')?.version ?? '')
+  const isDistribution = product_name !== 'RabbitMQ' || product_version !== rabbitmq_version
+  const isAtLeast4 = isAtLeast(rabbitmq_version, '4')
+  const settings = environment === undefined ? [] : parseTerm(environment)
+  const raftDirectory = termToString(getProplistValue(settings, 'ra', 'data_dir'))
+  const applicationNames = applications.map(({name}) => name)
+  return {
+    node,
+    overview,
+    version,
+    isAtLeast4,
+    erlangVersion: ownOverview?.erlang_full_version,
+    cryptoLibrary: ownOverview?.crypto_lib_version,
+    tags: ownOverview?.node_tags,
+    /** Defined only for distributions with a different product name or version. */
+    product: isDistribution ? {name: product_name, version: product_version} : undefined,
+    pluginsFile: termToString(getProplistValue(settings, 'rabbit', 'enabled_plugins_file')),
+    raftDirectory: raftDirectory && `${raftDirectory}/${node.name}`,
+    uptime: node.uptime === undefined ? undefined : Math.trunc(node.uptime / 1000),
+    /**
+     * Up to 3.x the API does not report this. The serving node is not under maintenance, since that would close its API
+     * listener.
+     */
+    isUnderMaintenance: node.being_drained ?? (ownOverview ? false : undefined),
+    plugins: applicationNames.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),
+    alarms: toAlarms(node),
+    listeners: sortListeners((overview.listeners ?? []).filter((listener) => listener.node === node.name)),
+    totals: {virtual_host_count: vhosts, connection_count: connections, queue_count: overview.object_totals?.queues},
+    fileDescriptors: getFileDescriptors(node, isAtLeast4),
+    /** `status` shows file descriptors up to 4.2. */
+    showsFileDescriptors: !isAtLeast(rabbitmq_version, '4.3'),
   }
+}
 
-  /** The values that the API does not report, as phrases for a warning. */
-  get gaps(): string[] {
-    const {fd_used, fd_total, uptime} = this.node
-    const valuesByDescription = Object.entries({
-      'its statistics, which a node that has just started does not have yet': uptime,
-      'the operating system': undefined,
-      'its Erlang configuration': this.erlangVersion,
-      'its crypto library': this.cryptoLibrary,
-      'whether it is under maintenance': this.isUnderMaintenance,
-      'its tags': this.hasTags ? this.tags : [],
-      'the file of its enabled plugins': this.paths.plugins,
-      'its Raft data directory': this.paths.raft,
-      'the memory high watermark as it was set': undefined,
-      [`how many files RabbitMQ itself counts as open (the system: ${fd_used ?? ''} of ${fd_total ?? ''})`]: this
-        .showsFileDescriptors
-        ? undefined
-        : 0,
-    })
-    return valuesByDescription.flatMap(([description, value]) => (value === undefined ? [description] : []))
-  }
+/** The API reports the operating system's count of open files, not RabbitMQ's. */
+function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails, isAtLeast4: boolean) {
+  const limit = fd_total === undefined ? undefined : fd_total - reservedFileDescriptors
+  const matchesSocketLimit = limit !== undefined && Math.trunc(limit * 0.9) - 2 === sockets_total
+  const total_limit = matchesSocketLimit || isAtLeast4 ? limit : undefined
+  return {sockets_limit: sockets_total, sockets_used, total_limit, total_used: undefined}
+}
 
-  private get isServingNode(): boolean {
-    return this.overview.node === this.node.name
-  }
-
-  /** The overview has these fields only for the serving node. */
-  private getServingNodeField<K extends 'erlang_full_version' | 'crypto_lib_version' | 'node_tags'>(field: K) {
-    return this.isServingNode ? this.overview[field] : undefined
-  }
-
-  get erlangVersion() {
-    return this.getServingNodeField('erlang_full_version')
-  }
-
-  get cryptoLibrary() {
-    return this.getServingNodeField('crypto_lib_version')
-  }
-
-  get tags() {
-    return this.getServingNodeField('node_tags')
-  }
-
-  get version(): string {
-    if (this.isServingNode) return this.overview.rabbitmq_version
-    return this.node.applications?.find(({name}) => name === 'rabbit')?.version ?? ''
-  }
-
-  /** Defined only for distributions with a different product name or version. */
-  get product(): {name: string; version: string} | undefined {
-    const {product_name: name, product_version: version, rabbitmq_version} = this.overview
-    return name === 'RabbitMQ' && version === rabbitmq_version ? undefined : {name, version}
-  }
-
-  get isAtLeast4(): boolean {
-    return isAtLeast(this.overview.rabbitmq_version, '4')
-  }
-
-  get hasTags(): boolean {
-    return this.isAtLeast4
-  }
-
-  /** `status` shows file descriptors up to 4.2. */
-  get showsFileDescriptors(): boolean {
-    return !isAtLeast(this.overview.rabbitmq_version, '4.3')
-  }
-
-  get uptime(): number | undefined {
-    const {uptime} = this.node
-    return uptime === undefined ? undefined : Math.trunc(uptime / 1000)
-  }
-
-  /**
-   * Up to 3.x the API does not report this. The serving node is not under maintenance, since that would close its API
-   * listener.
-   */
-  get isUnderMaintenance(): boolean | undefined {
-    return this.node.being_drained ?? (this.isServingNode ? false : undefined)
-  }
-
-  get plugins(): string[] {
-    const names = (this.node.applications ?? []).map(({name}) => name)
-    return names.filter((name) => !isCoreApplication(name, this.version)).sort(compareBytes)
-  }
-
-  get alarms(): NodeAlarm[] {
-    return toAlarms(this.node)
-  }
-
-  get listeners() {
-    return sortListeners((this.overview.listeners ?? []).filter(({node}) => node === this.node.name))
-  }
-
-  get totals(): [string, number | undefined][] {
-    const {connections, vhosts, overview} = this.status
-    return [
-      ['virtual_host_count', vhosts],
-      ['connection_count', connections],
-      ['queue_count', overview.object_totals?.queues],
-    ]
-  }
-
-  /** The API reports the operating system's count of open files, not RabbitMQ's. */
-  get fileDescriptors() {
-    const {fd_total, sockets_total, sockets_used} = this.node
-    const limit = fd_total === undefined ? undefined : fd_total - reservedFileDescriptors
-    const matchesSocketLimit = limit !== undefined && Math.trunc(limit * 0.9) - 2 === sockets_total
-    return {
-      sockets_limit: sockets_total,
-      sockets_used,
-      total_limit: matchesSocketLimit || this.isAtLeast4 ? limit : undefined,
-      total_used: undefined,
-    }
-  }
+/** Lists the values that the API does not report, as phrases for a warning. */
+export function listGaps(values: StatusValues): string[] {
+  const {fd_used, fd_total, uptime} = values.node
+  const openFiles = `how many files RabbitMQ itself counts as open (the system: ${fd_used ?? ''} of ${fd_total ?? ''})`
+  const valuesByDescription = Object.entries({
+    'its statistics, which a node that has just started does not have yet': uptime,
+    'the operating system': undefined,
+    'its Erlang configuration': values.erlangVersion,
+    'its crypto library': values.cryptoLibrary,
+    'whether it is under maintenance': values.isUnderMaintenance,
+    'its tags': values.isAtLeast4 ? values.tags : [],
+    'the file of its enabled plugins': values.pluginsFile,
+    'its Raft data directory': values.raftDirectory,
+    'the memory high watermark as it was set': undefined,
+    [openFiles]: values.showsFileDescriptors ? undefined : 0,
+  })
+  return valuesByDescription.flatMap(([description, value]) => (value === undefined ? [description] : []))
 }

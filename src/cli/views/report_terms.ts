@@ -1,0 +1,17 @@
+import type {Listener} from '../../client/api/cluster.js'
+import type {NodeAlarm} from '../../client/api/nodes.js'
+import {parseAddress} from '../../lib/erlang/address.js'
+import {atom, atomPairs, type Term, Tuple, termMap} from '../../lib/erlang/term.js'
+
+export const toAlarmMap = (alarm: NodeAlarm): Term => termMap({...alarm, type: 'resource_limit'})
+
+export const toAlarmTuple = ({node, resource}: NodeAlarm): Term =>
+  new Tuple(['resource_limit', resource, node].map(atom))
+
+/** The host name and the options are empty, since the API does not report all of them. */
+export const toListenerTuple = ({node, protocol, ip_address, port}: Listener): Term =>
+  new Tuple([atom('listener'), atom(node), atom(protocol), [], parseAddress(ip_address), port, []])
+
+/** Creates a property list of the fields that have a value. */
+export const toProplist = (fields: Record<string, Term | undefined>): Term =>
+  atomPairs(Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])))
