@@ -2,7 +2,7 @@ import type {ReadStream, WriteStream} from 'node:tty'
 import type {Context} from '../../output/context.js'
 import {type ScreenListener, ScreenSession} from '../../output/screen/session.js'
 import {getRefreshInterval} from './monitor.js'
-import {applyKey, type TopSnapshot, type TopViewState} from './state.js'
+import {applyKey, isSelected, type TopSnapshot, type TopViewState} from './state.js'
 import {drawScreen, type RefreshStatus, reservedRows} from './view.js'
 
 interface TopAppOptions {
@@ -67,14 +67,9 @@ export class TopApp implements ScreenListener {
   }
 
   redraw(): void {
-    const {size} = this.#session
+    const viewport = {...this.#session.size, isAscii: this.options.context.io.options.isAscii}
     const refreshStatus = {...this.#refreshStatus, seconds: this.#interval}
-    this.#session.draw(
-      drawScreen(this.snapshot, this.viewState, refreshStatus, {
-        ...size,
-        isAscii: this.options.context.io.options.isAscii,
-      }),
-    )
+    this.#session.draw(drawScreen(this.snapshot, this.viewState, refreshStatus, viewport))
   }
 
   get #interval(): number {
@@ -109,11 +104,8 @@ export class TopApp implements ScreenListener {
 
   /** Keeps the cursor on the same queue when the order changes. */
   #followSelection(): void {
-    const {selectedQueue, view} = this.viewState
-    if (!selectedQueue || view === 'vhosts') return
-    const index = this.snapshot.queues.findIndex(
-      ({vhost, name}) => vhost === selectedQueue.vhost && name === selectedQueue.name,
-    )
+    if (this.viewState.view === 'vhosts') return
+    const index = this.snapshot.queues.findIndex((queue) => isSelected(queue, this.viewState))
     if (index !== -1) this.viewState = {...this.viewState, cursor: index}
   }
 }

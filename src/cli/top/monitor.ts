@@ -2,7 +2,7 @@ import {describeMissingAccess} from '../../client/api/access.js'
 import * as monitor from '../../client/api/monitor.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {isDescending, type TopSnapshot, type TopViewState} from './state.js'
+import {isDescending, isSelected, type TopSnapshot, type TopViewState} from './state.js'
 
 /** Fetches only the data that the current view displays. */
 export async function fetchSnapshot(client: HttpClient, viewState: TopViewState, rows: number): Promise<TopSnapshot> {
@@ -27,22 +27,16 @@ export async function fetchSnapshot(client: HttpClient, viewState: TopViewState,
 }
 
 /** Keeps the queue of the details view, even if it is no longer among the top rows. */
-function includeSelectedQueue(
-  queues: monitor.MonitoredQueue[],
-  {view, selectedQueue}: TopViewState,
-): monitor.MonitoredQueue[] {
-  if (view !== 'details' || !selectedQueue) return queues
+function includeSelectedQueue(queues: monitor.MonitoredQueue[], viewState: TopViewState): monitor.MonitoredQueue[] {
+  const {view, selectedQueue} = viewState
+  if (view !== 'details' || !selectedQueue || queues.some((queue) => isSelected(queue, viewState))) return queues
   const {vhost, name, type} = selectedQueue
-  return queues.some((queue) => queue.vhost === vhost && queue.name === name)
-    ? queues
-    : [...queues, {vhost, name, type}]
+  return [...queues, {vhost, name, type}]
 }
 
 /**
  * Returns the seconds between refreshes: the configured interval or, to limit the load on the broker, ten times the
  * duration of the last refresh (up to 30 seconds), whichever is longer.
  */
-export const getRefreshInterval = (
-  {tookMs}: Pick<TopSnapshot, 'tookMs'>,
-  {seconds}: Pick<TopViewState, 'seconds'>,
-): number => Math.max(seconds, Math.min(30, Math.ceil(tookMs / 100)))
+export const getRefreshInterval = ({tookMs}: Pick<TopSnapshot, 'tookMs'>, {seconds}: {seconds: number}): number =>
+  Math.max(seconds, Math.min(30, Math.ceil(tookMs / 100)))

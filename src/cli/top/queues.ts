@@ -3,7 +3,7 @@ import {formatCount, formatPerSecond, formatSize, toPlainNumber} from '../../lib
 import type {ScreenLine} from '../../output/screen/lines.js'
 import {drawChart, drawSparkline} from '../../output/screen/sparkline.js'
 import {isDescending, type TopViewState} from './state.js'
-import {drawTable, type ScreenColumn} from './table.js'
+import {drawTable, numberColumn, type ScreenColumn} from './table.js'
 
 export interface Viewport {
   columns: number
@@ -29,27 +29,15 @@ const createQueueColumns = ({isAscii}: Viewport): (ScreenColumn<MonitoredQueue> 
   {heading: 'VHOST', width: 10, minScreenWidth: 80, text: ({vhost}) => vhost, sort: 'vhost'},
   {heading: 'QUEUE', width: 14, expands: true, text: ({name}) => name, sort: 'name'},
   {heading: 'TYPE', width: 8, minScreenWidth: 90, text: ({type}) => type},
+  {...numberColumn('READY', 10, (queue) => formatCount(queue.messages_ready)), sort: 'messages_ready'},
   {
-    heading: 'READY',
-    width: 10,
-    isRightAligned: true,
-    text: (queue) => formatCount(queue.messages_ready),
-    sort: 'messages_ready',
-  },
-  {
-    heading: 'UNACKED',
-    width: 8,
-    isRightAligned: true,
-    text: (queue) => formatCount(queue.messages_unacknowledged),
+    ...numberColumn('UNACKED', 8, (queue) => formatCount(queue.messages_unacknowledged)),
     sort: 'messages_unacknowledged',
   },
-  {heading: 'IN/S', width: 7, isRightAligned: true, text: (queue) => formatPerSecond(getPublishRate(queue))},
-  {heading: 'OUT/S', width: 7, isRightAligned: true, text: (queue) => formatPerSecond(getDeliverRate(queue))},
+  numberColumn('IN/S', 7, (queue) => formatPerSecond(getPublishRate(queue))),
+  numberColumn('OUT/S', 7, (queue) => formatPerSecond(getDeliverRate(queue))),
   {
-    heading: 'CONS',
-    width: 5,
-    isRightAligned: true,
-    text: (queue) => (hasUnconsumedMessages(queue) ? 'none' : formatCount(queue.consumers)),
+    ...numberColumn('CONS', 5, (queue) => (hasUnconsumedMessages(queue) ? 'none' : formatCount(queue.consumers))),
     style: (queue) => (hasUnconsumedMessages(queue) ? 'yellow' : undefined),
   },
   {
@@ -81,7 +69,9 @@ export function drawQueueTable(
 /** Draws the details of one queue, with a chart of its message count. */
 export function drawQueueDetails(queue: MonitoredQueue, {columns, rows, isAscii}: Viewport): ScreenLine[] {
   const {vhost, name, type, state = '', policy, members, node, leader, memory, consumers} = queue
+  const {messages_ready: ready, messages_unacknowledged: unacknowledged} = queue
   const values = getMessageHistory(queue)
+  const [publishRate, deliverRate] = [getPublishRate(queue), getDeliverRate(queue)].map(formatPerSecond)
   const properties: [string, string][] = [
     ['virtual host', vhost],
     ['type', `${type}${state && `, ${state}`}`],
@@ -90,14 +80,8 @@ export function drawQueueDetails(queue: MonitoredQueue, {columns, rows, isAscii}
     ['policy', policy ?? ''],
     ['memory', formatSize(memory)],
     ['consumers', formatCount(consumers)],
-    [
-      'messages',
-      `${formatCount(queue.messages_ready)} ready, ${formatCount(queue.messages_unacknowledged)} unacknowledged`,
-    ],
-    [
-      'a second',
-      `${formatPerSecond(getPublishRate(queue)) || '-'} in, ${formatPerSecond(getDeliverRate(queue)) || '-'} out`,
-    ],
+    ['messages', `${formatCount(ready)} ready, ${formatCount(unacknowledged)} unacknowledged`],
+    ['a second', `${publishRate || '-'} in, ${deliverRate || '-'} out`],
   ]
   const propertyLines = properties
     .filter(([, text]) => text !== '')

@@ -40,12 +40,7 @@ export interface TopViewState {
   seconds: number
 }
 
-export const sortKeys: readonly QueueSelection['sort'][] = [
-  'messages_ready',
-  'messages_unacknowledged',
-  'name',
-  'vhost',
-]
+const sortKeys: TopViewState['sort'][] = ['messages_ready', 'messages_unacknowledged', 'name', 'vhost']
 export const intervals: readonly number[] = [5, 10, 15, 30, 60]
 
 export const createViewState = (vhost?: string): TopViewState => ({
@@ -55,6 +50,9 @@ export const createViewState = (vhost?: string): TopViewState => ({
 
 /** By default, counts sort in descending order and names in ascending order. */
 export const isDescending = ({sort, isReversed}: TopViewState): boolean => sort.startsWith('messages') !== isReversed
+
+export const isSelected = ({vhost, name}: MonitoredQueue, {selectedQueue}: TopViewState): boolean =>
+  vhost === selectedQueue?.vhost && name === selectedQueue.name
 
 const stepThrough = <T>(values: readonly T[], current: T, step = 1): T =>
   values[Math.min(values.length - 1, Math.max(0, values.indexOf(current) + step))] as T
@@ -87,14 +85,11 @@ export function applyKey(viewState: TopViewState, key: string, snapshot: TopSnap
   }
   if (key === 'return' || key === 'enter') return applyEnter(viewState, snapshot)
   if (view === 'vhosts') return {...viewState, vhostFilter: editText(viewState.vhostFilter, key), cursor: 0}
-  return applyShortcut(viewState, key)
+  return {...viewState, ...applyShortcut(viewState, key)}
 }
 
 /** Returns the virtual hosts that match the filter. `undefined` stands for all virtual hosts. */
-export const listVhostOptions = (
-  {vhostFilter: text}: Pick<TopViewState, 'vhostFilter'>,
-  {vhosts}: Pick<TopSnapshot, 'vhosts'>,
-): (string | undefined)[] => [
+export const listVhostOptions = ({vhostFilter: text}: TopViewState, {vhosts}: TopSnapshot): (string | undefined)[] => [
   ...(text === '' ? [undefined] : []),
   ...vhosts.filter((name) => name.toLowerCase().includes(text.toLowerCase())),
 ]
@@ -103,57 +98,26 @@ function applyEnter(viewState: TopViewState, snapshot: TopSnapshot): TopViewStat
   const {view, cursor} = viewState
   if (view === 'vhosts') {
     const vhostOptions = listVhostOptions(viewState, snapshot)
-    return vhostOptions.length === 0
-      ? viewState
-      : {
-          ...viewState,
-          view: 'queues',
-          cursor: 0,
-          selectedQueue: undefined,
-          vhostFilter: '',
-          vhost: vhostOptions[cursor],
-        }
+    if (vhostOptions.length === 0) return viewState
+    const vhost = vhostOptions[cursor]
+    return {...viewState, view: 'queues', cursor: 0, selectedQueue: undefined, vhostFilter: '', vhost}
   }
   const selectedQueue = viewState.selectedQueue ?? snapshot.queues[cursor]
   return view === 'queues' && selectedQueue ? {...viewState, view: 'details', selectedQueue} : viewState
 }
 
-function applyShortcut(viewState: TopViewState, key: string): TopViewState {
-  const toggleView = (view: TopViewState['view']): TopViewState => ({
-    ...viewState,
-    view: viewState.view === view ? 'queues' : view,
-    cursor: 0,
-    vhostFilter: '',
-  })
-  const {sort, seconds} = viewState
-  switch (key) {
-    case '/':
-      return {...viewState, view: 'queues', isEditingFilter: true}
-    case 's':
-      return {
-        ...viewState,
-        sort: sortKeys[(sortKeys.indexOf(sort) + 1) % sortKeys.length] as TopViewState['sort'],
-        isReversed: false,
-      }
-    case 'r':
-      return {...viewState, isReversed: !viewState.isReversed}
-    case 'p':
-      return {...viewState, isPaused: !viewState.isPaused}
-    case '+':
-      return {...viewState, seconds: stepThrough(intervals, seconds)}
-    case '-':
-      return {...viewState, seconds: stepThrough(intervals, seconds, -1)}
-    case 'v':
-      return toggleView('vhosts')
-    case 'n':
-      return toggleView('nodes')
-    case 'c':
-      return toggleView('connections')
-    case '?':
-      return toggleView('help')
-    default:
-      return viewState
-  }
+const viewsByKey: Record<string, TopViewState['view']> = {v: 'vhosts', n: 'nodes', c: 'connections', '?': 'help'}
+
+function applyShortcut({view, sort, seconds, isReversed, isPaused}: TopViewState, key: string): Partial<TopViewState> {
+  const toggledView = viewsByKey[key]
+  if (toggledView) return {view: view === toggledView ? 'queues' : toggledView, cursor: 0, vhostFilter: ''}
+  if (key === '/') return {view: 'queues', isEditingFilter: true}
+  if (key === 's') return {sort: sortKeys[sortKeys.indexOf(sort) + 1] ?? 'messages_ready', isReversed: false}
+  if (key === 'r') return {isReversed: !isReversed}
+  if (key === 'p') return {isPaused: !isPaused}
+  if (key === '+') return {seconds: stepThrough(intervals, seconds)}
+  if (key === '-') return {seconds: stepThrough(intervals, seconds, -1)}
+  return {}
 }
 
 function applyFilterKey({filter}: TopViewState, key: string): Partial<TopViewState> {

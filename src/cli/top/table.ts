@@ -21,6 +21,11 @@ interface TableLayout {
   isAscii: boolean
 }
 
+/** Defines a right-aligned column. */
+export function numberColumn<T>(heading: string, width: number, text: (item: T) => string): ScreenColumn<T> {
+  return {heading, width, isRightAligned: true, text}
+}
+
 /** Draws a table that fills the width of the screen. */
 export function drawTable<T>(
   allColumns: readonly ScreenColumn<T>[],
@@ -32,12 +37,7 @@ export function drawTable<T>(
   const widths = visibleColumns.map(({width, expands}) => (expands ? width + Math.max(0, columns - usedWidth) : width))
   const formatCell = (column: ScreenColumn<T>, index: number, text: string) =>
     `${fitToWidth(text, widths[index] as number, column.isRightAligned ? 'right' : 'left', isAscii ? '~' : '…')} `
-  const headerLine: ScreenLine = [
-    {
-      text: ` ${visibleColumns.map((column, index) => formatCell(column, index, column.heading)).join('')}`,
-      style: 'bold',
-    },
-  ]
+  const headings = visibleColumns.map((column, index) => formatCell(column, index, column.heading))
   const rows = items.map((item, row): ScreenLine => {
     const isSelected = row === cursor
     const cells = visibleColumns.map(
@@ -48,5 +48,5 @@ export function drawTable<T>(
     )
     return [isSelected ? '>' : ' ', ...cells]
   })
-  return [headerLine, ...rows]
+  return [[{text: ` ${headings.join('')}`, style: 'bold'}], ...rows]
 }

@@ -1,11 +1,12 @@
 import type {MonitoredConnection, MonitoredNode} from '../../client/api/monitor.js'
-import {formatCount, formatPerSecond, formatSize, formatTime} from '../../lib/numbers.js'
+import {formatCount, formatPerSecond, formatQuantity, formatSize, formatTime} from '../../lib/numbers.js'
 import type {ScreenLine, TextSpan} from '../../output/screen/lines.js'
 import {drawSparkline} from '../../output/screen/sparkline.js'
 import {measureWidth} from '../../output/width.js'
 import {drawQueueDetails, drawQueueTable, getMessageHistory, getSamples, type Viewport} from './queues.js'
-import {listVhostOptions, type TopSnapshot, type TopViewState} from './state.js'
-import {drawTable} from './table.js'
+import {isSelected, listVhostOptions, type TopSnapshot, type TopViewState} from './state.js'
+import type {ScreenColumn} from './table.js'
+import {drawTable, numberColumn} from './table.js'
 
 /** The refresh status that the header displays. */
 export interface RefreshStatus {
@@ -19,21 +20,16 @@ export interface RefreshStatus {
 const formatMemoryPercent = ({mem_used = 0, mem_limit = 0}: MonitoredNode) =>
   mem_limit > 0 ? `${Math.round((mem_used / mem_limit) * 100)}%` : ''
 
-const formatAlarms = ({
-  running,
-  mem_alarm,
-  disk_free_alarm,
-  disk_free_limit: limit,
-  partitions = [],
-}: MonitoredNode): string =>
-  [
+function formatAlarms(node: MonitoredNode): string {
+  const {running, mem_alarm, disk_free_alarm, disk_free_limit: limit, partitions = []} = node
+  const alarms = [
     running === false && 'DOWN',
     mem_alarm && 'MEMORY ALARM',
     disk_free_alarm && `DISK ALARM${limit ? ` BELOW ${formatSize(limit)}` : ''}`,
     partitions.length > 0 && 'PARTITIONED',
   ]
-    .filter(Boolean)
-    .join(' ')
+  return alarms.filter(Boolean).join(' ')
+}
 
 /** The number of screen rows that are not available for queues. */
 export const reservedRows = 9
@@ -68,7 +64,6 @@ function drawHeader(
     {text: drawSparkline(values, 15, viewport.isAscii), style: 'cyan'},
     `  ${minutes} min `,
   ]
-  const vhostSuffix = viewState.vhost === undefined ? '' : ` in ${viewState.vhost}`
   return [
     justify({text: title, style: 'bold'}, [viewState.isPaused ? 'paused ' : refreshText], viewport.columns),
     ...drawOutage(refreshStatus),
@@ -96,15 +91,15 @@ function drawHeader(
     [
       ` ${formatCount(objects.queues ?? queueCount)} queues ${separator} ${formatCount(objects.connections)} connections ${separator} ${formatCount(objects.channels)} channels ${separator} ${formatCount(objects.consumers)} consumers`,
     ],
-    viewState.isEditingFilter || viewState.filter !== '' || viewState.vhost !== undefined
-      ? [
-          {
-            text: ` ${formatCount(queueCount)} ${queueCount === 1 ? 'queue' : 'queues'}${vhostSuffix}${viewState.filter || viewState.isEditingFilter ? ` with: ${viewState.filter}` : ''}${viewState.isEditingFilter ? '_' : ''}`,
-            style: 'yellow',
-          },
-        ]
-      : [],
+    drawFilter(queueCount, viewState),
   ]
+}
+
+function drawFilter(queueCount: number, {vhost, filter, isEditingFilter}: TopViewState): ScreenLine {
+  const vhostText = vhost === undefined ? '' : ` in ${vhost}`
+  const filterText = filter || isEditingFilter ? ` with: ${filter}${isEditingFilter ? '_' : ''}` : ''
+  if (vhostText === '' && filterText === '') return []
+  return [{text: ` ${formatQuantity(queueCount, 'queue')}${vhostText}${filterText}`, style: 'yellow'}]
 }
 
 /** Formats labelled numbers, aligned in columns if the screen is wide enough. */
@@ -138,7 +133,7 @@ const measureSpans = (spans: readonly TextSpan[]): number =>
   spans.reduce((sum, span) => sum + measureWidth(typeof span === 'string' ? span : span.text), 0)
 
 function drawNodeSummary(nodes: readonly MonitoredNode[], {isAscii}: Viewport): ScreenLine {
-  const parts = nodes.flatMap((node, index): TextSpan[] => {
+  return nodes.flatMap((node, index): TextSpan[] => {
     const alarms = formatAlarms(node)
     return [
       index > 0 ? (isAscii ? ' | ' : ' │ ') : ' nodes    ',
@@ -147,7 +142,6 @@ function drawNodeSummary(nodes: readonly MonitoredNode[], {isAscii}: Viewport): 
       `memory ${formatMemoryPercent(node)} disk ${formatSize(node.disk_free)}`,
     ]
   })
-  return parts
 }
 
 function drawBody(snapshot: TopSnapshot, viewState: TopViewState, viewport: Viewport): ScreenLine[] {
@@ -158,84 +152,27 @@ function drawBody(snapshot: TopSnapshot, viewState: TopViewState, viewport: View
         : [[` No queues. ${snapshot.hint ?? ''}`]]
     case 'details': {
       const {selectedQueue} = viewState
-      const queue = snapshot.queues.find(
-        ({vhost, name}) => vhost === selectedQueue?.vhost && name === selectedQueue.name,
-      )
+      const queue = snapshot.queues.find((queue) => isSelected(queue, viewState))
       return queue
         ? drawQueueDetails(queue, viewport)
         : [[` ${selectedQueue?.name} is no longer among the queues that are listed.`]]
     }
     case 'nodes':
-      return drawTable<MonitoredNode>(
-        [
-          {heading: 'NODE', width: 20, expands: true, text: ({name}) => name},
-          {heading: 'MEMORY', width: 8, isRightAligned: true, text: (node) => formatSize(node.mem_used)},
-          {heading: 'OF LIMIT', width: 8, isRightAligned: true, text: formatMemoryPercent},
-          {heading: 'DISK FREE', width: 9, isRightAligned: true, text: (node) => formatSize(node.disk_free)},
-          {
-            heading: 'STATE',
-            width: 12,
-            text: (node) => formatAlarms(node) || 'ok',
-            style: (node) => (formatAlarms(node) ? 'red' : undefined),
-          },
-        ],
-        snapshot.nodes,
-        viewport,
-      )
+      return drawTable(nodeColumns, snapshot.nodes, viewport)
     case 'connections':
       if (snapshot.connections.length === 0) return [[' No connections.']]
-      return drawTable<MonitoredConnection>(
-        [
-          {
-            heading: 'CLIENT',
-            width: 12,
-            expands: true,
-            text: ({name, user_provided_name: clientName}) => clientName || getClientAddress(name),
-          },
-          {heading: 'ADDRESS', width: 21, minScreenWidth: 80, text: ({name}) => getClientAddress(name)},
-          {heading: 'USER', width: 10, text: ({user = ''}) => user},
-          {heading: 'VHOST', width: 10, minScreenWidth: 90, text: ({vhost = ''}) => vhost},
-          {
-            heading: 'STATE',
-            width: 8,
-            text: ({state = ''}) => state,
-            style: ({state = ''}) => (/^block/.test(state) ? 'red' : state === 'flow' ? 'yellow' : undefined),
-          },
-          {
-            heading: 'CHANNELS',
-            width: 8,
-            minScreenWidth: 100,
-            isRightAligned: true,
-            text: ({channels}) => formatCount(channels),
-          },
-          {
-            heading: 'IN/S',
-            width: 8,
-            isRightAligned: true,
-            text: (connection) => formatSize(connection.recv_oct_details?.rate),
-          },
-          {
-            heading: 'OUT/S',
-            width: 8,
-            isRightAligned: true,
-            text: (connection) => formatSize(connection.send_oct_details?.rate),
-          },
-        ],
-        snapshot.connections,
-        viewport,
-      )
+      return drawTable(connectionColumns, snapshot.connections, viewport)
     case 'vhosts': {
       const names = listVhostOptions(viewState, snapshot).map((name) => name ?? 'all virtual hosts')
       const scrollOffset = Math.max(0, viewState.cursor - viewport.rows + 1)
       const rows = names.slice(scrollOffset, scrollOffset + viewport.rows)
-      return drawTable(
-        [{heading: `VHOST ${viewState.vhostFilter}_`, width: 20, expands: true, text: (name: string) => name}],
-        rows,
-        {
-          ...viewport,
-          cursor: viewState.cursor - scrollOffset,
-        },
-      )
+      const column = {
+        heading: `VHOST ${viewState.vhostFilter}_`,
+        width: 20,
+        expands: true,
+        text: (name: string) => name,
+      }
+      return drawTable([column], rows, {...viewport, cursor: viewState.cursor - scrollOffset})
     }
     case 'help':
       return helpLines.map((text): ScreenLine => [` ${text}`])
@@ -244,6 +181,35 @@ function drawBody(snapshot: TopSnapshot, viewState: TopViewState, viewport: View
 
 /** The client side of a connection name, such as `10.0.0.5:50123`. */
 const getClientAddress = (name: string) => name.split(' -> ', 1)[0] ?? name
+
+const nodeColumns: ScreenColumn<MonitoredNode>[] = [
+  {heading: 'NODE', width: 20, expands: true, text: ({name}) => name},
+  numberColumn('MEMORY', 8, (node) => formatSize(node.mem_used)),
+  numberColumn('OF LIMIT', 8, formatMemoryPercent),
+  numberColumn('DISK FREE', 9, (node) => formatSize(node.disk_free)),
+  {
+    heading: 'STATE',
+    width: 12,
+    text: (node) => formatAlarms(node) || 'ok',
+    style: (node) => (formatAlarms(node) ? 'red' : undefined),
+  },
+]
+
+const connectionColumns: ScreenColumn<MonitoredConnection>[] = [
+  {heading: 'CLIENT', width: 12, expands: true, text: (item) => item.user_provided_name || getClientAddress(item.name)},
+  {heading: 'ADDRESS', width: 21, minScreenWidth: 80, text: ({name}) => getClientAddress(name)},
+  {heading: 'USER', width: 10, text: ({user = ''}) => user},
+  {heading: 'VHOST', width: 10, minScreenWidth: 90, text: ({vhost = ''}) => vhost},
+  {
+    heading: 'STATE',
+    width: 8,
+    text: ({state = ''}) => state,
+    style: ({state = ''}) => (/^block/.test(state) ? 'red' : state === 'flow' ? 'yellow' : undefined),
+  },
+  {...numberColumn('CHANNELS', 8, ({channels}) => formatCount(channels)), minScreenWidth: 100},
+  numberColumn('IN/S', 8, (connection) => formatSize(connection.recv_oct_details?.rate)),
+  numberColumn('OUT/S', 8, (connection) => formatSize(connection.send_oct_details?.rate)),
+]
 
 const helpLines = [
   'up, down     choose a queue          enter  show its details',
