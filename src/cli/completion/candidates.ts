@@ -7,10 +7,11 @@ import type {Invocation, Program} from '../parser/invocation.js'
 import {parseCommandLine} from '../parser/invocation.js'
 import {type CommandClass, loadCommand} from '../parser/load.js'
 import {listCommands} from '../parser/manifest.js'
+import type {Options} from '../parser/tokenize.js'
 import {type FlagDefinitions, parseTokens, resolveFlagName} from '../parser/tokenize.js'
 import {describeTopic} from '../parser/tools.js'
 import {parseValues} from '../parser/values.js'
-import type {Completions} from './completions.js'
+import type {Completions} from './values.js'
 import {type CompletionScope, completeValue} from './values.js'
 
 /**
@@ -18,11 +19,7 @@ import {type CompletionScope, completeValue} from './values.js'
  *
  * @throws ToolError for invalid settings
  */
-export async function findCandidates(
-  context: Context,
-  program: Program,
-  tokens: readonly string[],
-): Promise<Completions> {
+export async function findCandidates(context: Context, program: Program, tokens: string[]): Promise<Completions> {
   const {tool, manifest} = program
   const precedingTokens = tokens.slice(0, -1)
   const prefix = tokens.at(-1) ?? ''
@@ -36,46 +33,38 @@ export async function findCandidates(
     : tool.isCompatibilityMode
       ? getCompatibleFlagDefinitions(Class)
       : getFlagDefinitions(Class)
-  const completions = await completeAtCursor({invocation, Class, flagDefinitions, precedingTokens, prefix, context})
+  const scanned = await parseTokens(invocation.tokens, flagDefinitions)
+  const {flags} = await parseValues({args: [], options: scanned.options}, {args: {}, flags: flagDefinitions})
+  const scope = {id: invocation.command?.id ?? '', Class, flags, context, flagDefinitions, scanned}
+  const completions = await completeAtCursor(invocation, scope, precedingTokens, prefix)
   const candidates = completions.candidates.filter(
     ({value}) => value !== '' && value.startsWith(prefix) && escapeLineForTerminal(value) === value,
   )
   return {...completions, candidates}
 }
 
-interface CursorPosition {
-  invocation: Invocation
-  Class: CommandClass | undefined
+interface Scope extends CompletionScope {
   flagDefinitions: FlagDefinitions
-  precedingTokens: readonly string[]
-  prefix: string
-  context: Context
+  scanned: {args: readonly string[]; options: Options}
 }
 
-async function completeAtCursor({
-  invocation,
-  Class,
-  flagDefinitions,
-  precedingTokens,
-  prefix,
-  context,
-}: CursorPosition): Promise<Completions> {
-  const scanned = await parseTokens(invocation.tokens, flagDefinitions)
-  const {flags} = await parseValues({args: [], options: scanned.options}, {args: {}, flags: flagDefinitions})
-  const scope = {id: invocation.command?.id ?? '', Class, flags, context}
+async function completeAtCursor(
+  invocation: Invocation,
+  scope: Scope,
+  precedingTokens: string[],
+  prefix: string,
+): Promise<Completions> {
+  const {Class, flagDefinitions, scanned} = scope
   const isAfterDoubleDash = precedingTokens.includes('--')
   const previousToken = precedingTokens.at(-1) ?? ''
   const pendingFlag =
     !isAfterDoubleDash && isFlag(previousToken) ? resolveFlagName(previousToken, flagDefinitions) : undefined
   if (pendingFlag !== undefined && flagDefinitions[pendingFlag]?.type === 'option')
-    return omitFlagLikeValues(await completeFlagValue(pendingFlag, flagDefinitions, scope, prefix))
-  if (!isAfterDoubleDash && prefix.startsWith('-')) return completeFlag(prefix, flagDefinitions, scanned.options, scope)
+    return omitFlagLikeValues(await completeFlagValue(pendingFlag, prefix, scope))
+  if (!isAfterDoubleDash && prefix.startsWith('-')) return completeFlag(prefix, scope)
   if (!Class) return completeCommand(invocation)
   const name = findArgumentName(getArgDefinitions(Class, scanned.options), scanned.args.length - invocation.nameLength)
-  if (name === undefined)
-    return prefix === '' && !isAfterDoubleDash
-      ? completeFlag(prefix, flagDefinitions, scanned.options, scope)
-      : {candidates: []}
+  if (name === undefined) return prefix === '' && !isAfterDoubleDash ? completeFlag(prefix, scope) : {candidates: []}
   const completions = await completeValue({...scope, name, placeholder: name, isArgument: true, prefix})
   return isAfterDoubleDash ? completions : omitFlagLikeValues(completions)
 }
@@ -87,13 +76,8 @@ function findArgumentName(args: CommandClass['args'], index: number): string | u
   return names[index] ?? (lastName !== undefined && args[lastName]?.multiple ? lastName : undefined)
 }
 
-const completeFlagValue = (
-  name: string,
-  flagDefinitions: FlagDefinitions,
-  scope: CompletionScope,
-  prefix: string,
-): Promise<Completions> => {
-  const placeholder = /^<(.*)>$/.exec((flagDefinitions[name] as {helpValue?: string}).helpValue ?? '')?.[1] ?? ''
+function completeFlagValue(name: string, prefix: string, scope: Scope): Promise<Completions> {
+  const placeholder = /^<(.*)>$/.exec((scope.flagDefinitions[name] as {helpValue?: string}).helpValue ?? '')?.[1] ?? ''
   return completeValue({...scope, name, placeholder, isArgument: false, prefix})
 }
 
@@ -105,47 +89,28 @@ const omitFlagLikeValues = (completions: Completions): Completions => ({
 
 function completeCommand({manifest, tool, topic, name}: Invocation): Completions {
   if (name !== '') return {candidates: []}
-  const commands = [...listCommands(manifest, topic).values()].map(({name: value, entry: {summary}}) => ({
-    value,
-    summary,
+  const commands = [...listCommands(manifest, topic).values()].map(({name, entry}) => ({
+    value: name,
+    summary: entry.summary,
   }))
-  const topics = topic === tool.topic ? tool.subtopics : []
-  return {
-    candidates: [
-      ...commands,
-      ...topics.map((value) => ({
-        value,
-        summary: describeTopic(value),
-      })),
-    ],
-  }
+  const topics = topic === tool.topic ? tool.subtopics.map((value) => ({value, summary: describeTopic(value)})) : []
+  return {candidates: [...commands, ...topics]}
 }
 
 /** Completes a flag name, or its value after `=`. */
-async function completeFlag(
-  prefix: string,
-  flagDefinitions: FlagDefinitions,
-  usedFlags: ReadonlyMap<string, unknown>,
-  scope: CompletionScope,
-): Promise<Completions> {
+async function completeFlag(prefix: string, scope: Scope): Promise<Completions> {
+  const {flagDefinitions, scanned} = scope
   const equalsIndex = prefix.indexOf('=')
   if (equalsIndex !== -1) {
     const flagPrefix = prefix.slice(0, equalsIndex + 1)
     const name = resolveFlagName(prefix.slice(0, equalsIndex), flagDefinitions)
     if (name === undefined || flagDefinitions[name]?.type !== 'option') return {candidates: []}
-    const {candidates, ...completions} = await completeFlagValue(
-      name,
-      flagDefinitions,
-      scope,
-      prefix.slice(equalsIndex + 1),
-    )
-    return {
-      ...completions,
-      candidates: candidates.map(({value, summary}) => ({value: `${flagPrefix}${value}`, summary})),
-    }
+    const completions = await completeFlagValue(name, prefix.slice(equalsIndex + 1), scope)
+    const candidates = completions.candidates.map(({value, summary}) => ({value: `${flagPrefix}${value}`, summary}))
+    return {...completions, candidates}
   }
   const availableFlags = Object.entries(flagDefinitions).filter(
-    ([name, flag]) => !flag.hidden && (('multiple' in flag && flag.multiple) || !usedFlags.has(name)),
+    ([name, flag]) => !flag.hidden && (('multiple' in flag && flag.multiple) || !scanned.options.has(name)),
   )
   return {candidates: availableFlags.map(([name, {summary}]) => ({value: `--${name}`, summary}))}
 }

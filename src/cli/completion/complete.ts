@@ -7,8 +7,8 @@ import {Io} from '../../output/io.js'
 import {measureWidth} from '../../output/width.js'
 import type {Program} from '../parser/invocation.js'
 import {findCandidates} from './candidates.js'
-import type {CompletionCandidate, Completions} from './completions.js'
 import {escapeForBash, parseShellLine} from './shell_line.js'
+import type {CompletionCandidate, Completions} from './values.js'
 
 /** Directives for the shell, as in the completion protocol of the Go library Cobra. */
 const noSpaceDirective = 2
@@ -31,21 +31,18 @@ export async function printCompletions(context: Context, program: Program, token
     ...context,
     io: new Io({stdin: Readable.from([]), stdout: nullOutput, stderr: nullOutput}, io.options),
   }
-  const findCompletions = (tokens: readonly string[]) =>
+  const findCompletions = (tokens: string[]) =>
     findCandidates(silentContext, program, tokens).catch(() => noCompletions)
-  const {lines, offer} = await (env.COMP_LINE === undefined ? completeTokens : completeBashLine)(
-    tokens,
-    findCompletions,
-    env,
-  )
+  const complete = env.COMP_LINE === undefined ? completeTokens : completeBashLine
+  const {lines, offer} = await complete([...tokens], findCompletions, env)
   const directive = (offer.isPartial ? noSpaceDirective : 0) + (offer.allowsFiles ? 0 : noFilesDirective)
   io.stdout.write([...lines, `:${directive}\n`].join('\n'))
   return exitCodes.success
 }
 
-type FindCompletions = (tokens: readonly string[]) => Promise<Completions>
+type FindCompletions = (tokens: string[]) => Promise<Completions>
 
-async function completeTokens(tokens: readonly string[], findCompletions: FindCompletions) {
+async function completeTokens(tokens: string[], findCompletions: FindCompletions) {
   const offer = await findCompletions(tokens.length > 0 ? tokens : [''])
   const lines = offer.candidates.map(({value, summary}) => (summary ? `${value}\t${summary}` : value))
   return {lines, offer}
@@ -53,7 +50,7 @@ async function completeTokens(tokens: readonly string[], findCompletions: FindCo
 
 /** bash inserts candidates without quoting them, and replaces only part of the token. */
 async function completeBashLine(
-  [replacedText = '']: readonly string[],
+  [replacedText = '']: string[],
   findCompletions: FindCompletions,
   env: NodeJS.ProcessEnv,
 ) {
@@ -68,10 +65,10 @@ async function completeBashLine(
   }))
   // With `COMP_TYPE` 63 (`?`), bash only lists the candidates and inserts none.
   const isListing = env.COMP_TYPE === '63' && candidates.length > 1
-  return {
-    lines: isListing ? formatWithSummaries(candidates, Number(env.COLUMNS) || 80) : candidates.map(({value}) => value),
-    offer,
-  }
+  const lines = isListing
+    ? formatWithSummaries(candidates, Number(env.COLUMNS) || 80)
+    : candidates.map(({value}) => value)
+  return {lines, offer}
 }
 
 /** Appends the summaries to the values, truncated to the width of the terminal. */

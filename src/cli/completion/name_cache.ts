@@ -49,12 +49,9 @@ export class NameCache {
    */
   getNames(prefix: string): readonly string[] {
     const {answers} = this.entry
-    const relatedPrefixes = Object.keys(answers).filter(
-      (cachedPrefix) => prefix.startsWith(cachedPrefix) || cachedPrefix.startsWith(prefix),
-    )
-    const names = relatedPrefixes
-      .flatMap((cachedPrefix) => answers[cachedPrefix]?.names ?? [])
-      .filter((name) => name.startsWith(prefix))
+    const names = Object.entries(answers)
+      .filter(([cachedPrefix]) => prefix.startsWith(cachedPrefix) || cachedPrefix.startsWith(prefix))
+      .flatMap(([, response]) => response.names.filter((name) => name.startsWith(prefix)))
     return [...new Set(answers[prefix]?.names ?? names)]
   }
 

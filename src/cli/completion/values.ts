@@ -6,8 +6,22 @@ import {knownSeries} from '../../operations/diagnostics/upgrade/versions.js'
 import type {Context} from '../../output/context.js'
 import {formatterNames} from '../../output/formatters/index.js'
 import type {CommandClass} from '../parser/load.js'
-import type {Completions} from './completions.js'
 import {fetchNames} from './live_names.js'
+
+/** A token that can be inserted at the cursor. */
+export interface CompletionCandidate {
+  value: string
+  summary?: string | undefined
+}
+
+/** The completions at the cursor. */
+export interface Completions {
+  candidates: readonly CompletionCandidate[]
+  /** Whether the shell may complete file names. */
+  allowsFiles?: boolean
+  /** Whether the candidates are incomplete tokens, so that no space is appended. */
+  isPartial?: boolean
+}
 
 /** The command being completed, and the flags parsed so far. */
 export interface CompletionScope {

@@ -1,11 +1,19 @@
+import {groupBy} from '../../lib/text.js'
 import {bold} from '../../output/io.js'
 import {alignColumns} from '../../output/layout.js'
 import {globalFlagGroups} from '../parser/flags.js'
-import {listCommands} from '../parser/manifest.js'
 import type {FlagDefinitions} from '../parser/tokenize.js'
 import {type Bold, formatUsage} from '../parser/usage.js'
-import type {HelpPages} from './pages.js'
-import {describeArgument, formatExamples, formatFlagUsage, guideUrl, listVisibleFlags, settingsNote} from './shared.js'
+import type {HelpPages} from './shared.js'
+import {
+  describeArgument,
+  formatExamples,
+  formatFlagUsage,
+  guideUrl,
+  listSortedCommands,
+  listVisibleFlags,
+  settingsNote,
+} from './shared.js'
 
 /** The help pages in the layout of RabbitMQ's CLI tools. */
 export const compatibilityPages: HelpPages = {
@@ -23,15 +31,12 @@ export const compatibilityPages: HelpPages = {
   },
 
   formatCommandList({manifest, tool}, stream) {
-    const commands = [...listCommands(manifest, tool.topic).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+    const commands = listSortedCommands(manifest, tool.topic)
     const width = Math.max(...commands.map(({name}) => name.length))
-    const sections = [...new Set(commands.map(({entry}) => entry.section))].sort(compareSections)
-    const blocks = sections.map((sectionName) => {
-      const sectionCommands = commands.filter(({entry}) => entry.section === sectionName)
-      const lines = alignColumns(
-        sectionCommands.map(({name, entry}) => [name, entry.summary]),
-        {widths: [width, 0]},
-      )
+    const sections = [...groupBy(commands, ({entry}) => entry.section)].sort(([a], [b]) => compareSections(a, b))
+    const blocks = sections.map(([sectionName, sectionCommands]) => {
+      const rows = sectionCommands.map(({name, entry}) => [name, entry.summary])
+      const lines = alignColumns(rows, {widths: [width, 0]})
       return `\n${bold(stream)(sectionName)}:\n\n${lines.map((line) => `   ${line}\n`).join('')}`
     })
     return blocks.join('')
@@ -70,13 +75,10 @@ function formatFlagTable(flagDefinitions: FlagDefinitions): string {
     .filter(([, {hidden}]) => !hidden)
     .map(([name, flag]) => {
       const value = flag.type === 'option' ? ` ${flag.helpValue ?? '<value>'}` : ''
-      return [
-        name === 'help' ? '-?' : flag.char ? `-${flag.char}` : '',
-        `--${name}${value}`,
-        flag.summary ?? '',
-      ] as const
+      const char = name === 'help' ? '?' : flag.char
+      return [`${(char ? `-${char}` : '').padEnd(3)}--${name}${value}`, flag.summary ?? '']
     })
-  return alignColumns(rows.map(([short, long, summary]) => [short.padEnd(3) + long, summary])).join('\n')
+  return alignColumns(rows).join('\n')
 }
 
 /**

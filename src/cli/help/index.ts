@@ -1,7 +1,7 @@
 import type {Io} from '../../output/io.js'
 import type {Invocation} from '../parser/invocation.js'
 import type {Tool} from '../parser/tools.js'
-import type {HelpPages} from './pages.js'
+import type {HelpPages} from './shared.js'
 
 /** Loads the help pages for a tool. Compatibility mode uses the layout of RabbitMQ's CLI tools. */
 export const loadHelpPages = async ({isCompatibilityMode}: Tool): Promise<HelpPages> =>

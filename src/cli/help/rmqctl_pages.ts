@@ -1,6 +1,7 @@
 import {listEffectiveSettings} from '../../config/effective.js'
 import {findUrls, readLayers} from '../../config/sources.js'
 import {type ExitName, exitCodes, ToolError} from '../../lib/errors.js'
+import {groupBy} from '../../lib/text.js'
 import type {Context} from '../../output/context.js'
 import {
   type DescriptionListItem,
@@ -13,18 +14,20 @@ import type {Output} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import {connectionFlags, generalFlags, globalFlags, yesFlag} from '../parser/flags.js'
 import type {Invocation} from '../parser/invocation.js'
-import {type Command, listCommands} from '../parser/manifest.js'
+import type {Command} from '../parser/manifest.js'
+import {listCommands} from '../parser/manifest.js'
 import type {FlagDefinitions} from '../parser/tokenize.js'
 import {describeTopic, getToolName} from '../parser/tools.js'
 import {formatUsageLine} from '../parser/usage.js'
 import {parseValues} from '../parser/values.js'
-import type {HelpPages} from './pages.js'
+import type {HelpPages} from './shared.js'
 import {
   describeArgument,
   describeFlag,
   formatExamples,
   formatFlagUsage,
   guideUrl,
+  listSortedCommands,
   listVisibleFlags,
   settingsNote,
 } from './shared.js'
@@ -47,15 +50,7 @@ export const rmqctlPages: HelpPages = {
       formatParagraph('rmqctl administers RabbitMQ over its management API.', width),
       formatDescriptionList(commands, width),
       formatParagraph(await describeConnection(context, invocation), width),
-      formatDescriptionList(
-        [
-          ['rmqctl help', 'All commands'],
-          ['rmqctl help <command>', 'How to use a command'],
-          ['rmqctl help options', 'Where to connect, as which user, and other options'],
-          ['rmqctl config add', 'Save a broker as a profile'],
-        ],
-        width,
-      ),
+      formatDescriptionList(nextSteps, width),
     ].join('\n\n')
   },
 
@@ -78,12 +73,10 @@ export const rmqctlPages: HelpPages = {
   },
 
   formatCommandList(invocation, stream) {
-    const groups = [...groupCommands(invocation)]
+    const groups = groupCommands(invocation)
     const width = getWrapWidth(stream)
-    const column = findDescriptionColumn(
-      groups.flatMap(([, items]) => items),
-      width,
-    )
+    const allItems = groups.flatMap(([, items]) => items)
+    const column = findDescriptionColumn(allItems, width)
     return groups
       .map(([heading, items]) => `${bold(stream)(heading)}\n${formatDescriptionList(items, width, column)}`)
       .join('\n\n')
@@ -100,6 +93,7 @@ export const rmqctlPages: HelpPages = {
       ([exit, description]) => [`${exitCodes[exit as ExitName]}`, description] as const,
     )
     const formatSection = (heading: string, text: string) => (text === '' ? [] : [`${bold(stream)(heading)}\n${text}`])
+    const examples = formatExamples(tool, command).map((example) => `  ${example}`)
     const notes = [
       entry.flags.match?.isExtension &&
         'In place of the name, --match and --where select several. They are listed first: add --yes to go ahead.',
@@ -113,12 +107,7 @@ export const rmqctlPages: HelpPages = {
       formatParagraph(`${entry.description ?? entry.summary}.`, width),
       ...formatSection('Arguments', formatDescriptionList(args, width)),
       ...formatSection('Options', formatDescriptionList(flags, width)),
-      ...formatSection(
-        'Examples',
-        formatExamples(tool, command)
-          .map((example) => `  ${example}`)
-          .join('\n'),
-      ),
+      ...formatSection('Examples', examples.join('\n')),
       ...formatSection('Exit codes', formatDescriptionList(exits, width)),
       ...notes.flatMap((note) => (note ? [formatParagraph(note, width)] : [])),
       [
@@ -137,10 +126,8 @@ export function formatGlobalFlagsPage(stream: Output): string {
       .filter(([, {hidden}]) => !hidden)
       .map(([name, flag]) => {
         const {char = name === 'help' ? '?' : undefined, helpValue} = flag as {char?: string; helpValue?: string}
-        return [
-          formatFlagUsage({name, ...(char && {char}), ...(helpValue && {helpValue})}),
-          flag.summary ?? '',
-        ] as const
+        const usage = formatFlagUsage({name, ...(char && {char}), ...(helpValue && {helpValue})})
+        return [usage, flag.summary ?? ''] as const
       })
   return [
     `${bold(stream)('Options of all commands')}\n${formatDescriptionList(toItems({...generalFlags, ...yesFlag}), width)}`,
@@ -182,21 +169,16 @@ const firstGroups = [
 const lastGroups = ['Other', 'Topics', viaOnlyGroup, 'Deprecated']
 
 /** Groups the commands of a topic by heading, with rarely needed groups last. */
-function groupCommands({
-  manifest,
-  tool,
-  topic,
-}: Invocation): Array<readonly [heading: string, list: readonly DescriptionListItem[]]> {
-  const commands = [...listCommands(manifest, topic).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
-  const headings = [...new Set(commands.map(groupOf))]
-  const groups = headings.map((heading) => {
-    const groupMembers = commands.filter((command) => groupOf(command) === heading)
-    return [heading, groupMembers.map(({name, entry}) => [name, entry.summary] as const)] as const
-  })
+function groupCommands({manifest, tool, topic}: Invocation): [heading: string, list: DescriptionListItem[]][] {
+  const groups = new Map<string, DescriptionListItem[]>()
+  for (const [heading, commands] of groupBy(listSortedCommands(manifest, topic), groupOf))
+    groups.set(heading, commands.map(toCommandItem))
   const topics = tool.subtopics.map((subtopic) => [subtopic, describeTopic(subtopic)] as const)
-  const allGroups = topic === tool.topic ? [...groups, ['Topics', topics] as const] : groups
-  return allGroups.sort(([a], [b]) => rank(a) - rank(b) || (a < b ? -1 : 1))
+  if (topic === tool.topic) groups.set('Topics', topics)
+  return [...groups].sort(([a], [b]) => rank(a) - rank(b) || (a < b ? -1 : 1))
 }
+
+const toCommandItem = ({name, entry}: Command): DescriptionListItem => [name, entry.summary]
 
 /** rabbitmqctl lists these commands with its health checks. */
 const groupOverrides: Record<string, string> = {
@@ -210,3 +192,10 @@ const groupOf = ({name, entry}: Command): string =>
 
 const rank = (heading: string): number =>
   firstGroups.includes(heading) ? firstGroups.indexOf(heading) : firstGroups.length + 1 + lastGroups.indexOf(heading)
+
+const nextSteps: DescriptionListItem[] = [
+  ['rmqctl help', 'All commands'],
+  ['rmqctl help <command>', 'How to use a command'],
+  ['rmqctl help options', 'Where to connect, as which user, and other options'],
+  ['rmqctl config add', 'Save a broker as a profile'],
+]

@@ -1,8 +1,22 @@
 /** Helpers that all help pages share. */
 
-import type {Command, ManifestEntry} from '../parser/manifest.js'
+import type {Context} from '../../output/context.js'
+import type {Output} from '../../output/io.js'
+import type {Invocation} from '../parser/invocation.js'
+import {type Command, listCommands, type Manifest, type ManifestEntry} from '../parser/manifest.js'
 import type {Tool} from '../parser/tools.js'
 import {flagsWithoutVariable} from '../parser/variables.js'
+
+/** Formats help pages for the stream that will display them, without a trailing newline. */
+export interface HelpPages {
+  /** The page for an invocation without a command, formatted for stderr. */
+  formatOverview(context: Context, invocation: Invocation): Promise<string> | string
+  /** The usage line, all commands of the invoked tool or topic, and where to find more help. */
+  formatIndex(invocation: Invocation, stream: Output): string
+  /** Only the list of commands. */
+  formatCommandList(invocation: Invocation, stream: Output): string
+  formatCommand(tool: Tool, command: Command, stream: Output): string
+}
 
 type ManifestFlag = ManifestEntry['flags'][string]
 
@@ -35,3 +49,7 @@ export const guideUrl = (guide: string): string => `https://www.rabbitmq.com/doc
 
 /** Explains how environment variables and profiles replace the connection flags. */
 export const settingsNote = `Instead of an option --some-name, you can set the variable RMQCTL_SOME_NAME (for --node: RABBITMQ_NODENAME; for --aliases-file: RABBITMQ_CLI_ALIASES_FILE) or the key some_name of a profile (except for --config, --profile, --trace-http, --dry-run and --aliases-file). RMQCTL_DRY_RUN leaves read-only commands as they are. These have neither: ${flagsWithoutVariable.map((name) => `--${name}`).join(', ')}, and the options of single commands, such as --allow-data-loss. Some settings have no option: the passphrase of a key (RMQCTL_KEY_PASSPHRASE, key_passphrase), and the keys password_command and token_command. The first of these wins: options, the profile of --profile, variables, the profile of RMQCTL_PROFILE, the profile of 'config use', the profile default.`
+
+/** Lists the commands of a topic, sorted by name. */
+export const listSortedCommands = (manifest: Manifest, topic: string): Command[] =>
+  [...listCommands(manifest, topic).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
