@@ -47,12 +47,8 @@ function formatEmptyList({list, terminal}: FormatOptions): string {
 }
 
 /** Separates columns by two spaces and trims the end of each line. */
-function formatTable(
-  columns: readonly DisplayColumn[],
-  widths: readonly number[],
-  rowCount: number,
-  {headers, color, list}: FormatOptions,
-): string {
+function formatTable(columns: DisplayColumn[], widths: number[], rowCount: number, options: FormatOptions): string {
+  const {headers, color, list} = options
   const ellipsis = list?.isAscii ? '~' : '…'
   const truncate = (text: string, index: number) =>
     (columns[index]?.isKey ? truncateMiddle : truncateEnd)(text, widths[index] ?? 0, ellipsis)
@@ -68,11 +64,7 @@ function formatTable(
 const minWrapWidth = 20
 
 /** Formats each row as `name: value` lines. Empty values are omitted unless the user selected the columns. */
-function formatBlocks(
-  columns: readonly DisplayColumn[],
-  rowCount: number,
-  {headers, color, list}: FormatOptions,
-): string {
+function formatBlocks(columns: DisplayColumn[], rowCount: number, {headers, color, list}: FormatOptions): string {
   const indent = headers ? Math.max(...columns.map(({heading}) => measureWidth(heading))) + 2 : 0
   const wrapWidth = Math.max(minWrapWidth, (list?.width ?? 0) - indent)
   const formatLine = ({name, heading, texts}: DisplayColumn, row: number) => {

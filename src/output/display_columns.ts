@@ -25,25 +25,15 @@ export const toDisplayColumns = (rows: readonly Row[], options: FormatOptions): 
     return toDisplayColumn(name, terms, options)
   })
 
-function toDisplayColumn(
-  name: string,
-  terms: readonly Term[],
-  {headers, list, terminal}: FormatOptions,
-): DisplayColumn {
+function toDisplayColumn(name: string, terms: Term[], {headers, list, terminal}: FormatOptions): DisplayColumn {
   const escapeCell = terminal ? escapeLineForTerminal : (text: string) => text
   const {displayFormat, requiredFields} = list?.columns[name] ?? {displayFormat: 'exact', requiredFields: []}
   const texts = terms.map((term) => escapeCell(formatForDisplay(term, displayFormat)))
   // A column of numbers may have empty cells.
   const isNumeric = terms.some(isNumber) && terms.every((term) => term === null || term === '' || isNumber(term))
   const isKey = requiredFields.some((field) => list?.keyFields.includes(field))
-  return {
-    name,
-    heading: headers ? escapeCell(name) : '',
-    texts,
-    isNumeric,
-    isKey,
-    isTruncatable: !isNumeric && displayFormat !== 'exact',
-  }
+  const isTruncatable = !isNumeric && displayFormat !== 'exact'
+  return {name, heading: headers ? escapeCell(name) : '', texts, isNumeric, isKey, isTruncatable}
 }
 
 function formatForDisplay(term: Term, displayFormat: DisplayFormat | undefined): string {

@@ -76,17 +76,11 @@ function withQuery(path: string, query: Readonly<Record<string, string>>): strin
   return pairs.length === 0 ? path : `${path}?${pairs.join('&')}`
 }
 
-interface ResourceRequest {
-  noun: string
-  body: AdminRequestBody
-  path: string
-}
-
 async function parseResourceRequest(
   {settings}: AdminSession,
   [noun, ...args]: readonly string[],
   resources: Readonly<Record<string, CommandSyntax>>,
-): Promise<ResourceRequest> {
+): Promise<{noun: string; body: AdminRequestBody; path: string}> {
   if (noun === undefined) throw new AdminUsageError('Type not specified')
   if (!Object.hasOwn(resources, noun)) throw new AdminUsageError(`Type ${noun} not recognised`)
   const syntax = resources[noun] as CommandSyntax
@@ -107,11 +101,8 @@ async function declare(session: AdminSession, args: readonly string[]): Promise<
 }
 
 /** A PUT to an existing virtual host would erase its description and tags. */
-async function declareVhost(
-  client: HttpClient,
-  path: string,
-  {name, tracing, default_queue_type: type}: AdminRequestBody,
-): Promise<void> {
+async function declareVhost(client: HttpClient, path: string, body: AdminRequestBody): Promise<void> {
+  const {name, tracing, default_queue_type: type} = body
   if (!(await vhosts.exists(client, String(name)))) {
     // RabbitMQ 3.10 reads the type from `defaultqueuetype`.
     await client.put(path, {tracing, default_queue_type: type, defaultqueuetype: type})

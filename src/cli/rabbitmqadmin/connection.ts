@@ -56,10 +56,7 @@ function parseTimeout({request_timeout: text = '120'}: AdminSettingValues): numb
 }
 
 /** Converts the flags and the configuration file to rmqctl's connection options. */
-function toConnectionOptions(
-  io: Io,
-  {file = '', node, values}: AdminConfiguration,
-): {flags: ConnectionFlags; ignoresNames: boolean} {
+function toConnectionOptions(io: Io, {file = '', node, values}: AdminConfiguration) {
   const {vhost: _, declare_vhost: __, request_timeout: ___, ...connection} = values
   if (!/\d/.test(values.port ?? '0')) throw new AdminCommandError(`The port must be a number, not '${values.port}'.`)
   const section = new Map(Object.entries({username: 'guest', password: 'guest', ...connection}))

@@ -4,7 +4,7 @@ import {path} from '../../client/http/client.js'
 import {isObject, type JsonObject, parseUserJson, stringify} from '../../lib/json.js'
 import {replaceFile} from '../../output/files.js'
 import {readTextFile} from '../../output/input.js'
-import {AdminCommandError, AdminUsageError} from './errors.js'
+import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
 import type {AdminSession} from './session.js'
 
 /** Writes the definitions of the broker, or of one virtual host, to a file. */
@@ -12,11 +12,7 @@ export async function exportDefinitions(session: AdminSession, args: readonly st
   const file = parseFileArgument(args)
   const apiPath = getDefinitionsPath(session)
   const definitions = await session.send(apiPath, (client) => client.get<JsonObject>(apiPath))
-  await replaceFile(session.context.shutdown, file, await stringify(definitions)).catch(
-    ({code}: NodeJS.ErrnoException) => {
-      throw new AdminCommandError(`The file ${file} cannot be written (${code}).`)
-    },
-  )
+  await replaceFile(session.context.shutdown, file, await stringify(definitions)).catch(throwFileError(file, 'written'))
   session.log(`Exported definitions for ${session.host} to "${file}"`)
 }
 
@@ -48,9 +44,7 @@ function parseFileArgument([file, ...extraArgs]: readonly string[]): string {
 const getDefinitionsPath = ({settings: {vhost}}: AdminSession) => (vhost ? path`/definitions/${vhost}` : '/definitions')
 
 async function readDefinitions(file: string): Promise<unknown> {
-  const text = await readTextFile(file).catch(({code}: NodeJS.ErrnoException) => {
-    throw new AdminCommandError(`The file ${file} cannot be read (${code}).`)
-  })
+  const text = await readTextFile(file).catch(throwFileError(file, 'read'))
   try {
     return await parseUserJson(text)
   } catch {

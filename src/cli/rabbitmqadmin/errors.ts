@@ -29,3 +29,10 @@ export class AdminCommandError extends Error {
     return `*** ${this.message}\n`
   }
 }
+
+/** Returns a handler that reports a file system error. */
+export const throwFileError =
+  (file: string, action: 'read' | 'written') =>
+  ({code}: NodeJS.ErrnoException): never => {
+    throw new AdminCommandError(`The file ${file} cannot be ${action} (${code}).`)
+  }

@@ -72,10 +72,9 @@ export interface AdminCommandLine {
   args: string[]
 }
 
-const flagEntries: ReadonlyArray<readonly [AdminSettingKey, FlagDefinition]> = Object.entries(adminFlags) as [
-  AdminSettingKey,
-  FlagDefinition,
-][]
+type FlagEntry = readonly [AdminSettingKey, FlagDefinition]
+
+const flagEntries = Object.entries(adminFlags) as [AdminSettingKey, FlagDefinition][]
 
 /**
  * Parses a command line as Python's optparse does. Flags may appear anywhere before `--`, a long flag may be
@@ -88,11 +87,7 @@ export function parseCommandLine(argv: readonly string[]): AdminCommandLine {
   const args: string[] = []
   const remaining = [...argv]
   /** @param inlineValue the value, if it is part of the same token */
-  const setFlag = (
-    [key, {value, constValue}]: readonly [AdminSettingKey, FlagDefinition],
-    name: string,
-    inlineValue?: string,
-  ) => {
+  const setFlag = ([key, {value, constValue}]: FlagEntry, name: string, inlineValue?: string) => {
     const text = value === undefined ? constValue : (inlineValue ?? remaining.shift())
     if (text === undefined) throw new AdminFlagError(`${name} option requires 1 argument`)
     if (key === 'request_timeout' && !/^\s*[+-]?\d+\s*$/.test(text))
@@ -116,7 +111,7 @@ export function parseCommandLine(argv: readonly string[]): AdminCommandLine {
   return {values, args}
 }
 
-function findLongFlag(prefix: string): readonly [AdminSettingKey, FlagDefinition] {
+function findLongFlag(prefix: string): FlagEntry {
   const matches = flagEntries.filter(([, {long}]) => long.startsWith(prefix))
   const [firstMatch] = matches
   const exactMatch = matches.find(([, {long}]) => long === prefix)
@@ -128,10 +123,7 @@ function findLongFlag(prefix: string): readonly [AdminSettingKey, FlagDefinition
 }
 
 /** Parses a token such as `-qf` or `-Hmq1`: boolean flags, optionally followed by one flag that takes a value. */
-function parseShortFlags(
-  token: string,
-  setFlag: (flag: readonly [AdminSettingKey, FlagDefinition], name: string, inlineValue?: string) => void,
-): void {
+function parseShortFlags(token: string, setFlag: (flag: FlagEntry, name: string, inlineValue?: string) => void): void {
   const letters = [...token.slice(1)]
   while (letters.length > 0) {
     const name = `-${letters.shift()}`

@@ -23,10 +23,8 @@ export interface AdminListOptions {
 const leadingColumns = ['vhost', 'name', 'type', 'source', 'destination', 'destination_type', 'routing_key']
 
 /** Flattens the fields of objects into columns such as `queue_totals.messages`. */
-export function tabulate(
-  items: readonly JsonObject[],
-  {columns: requestedColumns, json = [], depth}: AdminListOptions,
-): AdminTable {
+export function tabulate(items: readonly JsonObject[], options: AdminListOptions): AdminTable {
+  const {columns: requestedColumns, json = [], depth} = options
   const printsAllColumns = requestedColumns.length === 0
   const levels = printsAllColumns ? depth : Number.POSITIVE_INFINITY
   const flattenedItems = items.map((item) => new Map(flatten(item, levels, json)))
@@ -122,15 +120,10 @@ export function validateFormat(format: string): string {
   throw new AdminUsageError(`Format ${format} not recognised`)
 }
 
-export async function formatList(
-  items: readonly JsonObject[],
-  format: string,
-  options: AdminListOptions,
-): Promise<string> {
+export async function formatList(items: JsonObject[], format: string, options: AdminListOptions): Promise<string> {
   if (format === 'raw_json') return `${await stringify(items)}\n`
   if (format === 'pretty_json') return `${dumpsPretty(items)}\n`
   if (items.length === 0) return options.isVerbose ? 'No items\n' : ''
-  return (tableFormatters[format]?.(tabulate(items, options), options.isVerbose) ?? [])
-    .map((line) => `${line}\n`)
-    .join('')
+  const lines = tableFormatters[format]?.(tabulate(items, options), options.isVerbose) ?? []
+  return lines.map((line) => `${line}\n`).join('')
 }

@@ -54,8 +54,7 @@ async function run(context: Context, argv: readonly string[]): Promise<void> {
 /** Removes `--script-name rabbitmqadmin`, which only selects this tool. */
 function removeScriptName(argv: readonly string[]): string[] {
   const index = argv.findIndex((token) => /^--script-name(=|$)/.test(token))
-  const length = argv[index] === '--script-name' ? 2 : 1
-  return argv.filter((_, i) => index === -1 || i < index || i >= index + length)
+  return index === -1 ? [...argv] : argv.toSpliced(index, argv[index] === '--script-name' ? 2 : 1)
 }
 
 function reportFailure(io: Io, error: unknown): number {
@@ -64,12 +63,7 @@ function reportFailure(io: Io, error: unknown): number {
     return error.exitCode
   }
   const message = error instanceof Error ? error.message : String(error)
-  const isInternalError = !(error instanceof ToolError)
-  io.error(
-    redactSecrets(
-      new AdminCommandError(isInternalError ? `This is a fault of rmqctl: ${message}` : translateFlagNames(message))
-        .report,
-    ),
-  )
+  const description = error instanceof ToolError ? translateFlagNames(message) : `This is a fault of rmqctl: ${message}`
+  io.error(redactSecrets(new AdminCommandError(description).report))
   return rabbitmqadminExitCodes.failure
 }

@@ -9,7 +9,7 @@ import {flushDurably} from '../../output/delivery.js'
 import {readBytes} from '../../output/input_streams.js'
 import type {Io} from '../../output/io.js'
 import {expandPathTemplate, parseArgs} from './args.js'
-import {AdminCommandError, AdminUsageError} from './errors.js'
+import {AdminCommandError, AdminUsageError, throwFileError} from './errors.js'
 import {formatList, validateFormat} from './formats.js'
 import * as objects from './resources.js'
 import type {AdminSession} from './session.js'
@@ -82,11 +82,7 @@ async function withRecoveryFile(
   }
 }
 
-async function saveRemovedMessages(
-  io: Io,
-  queue: string,
-  removalRequest: Promise<JsonObject[]> | undefined,
-): Promise<void> {
+async function saveRemovedMessages(io: Io, queue: string, removalRequest?: Promise<JsonObject[]>): Promise<void> {
   const messages = (await removalRequest?.catch(() => undefined)) ?? []
   const recoveryBuffer = new RecoveryBuffer()
   recoveryBuffer.add(messages.map((message) => ({...message, queue}) as unknown as ReceivedMessage))
@@ -102,9 +98,7 @@ async function saveRemovedMessages(
 
 /** Opens the file first, so that no message is removed from its queue and then cannot be written. */
 async function writePayload(path: string, fetchMessages: FetchMessages): Promise<JsonObject[]> {
-  const throwWriteError = ({code}: NodeJS.ErrnoException) => {
-    throw new AdminCommandError(`The file ${path} cannot be written (${code}).`)
-  }
+  const throwWriteError = throwFileError(path, 'written')
   const file = await open(path, 'a').catch(throwWriteError)
   let isWritten = false
   try {

@@ -42,20 +42,15 @@ function serialize(value: Json, quote: (text: string) => string, newline = ''): 
   if (typeof value === 'string') return quote(value)
   if (isNumber(value)) return formatNumber(value)
   const innerNewline = newline && `${newline}  `
-  const enclose = ([open, close]: readonly [string, string], items: string[]) =>
+  const serializeItem = (item: Json) => serialize(item, quote, innerNewline)
+  const enclose = (open: string, items: string[], close: string) =>
     items.length === 0
       ? open + close
       : open + innerNewline + items.join(innerNewline ? `,${innerNewline}` : ', ') + newline + close
-  if (Array.isArray(value))
-    return enclose(
-      ['[', ']'],
-      value.map((item) => serialize(item, quote, innerNewline)),
-    )
+  if (Array.isArray(value)) return enclose('[', value.map(serializeItem), ']')
   if (!isObject(value)) return String(value)
   const fields = Object.entries(value)
   if (innerNewline) fields.sort(([a], [b]) => compareBytes(a, b))
-  return enclose(
-    ['{', '}'],
-    fields.map(([name, item]) => `${quote(name)}: ${serialize(item, quote, innerNewline)}`),
-  )
+  const members = fields.map(([name, item]) => `${quote(name)}: ${serializeItem(item)}`)
+  return enclose('{', members, '}')
 }

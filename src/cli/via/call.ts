@@ -26,10 +26,8 @@ interface ViaCallOptions {
 }
 
 /** @throws ToolError if `--via` is not configured, or if the tool cannot run the command */
-export async function planViaCall(
-  context: Context,
-  {invocation, flags, secretIndex, reason}: ViaCallOptions,
-): Promise<ViaCall> {
+export async function planViaCall(context: Context, options: ViaCallOptions): Promise<ViaCall> {
+  const {invocation, flags, secretIndex, reason} = options
   const {topic, name} = invocation
   const tool = getToolName(topic)
   const via = await resolveViaSettings(flags, context)

@@ -5,19 +5,8 @@ import {isatty} from 'node:tty'
 
 import {AlreadyReported, ToolError} from '../../lib/errors.js'
 
-/**
- * Avoids `process.stdin`: accessing it makes a pipe non-blocking for the child process too, and most programs cannot
- * read such a pipe.
- */
-const isStdinTerminal = () => isatty(0)
-
-/** At a terminal, the kernel sends Ctrl-C to both processes, so it must not be forwarded. */
-const getForwardedSignals = (): NodeJS.Signals[] => [
-  'SIGTERM',
-  'SIGHUP',
-  ...(isStdinTerminal() ? [] : (['SIGINT', 'SIGQUIT'] as const)),
-]
-const getIgnoredSignals = (): NodeJS.Signals[] => (isStdinTerminal() ? ['SIGINT', 'SIGQUIT'] : [])
+const terminalSignals: NodeJS.Signals[] = ['SIGINT', 'SIGQUIT']
+const handledSignals: NodeJS.Signals[] = ['SIGTERM', 'SIGHUP', ...terminalSignals]
 
 /**
  * Runs a program in place of rmqctl: it inherits stdin, stdout and stderr, receives the signals, and determines the
@@ -34,11 +23,15 @@ export async function runProgram(
   stdin?: string,
 ): Promise<void> {
   const [program = '', ...args] = argv
-  const forward = (signal: NodeJS.Signals) => void child.kill(signal)
-  const ignore = () => {}
+  // Avoids `process.stdin`: accessing it makes a pipe non-blocking for the child process too, and most programs cannot
+  // read such a pipe.
+  const isTerminal = isatty(0)
+  const forward = (signal: NodeJS.Signals) => {
+    // At a terminal, the kernel sends Ctrl-C to both processes, so it must not be forwarded.
+    if (!isTerminal || !terminalSignals.includes(signal)) child.kill(signal)
+  }
   // A signal may arrive before spawn returns.
-  for (const signal of getForwardedSignals()) process.on(signal, forward)
-  for (const signal of getIgnoredSignals()) process.on(signal, ignore)
+  for (const signal of handledSignals) process.on(signal, forward)
   const child = spawn(program, args, {
     stdio: [stdin === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
     env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('RMQCTL_'))),
@@ -55,7 +48,6 @@ export async function runProgram(
     const reason = code === 'ENOENT' ? 'there is no such program' : code
     throw new ToolError(`${program} of ${source} cannot be run: ${reason}.`, 'unavailable', {cause: error})
   } finally {
-    for (const signal of getForwardedSignals()) process.off(signal, forward)
-    for (const signal of getIgnoredSignals()) process.off(signal, ignore)
+    for (const signal of handledSignals) process.off(signal, forward)
   }
 }

@@ -34,10 +34,7 @@ export const escapeMarkdown = (text: string) => escapeLineForTerminal(text.repla
  * it.
  */
 export function formatCodeBlock(language: string, lines: readonly string[]): string {
-  const longestBacktickRun = Math.max(
-    2,
-    maxOf(lines.flatMap((line) => (line.match(/`+/g) ?? []).map(({length}) => length))),
-  )
-  const fence = '`'.repeat(longestBacktickRun + 1)
+  const backtickRuns = lines.flatMap((line) => (line.match(/`+/g) ?? []).map(({length}) => length))
+  const fence = '`'.repeat(Math.max(2, maxOf(backtickRuns)) + 1)
   return `${[`${fence}${language}`, ...lines, fence].join('\n')}\n`
 }

@@ -1,5 +1,6 @@
 import {clock} from '../../lib/clock.js'
 import {ToolError} from '../../lib/errors.js'
+import {formatTime} from '../../lib/numbers.js'
 import {Capture} from '../capture.js'
 import type {Context} from '../context.js'
 import type {Io} from '../io.js'
@@ -61,9 +62,7 @@ class LiveRegion {
     if (outputLines.length > maxLines)
       lines.push([{text: `${outputLines.length - maxLines} more lines do not fit`, style: 'dim'}])
     if (this.#failingSince)
-      lines.push([
-        {text: `no answer since ${this.#failingSince.toTimeString().slice(0, 8)}: ${errorMessage}`, style: 'red'},
-      ])
+      lines.push([{text: `no answer since ${formatTime(this.#failingSince)}: ${errorMessage}`, style: 'red'}])
     this.io.flushDeferredLine()
     // Erases line by line, because tmux saves a fully cleared screen to its history.
     const staleLineCount = Math.max(0, this.#height - lines.length)
