@@ -26,7 +26,7 @@ function isInstalled() {
 }
 
 /** Sends the program's output to stderr, because stdout may belong to a command of `npm start`. */
-export function run(command, ...args) {
+function run(command, ...args) {
   const {status, error} = spawnSync(command, args, {cwd: root, stdio: ['ignore', 2, 2]})
   if (status === 0) return
   console.error(`${command} ${args.join(' ')} failed${error ? `: ${error.message}` : ''}`)

@@ -3,7 +3,7 @@ import {type Channel, type ChannelModel, connect, type Options} from 'amqplib'
 import {callApi} from '../../test/helpers/broker/api.js'
 import type {BrokerInfo} from '../../test/helpers/broker/index.js'
 
-export const vhost = 'demo'
+const vhost = 'demo'
 
 const queueTypeOptions = (type: string): Options.AssertQueue => ({arguments: {'x-queue-type': type}})
 

@@ -5,7 +5,7 @@ export const isFlag = (arg: string): boolean =>
   arg.startsWith('-') && arg !== '-' && !arg.startsWith('- ') && !/^-\d/.test(arg)
 
 /** Returns the replacement for a secret. `name` identifies the secret, such as `password`. */
-export type SecretReplacer = (name: string, secret: string) => string
+type SecretReplacer = (name: string, secret: string) => string
 
 const defaultReplacer: SecretReplacer = () => '****'
 

@@ -34,7 +34,7 @@ export const notFound = {error: 'Object Not Found', reason: 'Not Found'}
 export const specialChars = {name: 'ä/b "c" #1?&%2F', segment: '%C3%A4%2Fb%20%22c%22%20%231%3F%26%252F'}
 
 /** The listeners of two nodes. */
-export const defaultListeners = [
+const defaultListeners = [
   {node: 'rabbit@one', protocol: 'amqp', ip_address: '::', port: 5672},
   {node: 'rabbit@one', protocol: 'clustering', ip_address: '::', port: 25672},
   {node: 'rabbit@one', protocol: 'http', ip_address: '127.0.0.1', port: 15672},

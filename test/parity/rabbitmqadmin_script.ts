@@ -77,7 +77,7 @@ export const runRmqctlAsRabbitmqadmin = (
   runRmqctl(broker, withPortArgs(broker, args), {...options, link: createToolLink('rabbitmqadmin')})
 
 /** Why the tools differ, and what rmqctl does instead. */
-export interface RabbitmqadminDifference {
+interface RabbitmqadminDifference {
   reason: string
   /** The affected versions. Default: all. */
   on?: BrokerVersion[]

@@ -26,7 +26,7 @@ export interface Fault {
   change: FaultExpectation
 }
 
-export interface TestCertificates {
+interface TestCertificates {
   authority: CertificateAuthority
   good: CertificatePair
   misnamed: CertificatePair

@@ -19,7 +19,7 @@ interface ValueToken {
   isLiteral: boolean
 }
 
-export interface FlagToken {
+interface FlagToken {
   type: 'flag'
   /** As it was typed, such as `--vhost` or `-p`. */
   name: string

@@ -4,7 +4,7 @@ import {AdminUsageError} from './errors.js'
 import {dumps, dumpsPretty, pythonStr} from './python.js'
 
 /** A cell is `null` if the broker returned `null`, and an empty string if the field is missing. */
-export interface AdminTable {
+interface AdminTable {
   columns: readonly string[]
   rows: readonly (readonly (string | null)[])[]
 }
@@ -23,7 +23,7 @@ export interface AdminListOptions {
 const leadingColumns = ['vhost', 'name', 'type', 'source', 'destination', 'destination_type', 'routing_key']
 
 /** Flattens the fields of objects into columns such as `queue_totals.messages`. */
-export function tabulate(items: readonly JsonObject[], options: AdminListOptions): AdminTable {
+function tabulate(items: readonly JsonObject[], options: AdminListOptions): AdminTable {
   const {columns: requestedColumns, json = [], depth} = options
   const printsAllColumns = requestedColumns.length === 0
   const levels = printsAllColumns ? depth : Number.POSITIVE_INFINITY

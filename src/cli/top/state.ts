@@ -41,7 +41,7 @@ export interface TopViewState {
 }
 
 const sortKeys: TopViewState['sort'][] = ['messages_ready', 'messages_unacknowledged', 'name', 'vhost']
-export const intervals: readonly number[] = [5, 10, 15, 30, 60]
+const intervals: readonly number[] = [5, 10, 15, 30, 60]
 
 export const createViewState = (vhost?: string): TopViewState => ({
   ...{view: 'queues', cursor: 0, vhost, vhostFilter: '', filter: '', isEditingFilter: false},

@@ -16,7 +16,7 @@ import {
 import {encodeConnectionName} from './connection_names.js'
 
 /** A token that `close_connection` accepts instead of an Erlang pid. Empty when several connections share a name. */
-export const connectionPidColumn: Column<Connection> = substituteFor(
+const connectionPidColumn: Column<Connection> = substituteFor(
   'process ids',
   column(['name', 'node'], ({name, isShared}) => (isShared ? null : encodeConnectionName(name))),
 )

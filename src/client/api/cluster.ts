@@ -11,7 +11,7 @@ export interface Listener {
 }
 
 /** The other fields depend on the RabbitMQ version. */
-export interface FeatureFlagStatus {
+interface FeatureFlagStatus {
   name: string
   state: string
   [field: string]: unknown

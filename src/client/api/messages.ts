@@ -140,7 +140,7 @@ const propertyTypes: Readonly<Record<string, 'text' | 'number'>> = {
   cluster_id: 'text',
 }
 
-export const propertyNames = Object.keys(propertyTypes)
+const propertyNames = Object.keys(propertyTypes)
 
 /**
  * Converts a property value from the command line to its AMQP type. `expiration` is a string, even though it is

@@ -23,7 +23,7 @@ interface NamedObject {
 }
 
 /** The maximum number of names requested from a paginated endpoint. */
-export const namePageSize = 500
+const namePageSize = 500
 
 /**
  * Lists the names of the objects that start with a prefix: `GET /api/{kind}[/{vhost}]`, with streams from

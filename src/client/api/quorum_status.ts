@@ -11,7 +11,7 @@ import {isBrokerAtLeast} from './versions.js'
  * The state of one replica. The keys are the column headings of `rabbitmq-queues quorum_status`, which depend on the
  * version.
  */
-export type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>
+type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>
 
 export interface QuorumStatus {
   replicas: ReplicaStatus[]

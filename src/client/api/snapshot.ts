@@ -43,7 +43,7 @@ export interface Snapshot {
 
 export type ConsumerSnapshot = Omit<Consumer, 'queue'> & {queue: {name: string; vhost: string}}
 
-export type BindingSnapshot = Binding & {vhost: string}
+type BindingSnapshot = Binding & {vhost: string}
 
 export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
 

@@ -6,7 +6,7 @@ import type * as nodes from './nodes.js'
 import * as vhosts from './vhosts.js'
 
 /** Some fields describe the cluster, others the serving node. */
-export interface StatusOverview {
+interface StatusOverview {
   node: string
   rabbitmq_version: string
   product_name: string

@@ -34,7 +34,7 @@ export interface HttpRequest {
 export type RequestAttempt = {response: HttpResponse; error?: undefined} | FailedAttempt
 
 /** An attempt that produced no usable response. */
-export interface FailedAttempt {
+interface FailedAttempt {
   response?: undefined
   /** A ToolError, unless the cause is a bug in rmqctl. */
   error: unknown

@@ -19,7 +19,7 @@ export interface RabbitmqadminConfig {
 }
 
 /** rabbitmqadmin v1 and v2 use the same path. */
-export const locateRabbitmqadminConfig = (env: NodeJS.ProcessEnv) => join(env.HOME || homedir(), '.rabbitmqadmin.conf')
+const locateRabbitmqadminConfig = (env: NodeJS.ProcessEnv) => join(env.HOME || homedir(), '.rabbitmqadmin.conf')
 
 /**
  * Reads rabbitmqadmin's config file, which is INI for v1 and TOML for v2. Returns `undefined` if it does not exist.

@@ -36,7 +36,7 @@ export interface MigrationLink extends ResourceRef {
 const oldClusterUriKey = ({home}: MigrationLink) => (home === 'new' ? 'src-uri' : 'dest-uri')
 
 /** Returns the URI, including credentials, with which the shovel of a link connects to the old cluster. */
-export const getOldClusterUri = (link: MigrationLink): string => String(link.value[oldClusterUriKey(link)])
+const getOldClusterUri = (link: MigrationLink): string => String(link.value[oldClusterUriKey(link)])
 
 /** The maximum length of a shovel or exchange name. */
 const maxNameBytes = 255
@@ -45,7 +45,7 @@ const maxNameBytes = 255
  * Derives the name of a queue's shovel and of the exchange in front of the queue. Uses a hash of the queue name if the
  * result would be too long.
  */
-export function toLinkName(queue: string): string {
+function toLinkName(queue: string): string {
   const name = `${migrationPrefix}${queue}`
   if (Buffer.byteLength(name) <= maxNameBytes) return name
   return `${migrationPrefix}${createHash('sha256').update(queue).digest('hex')}`

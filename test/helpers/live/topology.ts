@@ -8,7 +8,7 @@ import type {Broker, CommandOutcome} from '../broker/index.js'
 export const specialVhost = 'ä/b "c"'
 
 /** These names must pass unchanged through the command line, URL paths, JSON and tables. */
-export const specialNames = [
+const specialNames = [
   'ä/b "c"',
   'tab\there',
   "it's",
@@ -34,7 +34,7 @@ const typedValue = (type: string, value: unknown) => ({'!': type, value})
  * Arguments of every AMQP 0-9-1 type that the broker stores, sorted by name. rabbitmqctl prints them in declaration
  * order, which the API does not preserve.
  */
-export const argumentsOfEveryType = {
+const argumentsOfEveryType = {
   'x-array': [1, 'two', true, {three: 3}, []],
   'x-byte': typedValue('byte', -5),
   'x-double': typedValue('double', 1.5),
@@ -54,7 +54,7 @@ export const argumentsOfEveryType = {
 }
 
 /** Arguments whose types can be distinguished in JSON. */
-export const jsonSafeArguments = {
+const jsonSafeArguments = {
   'x-flag': true,
   'x-max-length': typedValue('long', 10),
   'x-note': 'ä "b"',

@@ -18,7 +18,7 @@ export interface DesiredItem extends DefinitionItem {
 }
 
 /** A collection of objects that the files describe completely, such as the queues of one virtual host. */
-export interface ManagedScope {
+interface ManagedScope {
   category: Category
   /** Absent for users, virtual hosts and global parameters. */
   vhost?: string

@@ -4,7 +4,7 @@ import {readTextFileSync} from '../../../output/input.js'
 import type {DocumentPath} from '../kinds/values.js'
 import {mapScalars} from '../kinds/values.js'
 
-export interface UnresolvedReference {
+interface UnresolvedReference {
   path: DocumentPath
   /** Such as `the variable MAX is not set`. */
   message: string

@@ -68,7 +68,7 @@ const settingsSchema = {
 }
 
 /** The metadata fields that RabbitMQ adds to an export. */
-export const exportMetadataFields = [
+const exportMetadataFields = [
   'rabbit_version',
   'rabbitmq_version',
   'product_name',

@@ -11,7 +11,7 @@ import type {QueueLoss} from '../plan/queue_losses.js'
 import {describeChange, describeQueueLoss, redactDifference} from './details.js'
 
 /** Determines the color of an entry. */
-export type PlanTone = ChangeAction | 'failed'
+type PlanTone = ChangeAction | 'failed'
 
 /** The display form of one object in a plan. Its strings contain no control characters. */
 export interface PlanEntry {

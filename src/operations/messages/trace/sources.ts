@@ -11,7 +11,7 @@ export interface TraceSource {
 }
 
 /** The exchange to which the firehose copies messages while tracing is on. */
-export const traceExchange = 'amq.rabbitmq.trace'
+const traceExchange = 'amq.rabbitmq.trace'
 
 interface TraceFilter {
   /** An exchange name, or an empty string for all exchanges. */
