@@ -1,17 +1,10 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {
-  decryptionMessages,
-  decryptTerm,
-  encryptionFlags,
-  passphrase,
-  runCipher,
-  secretValue,
-  validateCipher,
-} from '../cli/base/encryption.js'
+import {cipherArgs, createDecryption, encryptionFlags} from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
-import type {EncryptionMethod} from '../cli/flags/ciphers.js'
 import {extractCiphertext} from '../cli/flags/ciphers.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
+
+const decryption = createDecryption((value) => extractCiphertext(parseLiteralTerm(value)))
 
 export default class Decode extends BaseCommand<typeof Decode> {
   static override summary = 'Decrypt a value from advanced.config'
@@ -20,17 +13,14 @@ export default class Decode extends BaseCommand<typeof Decode> {
   static override examples = [`<%= config.bin %> <%= command.id %> '{encrypted, <<"...">>}' < passphrase.txt`]
   static override section = 'Configuration and Environment'
   static override guides = ['configure#configuration-encryption']
-  static override args = {
-    value: secretValue('Encrypted value, as encode prints it'),
-    passphrase,
-  }
+  static override args = cipherArgs('Encrypted value, as encode prints it')
   static override flags = encryptionFlags
   static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override access = 'no broker'
 
   protected override validate() {
-    validateCipher(this.args, this.flags, decryptionMessages)
+    decryption.validate(this.args, this.flags)
   }
 
   protected override banner() {
@@ -38,9 +28,6 @@ export default class Decode extends BaseCommand<typeof Decode> {
   }
 
   protected override async work() {
-    await printLocalResult(this, await runCipher(this, this.args, this.flags, decryptionMessages, convert))
+    await printLocalResult(this, await decryption.run(this, this.args, this.flags))
   }
 }
-
-const convert = async (value: string, passphrase: string, method: EncryptionMethod) =>
-  decryptTerm(extractCiphertext(parseLiteralTerm(value)), passphrase, method)

@@ -1,19 +1,15 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {
-  decryptionMessages,
-  decryptTerm,
-  encryptionFlags,
-  passphrase,
-  runCipher,
-  secretValue,
-  validateCipher,
-} from '../cli/base/encryption.js'
+import {cipherArgs, createDecryption, encryptionFlags} from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
-import type {EncryptionMethod} from '../cli/flags/ciphers.js'
 import {extractCiphertext} from '../cli/flags/ciphers.js'
 import {parseLiteralTerm} from '../lib/erlang/parse.js'
 
 const prefix = 'encrypted:'
+
+const decryption = createDecryption((value) => {
+  const text = value.startsWith(prefix) ? value : extractCiphertext(parseLiteralTerm(value))
+  return text.startsWith(prefix) ? text.slice(prefix.length) : text
+})
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {
   static override summary = 'Decrypt a value from rabbitmq.conf'
@@ -23,17 +19,14 @@ export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValu
   static override examples = ['<%= config.bin %> <%= command.id %> encrypted:... < passphrase.txt']
   static override section = 'Configuration and Environment'
   static override guides = ['configure#configuration-encryption']
-  static override args = {
-    value: secretValue('Encrypted value, as encrypt_conf_value prints it, with or without double quotes'),
-    passphrase,
-  }
+  static override args = cipherArgs('Encrypted value, as encrypt_conf_value prints it, with or without double quotes')
   static override flags = encryptionFlags
   static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override access = 'no broker'
 
   protected override validate() {
-    validateCipher(this.args, this.flags, decryptionMessages)
+    decryption.validate(this.args, this.flags)
   }
 
   protected override banner() {
@@ -41,11 +34,6 @@ export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValu
   }
 
   protected override async work() {
-    await printLocalResult(this, await runCipher(this, this.args, this.flags, decryptionMessages, convert))
+    await printLocalResult(this, await decryption.run(this, this.args, this.flags))
   }
-}
-
-async function convert(value: string, passphrase: string, method: EncryptionMethod) {
-  const text = value.startsWith(prefix) ? value : extractCiphertext(parseLiteralTerm(value))
-  return decryptTerm(text.startsWith(prefix) ? text.slice(prefix.length) : text, passphrase, method)
 }

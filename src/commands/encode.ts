@@ -1,13 +1,5 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {
-  encryptionFlags,
-  encryptionMessages,
-  encryptTerm,
-  passphrase,
-  runCipher,
-  secretValue,
-  validateCipher,
-} from '../cli/base/encryption.js'
+import {cipherArgs, encryption, encryptionFlags} from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
 import {atom, Tuple} from '../lib/erlang/term.js'
 
@@ -18,17 +10,16 @@ export default class Encode extends BaseCommand<typeof Encode> {
   static override examples = [`<%= config.bin %> <%= command.id %> '<<"bunny">>' < passphrase.txt`]
   static override section = 'Configuration and Environment'
   static override guides = ['configure#configuration-encryption']
-  static override args = {
-    value: secretValue('Erlang term, not an expression; if omitted, it is read from standard input or prompted for'),
-    passphrase,
-  }
+  static override args = cipherArgs(
+    'Erlang term, not an expression; if omitted, it is read from standard input or prompted for',
+  )
   static override flags = encryptionFlags
   static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override access = 'no broker'
 
   protected override validate() {
-    validateCipher(this.args, this.flags, encryptionMessages)
+    encryption.validate(this.args, this.flags)
   }
 
   protected override banner() {
@@ -36,7 +27,7 @@ export default class Encode extends BaseCommand<typeof Encode> {
   }
 
   protected override async work() {
-    const result = await runCipher(this, this.args, this.flags, encryptionMessages, encryptTerm)
+    const result = await encryption.run(this, this.args, this.flags)
     await printLocalResult(this, new Tuple([atom('encrypted'), result]))
   }
 }

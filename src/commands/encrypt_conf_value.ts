@@ -1,13 +1,5 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {
-  encryptionFlags,
-  encryptionMessages,
-  encryptTerm,
-  passphrase,
-  runCipher,
-  secretValue,
-  validateCipher,
-} from '../cli/base/encryption.js'
+import {cipherArgs, encryption, encryptionFlags} from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
 
 export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {
@@ -19,17 +11,16 @@ export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValu
   static override examples = [`<%= config.bin %> <%= command.id %> '"bunny"' < passphrase.txt`]
   static override section = 'Configuration and Environment'
   static override guides = ['configure#configuration-encryption']
-  static override args = {
-    value: secretValue('Erlang term, not an expression; if omitted, it is read from standard input or prompted for'),
-    passphrase,
-  }
+  static override args = cipherArgs(
+    'Erlang term, not an expression; if omitted, it is read from standard input or prompted for',
+  )
   static override flags = encryptionFlags
   static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const
   static override access = 'no broker'
 
   protected override validate() {
-    validateCipher(this.args, this.flags, encryptionMessages)
+    encryption.validate(this.args, this.flags)
   }
 
   protected override banner() {
@@ -37,7 +28,7 @@ export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValu
   }
 
   protected override async work() {
-    const result = await runCipher(this, this.args, this.flags, encryptionMessages, encryptTerm)
+    const result = await encryption.run(this, this.args, this.flags)
     if (this.flags.formatter === undefined) this.io.log(`encrypted:${result}`)
     else await printLocalResult(this, result)
   }

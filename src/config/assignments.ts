@@ -2,8 +2,8 @@ import {resolve} from 'node:path'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {findClosestMatch} from '../lib/suggestion.js'
 import type {ProfileChanges, ProfileValue} from './file/edits.js'
+import type {ConnectionFlags} from './layers.js'
 import {createFlagLayer, isSettingKey, parseSettingArgs, pathKeys, type SettingKey, settingKeys} from './layers.js'
-import type {ConnectionFlags} from './options.js'
 
 /**
  * Parses the changes to a profile from a command line.

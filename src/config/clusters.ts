@@ -1,5 +1,5 @@
 import type {Context} from '../output/context.js'
-import type {ConnectionFlags} from './options.js'
+import type {ConnectionFlags} from './layers.js'
 import {resolveSettings, type Settings} from './resolve.js'
 
 /** The environment variables that specify neither an address nor credentials. */

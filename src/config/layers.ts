@@ -199,3 +199,13 @@ export function parseBoolean(source: string, text: string): boolean {
   if (/^(0|false|)$/i.test(text)) return false
   throw new ConfigError(`${source} must be 1 or true, or 0 or false.`)
 }
+
+type FlagName<Key extends string> = Key extends `${infer A}_${infer B}` ? `${A}-${FlagName<B>}` : Key
+type FlagValues = {[K in SettingKey as FlagName<K>]: SettingValues[K]} & {
+  config: string
+  profile: string[]
+  'trace-http': boolean
+}
+
+/** The connection flags of a command line. A flag that was not specified is absent or `undefined`. */
+export type ConnectionFlags = {[Name in keyof FlagValues]?: FlagValues[Name] | undefined}

@@ -36,4 +36,4 @@ export function resolveNodeNameWithUrl(node: string): string | undefined {
 }
 
 const invalidNodeNameError = (part: keyof typeof errorMessages) =>
-  new ToolError(`Unsupported node name: ${errorMessages[part]}`, 'dataError', {layout: 'bare'})
+  ToolError.bare(`Unsupported node name: ${errorMessages[part]}`, 'dataError')

@@ -1,9 +1,9 @@
 import {ConfigError, UsageError} from '../lib/errors.js'
 import {assertTrusted} from '../lib/file_owners.js'
 import type {Context} from '../output/context.js'
+import type {ConnectionFlags} from './layers.js'
 import {findSetting, type SettingsLayer, type SourcedValue} from './layers.js'
 import {qualifyNodeName, resolveNodeNameWithUrl} from './node_name.js'
-import type {ConnectionFlags} from './options.js'
 import {findNode, readLayers} from './sources.js'
 import {hasNodePlaceholder, type NodePlaceholders, parseTemplate, type ViaTemplate} from './via_template.js'
 

@@ -4,6 +4,7 @@ import {decodeTerm, encodeTerm} from '../../lib/erlang/external_term.js'
 import {parseLiteralTerm} from '../../lib/erlang/parse.js'
 import type {Term} from '../../lib/erlang/term.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
+import type {Context} from '../../output/context.js'
 import {readSecrets} from '../../output/prompt.js'
 import {
   assertUsable,
@@ -15,7 +16,6 @@ import {
   isHash,
 } from '../flags/ciphers.js'
 import {secret} from '../parser/redact_argv.js'
-import type {Printer} from './print.js'
 
 export const encryptionFlags = {
   cipher: Flags.string({
@@ -35,11 +35,13 @@ export const encryptionFlags = {
   }),
 }
 
-export const passphrase = secret(
-  Args.string({description: 'Passphrase (default: read from standard input, or ask at a terminal)'}),
-)
-
-export const secretValue = (description: string) => secret(Args.string({description}))
+/** @param description that of the value */
+export const cipherArgs = (description: string) => ({
+  value: secret(Args.string({description})),
+  passphrase: secret(
+    Args.string({description: 'Passphrase (default: read from standard input, or ask at a terminal)'}),
+  ),
+})
 
 /** rabbitmqctl's messages for invalid arguments. */
 interface CipherMessages {
@@ -51,14 +53,14 @@ interface CipherMessages {
   value: string
 }
 
-export const encryptionMessages: CipherMessages = {
+const encryptionMessages: CipherMessages = {
   cipher: 'The requested cipher is not supported.',
   hash: 'The requested hash is not supported',
   iterations: 'The requested number of iterations is incorrect',
   value: 'Error during cipher operation',
 }
 
-export const decryptionMessages: CipherMessages = {
+const decryptionMessages: CipherMessages = {
   missingValue: 'not enough arguments: Please provide a value to decode and a passphrase',
   cipher: 'The requested cipher is not supported',
   hash: 'The requested hash is not supported',
@@ -67,44 +69,45 @@ export const decryptionMessages: CipherMessages = {
     'Failed to decrypt the value. Things to check: is the passphrase correct? Are the cipher and hash algorithms the same as those used for encryption?',
 }
 
-/** @param text an Erlang term. @returns Base64 */
-export const encryptTerm = async (text: string, passphrase: string, method: EncryptionMethod): Promise<string> =>
-  encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method)
+type CipherArgs = Record<'value' | 'passphrase', string | undefined>
 
-export const decryptTerm = async (base64: string, passphrase: string, method: EncryptionMethod): Promise<Term> =>
-  decodeTerm(await decrypt(base64, passphrase, method))
+/** Encryption or decryption of one value of a configuration file. */
+class CipherOperation {
+  constructor(
+    private readonly messages: CipherMessages,
+    private readonly convert: (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>,
+  ) {}
 
-interface CipherArgs {
-  value?: string | undefined
-  passphrase?: string | undefined
+  /** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
+  validate({value}: CipherArgs, method: EncryptionMethod): void {
+    const {messages} = this
+    if (messages.missingValue !== undefined && value === undefined) throw new UsageError(messages.missingValue)
+    if (!isCipher(method.cipher)) throw UsageError.badArgument(messages.cipher)
+    if (!isHash(method.hash)) throw UsageError.badArgument(messages.hash)
+    if (method.iterations <= 0) throw UsageError.badArgument(messages.iterations)
+  }
+
+  /** Missing arguments are read from standard input. @throws ToolError (69) */
+  async run(command: {context: Context; isQuiet: boolean}, args: CipherArgs, method: EncryptionMethod): Promise<Term> {
+    assertUsable(method)
+    const provided = [args.value, args.passphrase].filter((arg) => arg !== undefined)
+    const prompts = ['Value to encode: ', 'Passphrase: '].slice(provided.length)
+    const entered = prompts.length === 0 ? [] : await readSecrets(command.context, prompts, command.isQuiet)
+    if (!entered) throw ToolError.block('not_enough_args', 'unavailable')
+    const [value = '', passphrase = ''] = [...provided, ...entered]
+    return this.convert(value, passphrase, method).catch((error: Error) => {
+      throw new ToolError(this.messages.value, 'unavailable', {layout: 'block', cause: error})
+    })
+  }
 }
 
-/** @throws UsageError for a missing value, and for an unsupported cipher, hash or number of iterations */
-export function validateCipher({value}: CipherArgs, method: EncryptionMethod, messages: CipherMessages): void {
-  if (messages.missingValue !== undefined && value === undefined) throw new UsageError(messages.missingValue)
-  if (!isCipher(method.cipher)) throw UsageError.badArgument(messages.cipher)
-  if (!isHash(method.hash)) throw UsageError.badArgument(messages.hash)
-  if (method.iterations <= 0) throw UsageError.badArgument(messages.iterations)
-}
+/** Encrypts an Erlang term to Base64. */
+export const encryption = new CipherOperation(encryptionMessages, async (text, passphrase, method) =>
+  encrypt(encodeTerm(parseLiteralTerm(text)), passphrase, method),
+)
 
-/** Encrypts or decrypts the value. */
-type Convert = (value: string, passphrase: string, method: EncryptionMethod) => Promise<Term>
-
-/** Encrypts or decrypts a value. Missing arguments are read from standard input. @throws ToolError (69) */
-export async function runCipher(
-  {context, isQuiet}: Printer,
-  args: CipherArgs,
-  method: EncryptionMethod,
-  messages: CipherMessages,
-  convert: Convert,
-): Promise<Term> {
-  assertUsable(method)
-  const provided = [args.value, args.passphrase].filter((arg) => arg !== undefined)
-  const prompts = ['Value to encode: ', 'Passphrase: '].slice(provided.length)
-  const entered = prompts.length === 0 ? [] : await readSecrets(context, prompts, isQuiet)
-  if (!entered) throw ToolError.block('not_enough_args', 'unavailable')
-  const [value = '', passphrase = ''] = [...provided, ...entered]
-  return convert(value, passphrase, method).catch((error: Error) => {
-    throw new ToolError(messages.value, 'unavailable', {layout: 'block', cause: error})
-  })
-}
+/** Decrypts to an Erlang term. @param toBase64 extracts the ciphertext from the value as it was typed */
+export const createDecryption = (toBase64: (value: string) => string) =>
+  new CipherOperation(decryptionMessages, async (value, passphrase, method) =>
+    decodeTerm(await decrypt(toBase64(value), passphrase, method)),
+  )

@@ -1,9 +1,10 @@
+import type {Command} from '@oclif/core/command'
 import type {Term} from '../../lib/erlang/term.js'
 import type {Io} from '../../output/io.js'
 import {bold} from '../../output/io.js'
 import {formatSections, type Section} from '../../output/sections.js'
 import {escapeForTerminal} from '../../output/terminal.js'
-import type {Printer} from './print.js'
+import type {BaseCommand} from './base.js'
 
 /** The status of a node or a cluster, in its three output forms. */
 export interface NodeReport {
@@ -19,16 +20,16 @@ export interface NodeReport {
 
 export const describeGaps = ({gaps}: NodeReport): string => `does not tell ${gaps.join(', nor ')}`
 
-export async function printReport(printer: Printer, report: NodeReport): Promise<void> {
-  const {io} = printer.context
-  const format = printer.formatterName
+export async function printReport(command: BaseCommand<typeof Command>, report: NodeReport): Promise<void> {
+  const {io} = command.context
+  const format = command.formatterName
   const isText = format === 'string' || format === 'table'
   if (isText && io.stdout.isInteractive) return printInteractive(io, report.sections)
   if (report.gaps.length > 0) io.warn(`Warning: the management API ${describeGaps(report)}.`)
-  if (printer.isObjectFormat) await printer.printValue(report.object)
-  else if (format === 'erlang') await printer.printValue(report.term)
+  if (command.isObjectFormat) await command.printValue(report.object)
+  else if (format === 'erlang') await command.printValue(report.term)
   else if (isText) printSections(io, report.sections)
-  else await printer.printValue(formatSections(report.sections))
+  else await command.printValue(formatSections(report.sections))
 }
 
 function printSections(io: Io, sections: readonly Section[]): void {

@@ -19,7 +19,6 @@ import {listUnfinishedItems} from '../../operations/recreate/journal.js'
 import {IncompleteReplacementError} from '../../operations/recreate/rollback.js'
 import {writeDefinitionsText} from '../flags/definition_files.js'
 import type {ApiCommand} from './api.js'
-import type {Printer} from './print.js'
 
 /** The flags of all commands that apply a plan. */
 export const planFlags = {
@@ -61,7 +60,7 @@ export class PlanRunner {
   #comparison: Comparison | undefined
 
   constructor(
-    private readonly command: Printer & Pick<ApiCommand<typeof Command>, 'id' | 'io' | 'client' | 'recording'>,
+    private readonly command: ApiCommand<typeof Command>,
     private readonly steps: PlanSteps,
   ) {}
 

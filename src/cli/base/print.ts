@@ -5,37 +5,26 @@ import {type Row, type Term, Tuple, termMap} from '../../lib/erlang/term.js'
 import {lastValue} from '../parser/invocation.js'
 import type {BaseCommand} from './base.js'
 
-/** The output methods of a command. */
-export type Printer = Pick<
-  BaseCommand<typeof Command>,
-  | 'context'
-  | 'invocation'
-  | 'formatterName'
-  | 'isObjectFormat'
-  | 'isQuiet'
-  | 'printValue'
-  | 'printRows'
-  | 'printResultAs'
->
+type AnyCommand = BaseCommand<typeof Command>
 
 /** Prints one fact about a node. @param object for JSON and YAML */
 export const printMessage = (
-  printer: Printer,
+  command: AnyCommand,
   message: Term,
   object: Record<string, Term> = {result: 'ok', value: message},
-): Promise<void> => printer.printValue(printer.isObjectFormat ? termMap(object) : message)
+): Promise<void> => command.printValue(command.isObjectFormat ? termMap(object) : message)
 
 /** Prints a short table. With `erlang`, its headings are strings, whereas those of a list are atoms. */
-export async function printSummary(printer: Printer, rows: Row[]): Promise<void> {
+export async function printSummary(command: AnyCommand, rows: Row[]): Promise<void> {
   const toPairs = (row: Row): Term => row.map((pair) => new Tuple(pair))
-  if (printer.formatterName === 'erlang') await printer.printValue(rows.map(toPairs))
-  else if (printer.formatterName === 'string') for (const row of rows) await printer.printValue(toPairs(row))
-  else await printer.printRows(rows)
+  if (command.formatterName === 'erlang') await command.printValue(rows.map(toPairs))
+  else if (command.formatterName === 'string') for (const row of rows) await command.printValue(toPairs(row))
+  else await command.printRows(rows)
 }
 
 /** Prints the result of a command that needs no broker. JSON and YAML include the node that rabbitmqctl would use. */
-export async function printLocalResult(printer: Printer, value: Term): Promise<void> {
-  if (!printer.isObjectFormat) return printer.printValue(value)
-  const node = lastValue(printer.invocation.options, 'node') ?? (printer.context.env.RABBITMQ_NODENAME || 'rabbit')
-  await printer.printValue(termMap({node: qualifyNodeName(node), result: 'ok', value}))
+export async function printLocalResult(command: AnyCommand, value: Term): Promise<void> {
+  if (!command.isObjectFormat) return command.printValue(value)
+  const node = lastValue(command.invocation.options, 'node') ?? (command.context.env.RABBITMQ_NODENAME || 'rabbit')
+  await command.printValue(termMap({node: qualifyNodeName(node), result: 'ok', value}))
 }

@@ -1,4 +1,4 @@
-import type {ConnectionFlags} from '../../config/options.js'
+import type {ConnectionFlags} from '../../config/layers.js'
 import {resolveViaSettings} from '../../config/via.js'
 import {fillTemplate} from '../../config/via_template.js'
 import {ConfigError, ToolError} from '../../lib/errors.js'

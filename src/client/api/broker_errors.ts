@@ -125,11 +125,11 @@ export class PluginDisabled extends ToolError {
 }
 
 /** Creates the error (69) for a rejected request. Like rabbitmqctl, it prints the reason below `Error:`. */
-export const rejectionError = (reason: string) => new ToolError(reason, 'unavailable', {layout: 'block'})
+export const rejectionError = (reason: string) => ToolError.block(reason, 'unavailable')
 
 /** Creates the error (65) for commands where RabbitMQ's CLI tools do not name the type of the missing object. */
 export const objectNotFoundError = () =>
-  new ToolError('Object (queue, stream, exchange, etc) was not found', 'dataError', {layout: 'bare'})
+  ToolError.bare('Object (queue, stream, exchange, etc) was not found', 'dataError')
 
 /** Whether an error means that the object does not exist: a 404 response or one of the `…NotFound` errors. */
 export const isNotFound = (error: unknown): boolean =>

@@ -253,7 +253,7 @@ export async function describeWrongType(client: HttpClient, queue: QueueName, re
  * Creates the error (65) that rabbitmq-queues prints on 4.x, without its second line, which does not apply over HTTP.
  */
 export const queueNotFoundError = (vhost: string, queue: string) =>
-  new ToolError(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError', {layout: 'bare'})
+  ToolError.bare(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError')
 
 /** A 405 has no reason if the version lacks these endpoints, and has one if the configuration disables them. */
 const explainMissingEndpoint = async (client: HttpClient, {reason}: HttpError): Promise<ToolError> =>

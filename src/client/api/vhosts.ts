@@ -218,7 +218,7 @@ async function get(client: HttpClient, name: string, fields: string[]): Promise<
  * @throws ToolError (65) if it is protected from deletion (from 4.0.6 on)
  */
 export async function remove(client: HttpClient, name: string): Promise<void> {
-  const protectedError = ({reason}: HttpError) => new ToolError(reason, 'dataError', {layout: 'block'})
+  const protectedError = ({reason}: HttpError) => ToolError.block(reason, 'dataError')
   await client
     .delete(path`/vhosts/${name}`)
     .catch(translateStatus({404: () => explainNotFound(client, name), 412: protectedError}))

@@ -4,7 +4,7 @@ import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
 import type {Target} from '../../../src/client/http/options.js'
-import type {ConnectionFlags} from '../../../src/config/options.js'
+import type {ConnectionFlags} from '../../../src/config/layers.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {CertificateAuthority} from '../../helpers/certificates.js'
 import {createTestContext} from '../../helpers/context.js'

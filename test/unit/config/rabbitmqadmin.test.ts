@@ -4,7 +4,7 @@ import {join, resolve} from 'node:path'
 
 import {afterAll, afterEach, describe, expect, it, vi} from 'vitest'
 import {HttpClient} from '../../../src/client/http/client.js'
-import type {ConnectionFlags} from '../../../src/config/options.js'
+import type {ConnectionFlags} from '../../../src/config/layers.js'
 import {resolveSettings} from '../../../src/config/resolve.js'
 import {CertificateAuthority, readPair} from '../../helpers/certificates.js'
 import {brokerHeaders} from '../../helpers/connections.js'

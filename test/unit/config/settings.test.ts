@@ -3,7 +3,7 @@ import {devNull, hostname, tmpdir} from 'node:os'
 import {join} from 'node:path'
 
 import {afterAll, describe, expect, it} from 'vitest'
-import type {ConnectionFlags} from '../../../src/config/options.js'
+import type {ConnectionFlags} from '../../../src/config/layers.js'
 import {resolveSettings, type Settings} from '../../../src/config/resolve.js'
 import {ToolError} from '../../../src/lib/errors.js'
 import {CertificateAuthority} from '../../helpers/certificates.js'
