@@ -1,5 +1,5 @@
 import {ApiCommand} from '../cli/base/api.js'
-import {describeGaps, printReport} from '../cli/base/node_report.js'
+import {describeUnreported, printReport} from '../cli/base/node_report.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {ClusterReport} from '../cli/views/cluster_status.js'
 import * as cluster from '../client/api/cluster.js'
@@ -26,7 +26,7 @@ export default class ClusterStatus extends ApiCommand<typeof ClusterStatus> {
 
   protected override async work() {
     const report = new ClusterReport(await cluster.getStatus(this.client))
-    if (report.gaps.length > 0) await this.preferVia(describeGaps(report))
+    if (report.unreported.length > 0) await this.preferVia(describeUnreported(report))
     await printReport(this, report)
   }
 }

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
-import {describeGaps, printReport} from '../cli/base/node_report.js'
+import {describeUnreported, printReport} from '../cli/base/node_report.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {StatusReport} from '../cli/views/status.js'
 import {isUnit} from '../cli/views/units.js'
@@ -48,7 +48,7 @@ export default class Status extends ApiCommand<typeof Status> {
 
   protected override async work() {
     const report = new StatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
-    if (report.gaps.length > 0) await this.preferVia(describeGaps(report))
+    if (report.unreported.length > 0) await this.preferVia(describeUnreported(report))
     await printReport(this, report)
   }
 

@@ -15,17 +15,17 @@ export interface NodeReport {
   /** For the formatter `erlang`. */
   term: Term
   /** What the API does not report, as clauses. */
-  gaps: string[]
+  unreported: string[]
 }
 
-export const describeGaps = ({gaps}: NodeReport): string => `does not tell ${gaps.join(', nor ')}`
+export const describeUnreported = ({unreported}: NodeReport): string => `does not tell ${unreported.join(', nor ')}`
 
 export async function printReport(command: BaseCommand<typeof Command>, report: NodeReport): Promise<void> {
   const {io} = command.context
   const format = command.formatterName
   const isText = format === 'string' || format === 'table'
   if (isText && io.stdout.isInteractive) return printInteractive(io, report.sections)
-  if (report.gaps.length > 0) io.warn(`Warning: the management API ${describeGaps(report)}.`)
+  if (report.unreported.length > 0) io.warn(`Warning: the management API ${describeUnreported(report)}.`)
   if (command.isObjectFormat) await command.printValue(report.object)
   else if (format === 'erlang') await command.printValue(report.term)
   else if (isText) printSections(io, report.sections)

@@ -28,7 +28,7 @@ export class ClusterReport {
   }
 
   /** The values that the API does not report, as phrases for a warning. */
-  get gaps(): string[] {
+  get unreported(): string[] {
     const withoutErlang = getNames(this.#runningNodes.filter(({versions}) => versions.erlang_version === ''))
     const withoutStatus = getNames(this.#runningNodes.filter(({maintenance}) => maintenance === unknownStatus))
     const verb = selectPlural(withoutStatus, 'is', 'are')

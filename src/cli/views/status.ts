@@ -3,19 +3,19 @@ import type {Term} from '../../lib/erlang/term.js'
 import type {Section} from '../../output/sections.js'
 import {toStatusSections} from './status/sections.js'
 import {toStatusObject, toStatusTerm} from './status/term.js'
-import {listGaps, type StatusValues, toStatusValues} from './status/values.js'
+import {listUnreported, type StatusValues, toStatusValues} from './status/values.js'
 
 /** The output of `status` as text sections, as a JSON object and as an Erlang term. */
 export class StatusReport {
   readonly #values: StatusValues
-  readonly gaps: string[]
+  readonly unreported: string[]
 
   constructor(
     status: NodeStatus,
     readonly unit: string,
   ) {
     this.#values = toStatusValues(status)
-    this.gaps = listGaps(this.#values)
+    this.unreported = listUnreported(this.#values)
   }
 
   get sections(): Section[] {

@@ -60,7 +60,7 @@ function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails
 }
 
 /** Lists the values that the API does not report, as phrases for a warning. */
-export function listGaps(values: StatusValues): string[] {
+export function listUnreported(values: StatusValues): string[] {
   const {fd_used, fd_total, uptime} = values.node
   const openFiles = `how many files RabbitMQ itself counts as open (the system: ${fd_used ?? ''} of ${fd_total ?? ''})`
   const valuesByDescription = Object.entries({
