@@ -2,7 +2,7 @@ import type {Formatter} from './formatter.js'
 
 const loaders = {
   table: () => import('./table.js'),
-  aligned: () => import('../aligned.js'),
+  aligned: () => import('./aligned.js'),
   pretty_table: () => import('./pretty_table.js'),
   json: () => import('./json.js'),
   json_stream: () => import('./json_stream.js'),
