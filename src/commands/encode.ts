@@ -1,5 +1,5 @@
 import {BaseCommand} from '../cli/base/base.js'
-import {cipherArgs, encryption, encryptionFlags} from '../cli/base/encryption.js'
+import {encryption, encryptionArgs, encryptionFlags} from '../cli/base/encryption.js'
 import {printLocalResult} from '../cli/base/print.js'
 import {atom, Tuple} from '../lib/erlang/term.js'
 
@@ -10,9 +10,7 @@ export default class Encode extends BaseCommand<typeof Encode> {
   static override examples = [`<%= config.bin %> <%= command.id %> '<<"bunny">>' < passphrase.txt`]
   static override section = 'Configuration and Environment'
   static override guides = ['configure#configuration-encryption']
-  static override args = cipherArgs(
-    'Erlang term, not an expression; if omitted, it is read from standard input or prompted for',
-  )
+  static override args = encryptionArgs
   static override flags = encryptionFlags
   static override defaultFormatter = 'erlang' as const
   static override effect = 'read' as const

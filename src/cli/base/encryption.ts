@@ -43,6 +43,10 @@ export const cipherArgs = (description: string) => ({
   ),
 })
 
+export const encryptionArgs = cipherArgs(
+  'Erlang term, not an expression; if omitted, it is read from standard input or prompted for',
+)
+
 /** rabbitmqctl's messages for invalid arguments. */
 interface CipherMessages {
   missingValue?: string
