@@ -1,11 +1,10 @@
 import {ListCommand} from '../cli/base/list.js'
 import {timeout} from '../cli/parser/flags.js'
+import {type Stringified, stringifyValues} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
-import {stringify} from '../lib/json.js'
 import {type Columns, fields, fromAtoms} from '../output/columns.js'
 
-/** The value is printed as JSON text. */
-type Parameter = Omit<parameters.GlobalParameter, 'value'> & {value: string}
+type Parameter = Stringified<parameters.GlobalParameter, 'value'>
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters, Parameter> {
   static override summary = 'List global runtime parameters'
@@ -26,7 +25,6 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   }
 
   protected override async items() {
-    const all = await parameters.listGlobal(this.client)
-    return Promise.all(all.map(async (parameter) => ({...parameter, value: await stringify(parameter.value)})))
+    return stringifyValues(await parameters.listGlobal(this.client))
   }
 }

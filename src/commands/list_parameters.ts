@@ -1,11 +1,10 @@
 import {ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
+import {type Stringified, stringifyValues} from '../cli/views/stringified.js'
 import * as parameters from '../client/api/parameters.js'
-import {stringify} from '../lib/json.js'
 import {fields} from '../output/columns.js'
 
-/** The value is printed as JSON text. */
-type Parameter = Omit<parameters.Parameter, 'value'> & {value: string}
+type Parameter = Stringified<parameters.Parameter, 'value'>
 
 export default class ListParameters extends ListCommand<typeof ListParameters, Parameter> {
   static override summary = 'List the runtime parameters of a virtual host'
@@ -24,7 +23,6 @@ export default class ListParameters extends ListCommand<typeof ListParameters, P
   }
 
   protected override async items() {
-    const all = await parameters.listInVhost(this.client, this.flags.vhost)
-    return Promise.all(all.map(async (parameter) => ({...parameter, value: await stringify(parameter.value)})))
+    return stringifyValues(await parameters.listInVhost(this.client, this.flags.vhost))
   }
 }

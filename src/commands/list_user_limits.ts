@@ -1,11 +1,11 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
-import {stringifyLimits, type WithStringifiedLimits} from '../cli/views/limits.js'
+import {type Stringified, stringifyLimits} from '../cli/views/stringified.js'
 import * as limits from '../client/api/limits.js'
 import {stringify} from '../lib/json.js'
 import {fields} from '../output/columns.js'
 
-type Item = WithStringifiedLimits<limits.UserLimits>
+type Item = Stringified<limits.UserLimits, 'limits'>
 
 export default class ListUserLimits extends ListCommand<typeof ListUserLimits, Item> {
   static override summary = 'Print the limits of one user, or list those of all users'

@@ -1,12 +1,12 @@
 import * as Flags from '@oclif/core/flags'
 import {ListCommand} from '../cli/base/list.js'
 import {vhost} from '../cli/parser/flags.js'
-import {stringifyLimits, type WithStringifiedLimits} from '../cli/views/limits.js'
+import {type Stringified, stringifyLimits} from '../cli/views/stringified.js'
 import * as limits from '../client/api/limits.js'
 import {stringify} from '../lib/json.js'
 import {fields} from '../output/columns.js'
 
-type Item = WithStringifiedLimits<limits.VhostLimits>
+type Item = Stringified<limits.VhostLimits, 'limits'>
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits, Item> {
   static override summary = 'Print the limits of one virtual host, or list those of all virtual hosts'
