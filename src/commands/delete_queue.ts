@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import {toDeletionError} from '../cli/base/error_texts.js'
-import {createQueueTargets, lossFlags} from '../cli/base/queue_targets.js'
+import {createQueueTargets, queueRemovalFlags} from '../cli/base/queue_targets.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {RemovalSkipped} from '../cli/base/revalidate_removal.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
@@ -31,7 +31,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     ...timeout,
   }
   static override extensionFlags = {
-    ...lossFlags,
+    ...queueRemovalFlags,
     'allow-data-loss': Flags.boolean({
       summary: 'Delete also if a condition cannot be checked, since a count is unknown or can be seconds old',
     }),

@@ -39,7 +39,7 @@ export default class ListAmqp10Connections extends ListCommand<typeof ListAmqp10
     // In AMQP 1.0, `host` is the host name that the client requested, not the address it connected to.
     ...unavailable({host: 'conn_name'}),
   } satisfies Columns<Connection>
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
   protected override banner() {

@@ -17,7 +17,7 @@ export default class ListBindings extends ListCommand<typeof ListBindings, Bindi
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override columns = {
     source_name: column<Binding>(['source'], ({source}) => source),
     source_kind: column<Binding>([], () => atom('exchange')),

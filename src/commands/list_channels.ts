@@ -27,7 +27,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels, Chann
   static override limitation = 'pid columns are empty; a new channel appears after a few seconds'
   static override access = "the management tag; the monitoring tag to see other users' channels"
   static override args = columnArgs
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
   static override columns = {
     ...fields<Channel>()('name', 'number', 'user', 'vhost', 'transactional', 'confirm', 'consumer_count'),

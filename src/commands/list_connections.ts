@@ -18,7 +18,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections,
   static override access = "the management tag; the monitoring tag to see other users' connections"
   static override args = columnArgs
   static override flags = timeout
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
   static override columns = amqpConnectionColumns
   static override defaultColumns = ['user', 'peer_host', 'peer_port', 'state']

@@ -18,7 +18,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers, Con
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override columns = consumerColumns
   static override defaultColumns =
     'queue_name channel_pid consumer_tag ack_required prefetch_count active arguments'.split(' ')

@@ -12,7 +12,7 @@ export default class ListExchanges extends ListCommand<typeof ListExchanges, exc
   static override access = 'the management tag and access to the virtual host'
   static override args = columnArgs
   static override flags = {...vhost, ...timeout}
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override columns = exchangeColumns
   static override defaultColumns = ['name', 'type']
 

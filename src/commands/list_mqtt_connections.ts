@@ -29,7 +29,7 @@ export default class ListMqttConnections extends ListCommand<typeof ListMqttConn
   static override flags = verboseFlag
   static override nameColumn = 'conn_name'
   static override columns = mqttColumns
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
   protected override banner() {

@@ -24,7 +24,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     ...timeout,
   }
   static override defaultTimeout = 60
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override columns = queueColumns
   static override defaultColumns = ['name', 'messages']
 

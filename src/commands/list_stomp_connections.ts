@@ -38,7 +38,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
     ...unavailable({session_id: 'conn_name', channel: 'conn_name', auth_mechanism: 'auth_login'}),
     ...unavailableColumns('implicit_connect'),
   } satisfies Columns<Connection>
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
   protected override banner() {

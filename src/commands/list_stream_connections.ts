@@ -40,7 +40,7 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
     ...fields<Item>()('peer_cert_issuer', 'peer_cert_subject', 'peer_cert_validity', 'peer_cert_serial_number'),
     heartbeat: column<Item>(['timeout'], ({timeout}) => timeout ?? null),
   } satisfies Columns<Item>
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
   protected override async chooseColumns(requested?: string[]) {

@@ -37,7 +37,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
     ...streamColumns,
   } satisfies Columns<Consumer>
   static override key = ['connection_details.name', 'subscription_id']
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
   protected override banner() {

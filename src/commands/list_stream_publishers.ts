@@ -9,12 +9,19 @@ import {type Columns, column, fields} from '../output/columns.js'
 
 type Publisher = streams.StreamPublisher
 
-const all = ['publisher_id', 'stream', 'reference', 'messages_published', 'messages_confirmed', 'messages_errored']
-const legacyColumns = ['connection_pid', ...all]
+const commonColumns = [
+  'publisher_id',
+  'stream',
+  'reference',
+  'messages_published',
+  'messages_confirmed',
+  'messages_errored',
+]
+const legacyColumns = ['connection_pid', ...commonColumns]
 
 const columnSets: PluginColumnSets = {
   legacy: {all: legacyColumns, defaults: legacyColumns},
-  current: {all: ['connection_pid', 'node', ...all], defaults: all},
+  current: {all: ['connection_pid', 'node', ...commonColumns], defaults: commonColumns},
 }
 
 export default class ListStreamPublishers extends ListCommand<typeof ListStreamPublishers, Publisher> {
@@ -37,7 +44,7 @@ export default class ListStreamPublishers extends ListCommand<typeof ListStreamP
     ...streamColumns,
   } satisfies Columns<Publisher>
   static override key = ['connection_details.name', 'publisher_id']
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
   protected override banner() {

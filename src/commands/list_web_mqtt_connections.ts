@@ -18,7 +18,7 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override args = columnArgs
   static override flags = verboseFlag
   static override columns = mqttColumns
-  static override isStreamed = true
+  static override printsRowByRow = true
   static override toSortKey = toNaturalSortKey
 
   protected override banner() {

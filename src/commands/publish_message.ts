@@ -31,7 +31,7 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
 
   private publishedCount = 0
   /** With --from, the line number of the last published message. */
-  private line: number | undefined
+  private lastLine: number | undefined
 
   protected override validate() {
     const {args, flags} = this
@@ -49,12 +49,12 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
   }
 
   /** Such as `12 messages were published, up to line 24`. */
-  private get summary(): string {
+  private get progressSummary(): string {
     const text = `${pluralize(this.publishedCount, 'message')} ${this.publishedCount === 1 ? 'was' : 'were'} published`
-    return this.line === undefined ? text : `${text}, up to line ${this.line}`
+    return this.lastLine === undefined ? text : `${text}, up to line ${this.lastLine}`
   }
 
-  /** `perform` reports more than a number of changes. */
+  /** `perform` registers its own shutdown hook. */
   protected override reportInterruption() {}
 
   protected override async perform() {
@@ -62,30 +62,31 @@ export default class PublishMessage extends ActionCommand<typeof PublishMessage>
     const restorer = new MessageRestorer(this.client, vhost, this.flags['allow-data-loss'])
     const removeHook = this.context.shutdown.addHook(() => {
       const caveat = this.client.changes.inFlight.size > 0 ? ' The next one may have been published too.' : ''
-      this.io.error(`Interrupted: ${this.summary}.${caveat}`)
+      this.io.error(`Interrupted: ${this.progressSummary}.${caveat}`)
       return restorer.close()
     })
-    let unrouted = 0
+    let unroutableCount = 0
     try {
       for await (const {queue, line, ...message} of readInputMessages(this.io, this.args.payload, this.flags)) {
         if (queue !== undefined) await restorer.publish(queue, message)
-        else if (!(await messages.publish(this.client, vhost, message))) unrouted++
+        else if (!(await messages.publish(this.client, vhost, message))) unroutableCount++
         this.publishedCount++
-        this.line = line
+        this.lastLine = line
       }
     } catch (error) {
       if (this.publishedCount === 0 || !(error instanceof ToolError)) throw error
-      throw new ToolError(`${this.summary}, then: ${error.message}`, 'partial', {cause: error})
+      throw new ToolError(`${this.progressSummary}, then: ${error.message}`, 'partial', {cause: error})
     } finally {
       await restorer.close()
       removeHook()
     }
     const {publishedCount} = this
-    if (unrouted === 0) return publishedCount === 1 ? 'Message published' : `${publishedCount} messages published`
-    const subject = publishedCount === 1 ? 'the message' : `${unrouted} of ${publishedCount} messages`
+    if (unroutableCount === 0)
+      return publishedCount === 1 ? 'Message published' : `${publishedCount} messages published`
+    const subject = publishedCount === 1 ? 'the message' : `${unroutableCount} of ${publishedCount} messages`
     throw new ToolError(
       `no queue took ${subject}: look with list_bindings where the exchange sends this routing key.`,
-      unrouted === publishedCount ? 'unavailable' : 'partial',
+      unroutableCount === publishedCount ? 'unavailable' : 'partial',
     )
   }
 }

@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import {createQueueTargets, lossFlags} from '../cli/base/queue_targets.js'
+import {createQueueTargets, queueRemovalFlags} from '../cli/base/queue_targets.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
@@ -19,7 +19,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
   static override verifyWith = 'list_queues'
   static override args = {queue: Args.string({required: true, description: 'Name of the queue to purge'})}
   static override flags = {...vhost, ...timeout}
-  static override extensionFlags = lossFlags
+  static override extensionFlags = queueRemovalFlags
   static override columns = queueColumns
   static override defaultColumns = ['name', 'messages']
   static override wording = {one: 'queue', many: 'queues', verb: 'purge', done: 'purged'}

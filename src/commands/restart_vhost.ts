@@ -25,11 +25,11 @@ export default class RestartVhost extends ApiCommand<typeof RestartVhost> {
 
   protected override async work() {
     const {node = '', vhost} = this.flags
-    const isStarted = await vhosts.start(this.client, vhost, node).catch((error) => {
+    const wasRestarted = await vhosts.start(this.client, vhost, node).catch((error) => {
       throw this.toStartError(error)
     })
     await this.printValue(
-      isStarted ? `Successfully restarted ${this.target}` : `Vhost '${vhost}' is already running on node '${node}'`,
+      wasRestarted ? `Successfully restarted ${this.target}` : `Vhost '${vhost}' is already running on node '${node}'`,
     )
   }
 

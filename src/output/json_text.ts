@@ -1,7 +1,7 @@
 import {formatNumberTerm} from '../lib/erlang/print.js'
 import {atomName, Bytes, getPairs, isList, isNumber, type Row, type Term, TermMap, Tuple} from '../lib/erlang/term.js'
 import type {FormatOptions} from './formatters/formatter.js'
-import {escapeInQuotes} from './terminal.js'
+import {escapeControlCharacters} from './terminal.js'
 
 /** Formats a term as JSON on one line, as rabbitmqctl does. A list of pairs becomes an object. */
 export function formatJson(term: Term, options: FormatOptions): string {
@@ -45,5 +45,5 @@ const formatObject = (entries: ReadonlyArray<readonly [string, Term]>, options: 
  */
 function formatString(content: string, {terminal}: FormatOptions): string {
   const quoted = JSON.stringify(content)
-  return terminal ? escapeInQuotes(quoted) : quoted
+  return terminal ? escapeControlCharacters(quoted) : quoted
 }

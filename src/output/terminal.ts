@@ -23,7 +23,7 @@ export const escapeStyledForTerminal = (text: string) =>
   })
 
 /** Escapes control characters as `\uXXXX`, which JSON and YAML parsers decode in double-quoted strings. */
-export const escapeInQuotes = (text: string) =>
+export const escapeControlCharacters = (text: string) =>
   replaceExcept('\n', text, (character) => `\\u${toHex(character).padStart(4, '0')}`)
 
 const escapeCharacter = (character: string) => `\\u{${toHex(character)}}`

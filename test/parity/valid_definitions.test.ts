@@ -70,7 +70,7 @@ it('validate refuses no argument for a type of queue that the broker takes', asy
     const own = {'x-queue-type': type, ...(valid[name] ?? {[name]: 1})}
     const {status} = await callApi(broker, 'PUT', `/queues/%2F/${type}${name}`, {durable: true, arguments: own})
     if (status < 300) await callApi(broker, 'DELETE', `/queues/%2F/${type}${name}`)
-    const isRefused = queue.findContradiction?.({name, arguments: own} as never, false) !== undefined
+    const isRefused = queue.findFieldConflict?.({name, arguments: own} as never, false) !== undefined
     return isRefused && status < 300 ? [`${type} ${name}`] : []
   }
   const names = Object.keys(queueArguments).filter((name) => name !== 'x-queue-type')

@@ -22,8 +22,8 @@ export interface ErrorContext {
 /** Converts an error to rabbitmqctl's message for this command, and adds advice. */
 export async function explainError(error: Error, context: ErrorContext): Promise<Error> {
   const {client, timeoutError, nodeSource = '--node'} = context
-  const unknown = UnknownOutcome.findInCauses(error)
-  if (unknown) return withRetryAdvice(error as ToolError, unknown, context)
+  const unknownOutcome = UnknownOutcome.findInCauses(error)
+  if (unknownOutcome) return withRetryAdvice(error as ToolError, unknownOutcome, context)
   if (isTimeout(error)) return timeoutError()
   if (!(error instanceof ToolError) && client.recentRequests.length > 0) return toUnexpectedResponse(error, client)
   // The node name may come from a variable or a profile that the user has forgotten.
@@ -31,15 +31,16 @@ export async function explainError(error: Error, context: ErrorContext): Promise
     return new ToolError(`${error.message} Set the URL of ${error.subject}, or do without ${nodeSource}.`, error.exit)
   if (!(error instanceof BrokerError)) return error
   const converted = await toRabbitmqctlError(error, context)
-  const isMisspelt = error instanceof VhostNotFound && context.stderr.isInteractive && !context.isObjectFormat
-  return isMisspelt ? vhosts.withNameSuggestion(client, error.subject, converted) : converted
+  const suggestsVhost = error instanceof VhostNotFound && context.stderr.isInteractive && !context.isObjectFormat
+  return suggestsVhost ? vhosts.withNameSuggestion(client, error.subject, converted) : converted
 }
 
 const isTimeout = (error: Error) => error instanceof TimedOut && error.limit === 'deadline'
 
-function withRetryAdvice(error: ToolError, unknown: UnknownOutcome, {verifyWith, timeoutError}: ErrorContext) {
-  const {cause, description} = unknown
-  const message = error === unknown && isTimeout(cause) ? `${timeoutError().message}. ${description}` : error.message
+function withRetryAdvice(error: ToolError, unknownOutcome: UnknownOutcome, {verifyWith, timeoutError}: ErrorContext) {
+  const {cause, description} = unknownOutcome
+  const message =
+    error === unknownOutcome && isTimeout(cause) ? `${timeoutError().message}. ${description}` : error.message
   return new ToolError(`${message} ${formatRetryAdvice(verifyWith)}`, error.exit, {cause: error, layout: error.layout})
 }
 

@@ -34,7 +34,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   /**
    * Whether rabbitmqctl prints row by row. If so, an empty list prints no output; otherwise it prints an empty result.
    */
-  static isStreamed = false
+  static printsRowByRow = false
 
   /** The default columns on a terminal, if `defaultColumns` include some that the API lacks. */
   static interactiveColumns?: string[]
@@ -116,7 +116,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
   }
 
   protected override async work(): Promise<void> {
-    const {isStreamed} = this.statics
+    const {printsRowByRow} = this.statics
     const {columns} = this
     const chosen = await this.chooseColumns(this.requestedColumns)
     const names = this.isAllVhosts && !this.requestedColumns ? [...new Set(['vhost', ...chosen])] : chosen
@@ -136,7 +136,7 @@ export abstract class ListCommand<T extends typeof Command, R> extends ApiComman
     if (missingVhostMessage !== undefined) return this.io.warn(missingVhostMessage)
     if (visibleItems.length === 0) await this.explainEmptyList(fields)
     else if (missing) this.io.warn(`Warning: the management API ${missing}; printed empty.`)
-    if (visibleItems.length === 0 && !isStreamed) await this.printValue([])
+    if (visibleItems.length === 0 && !printsRowByRow) await this.printValue([])
     else await this.printItems(visibleItems, (item) => this.row(names, item))
   }
 

@@ -12,7 +12,7 @@ import type {RemovalTargets} from './revalidate_removal.js'
 type Queue = queues.Queue
 
 /** For the commands that select queues and discard their messages. */
-export const lossFlags = {
+export const queueRemovalFlags = {
   ...RemovalCommand.extensionFlags,
   'allow-data-loss': Flags.boolean({
     summary: 'With --where: rely on the counts of quorum queues and streams too, which can be seconds old',

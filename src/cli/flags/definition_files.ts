@@ -50,7 +50,7 @@ export async function readDefinitionsText(io: Io, path: string | undefined): Pro
   return text
 }
 
-/** The error does not quote the text, which may contain secrets. @throws ToolError (65) */
+/** Parses JSON definitions. @throws ToolError (65) that does not quote the text, which may contain secrets */
 export async function parseDefinitions(text: string): Promise<JsonObject> {
   const value = await parseUserJson(text).catch(async () => {
     throw createDataError(`Failed to deserialise input (format: JSON) (error: ${await describeJsonError(text)})`)

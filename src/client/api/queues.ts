@@ -33,16 +33,17 @@ const definitionFields = new Set<string>([
 /**
  * Fields that the broker returns without statistics: fast, and available as soon as the queue exists (3.8.9 to 4.3.6).
  */
-const liveFields = new Set<string>([...definitionFields, 'state', ...totalFields])
+const fieldsWithoutStatistics = new Set<string>([...definitionFields, 'state', ...totalFields])
 
 /** Replica fields, which are available immediately but returned only together with the statistics. */
 const replicaFields = ['leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes']
 
 /** All other fields come from the statistics. */
-const isStatisticsField = (field: string) => !liveFields.has(field) && !replicaFields.includes(field)
+const isStatisticsField = (field: string) => !fieldsWithoutStatistics.has(field) && !replicaFields.includes(field)
 
 /** Whether the broker returns all of these fields without statistics. */
-export const needsNoStatistics = (fields: readonly string[]): boolean => fields.every((field) => liveFields.has(field))
+export const needsNoStatistics = (fields: readonly string[]): boolean =>
+  fields.every((field) => fieldsWithoutStatistics.has(field))
 
 /**
  * Lists the queues of a virtual host: `GET /api/queues/{vhost}`. Like rabbitmqctl, returns an empty array for an
@@ -97,7 +98,7 @@ export async function listWithTotals(client: HttpClient, path: string, columns: 
 /**
  * Sends `GET /api/queues[/{vhost}]` twice in parallel, with and without `enable_queue_totals`.
  *
- * @returns what the queues report themselves, and what the metadata store has on them
+ * @returns what the queues report themselves, and their records in the metadata store
  */
 export function listWithAndWithoutTotals(
   client: HttpClient,
@@ -125,7 +126,7 @@ async function fetchQueues(
   optionalFields: readonly string[] = [],
 ): Promise<Queue[]> {
   const areAllIn = (fieldSet: Set<string>) => fields.every((field) => fieldSet.has(field))
-  const isLiveOnly = areAllIn(liveFields)
+  const isLiveOnly = areAllIn(fieldsWithoutStatistics)
   // A queue has a consumer count as soon as it has statistics.
   const requiredFields = [
     ...totalFields.filter((field) => fields.includes(field)),
@@ -357,7 +358,7 @@ async function assertConditions(
 }
 
 /**
- * Requests the single queue first, since a listing costs the broker as much as the whole virtual host. That response
+ * Requests the single queue first, since a filtered listing still scans every queue in the virtual host. That response
  * has no count on 3.10.8, where the broker's check is reliable.
  *
  * @throws QueueUnavailable

@@ -7,12 +7,12 @@ import * as session from './session.js'
 import {queueTotalsOnly} from './statistics.js'
 import {isBrokerAtLeast, missingFeatureError, missingFromApiError} from './versions.js'
 
-type QueueName = Pick<Queue, 'vhost' | 'name'>
+type QueueRef = Pick<Queue, 'vhost' | 'name'>
 
 type QuorumQueue = Required<Pick<Queue, 'vhost' | 'name' | 'type' | 'members'>>
 
 /** The result of changing the replicas of one queue. `size` is the number of replicas, `result` is `ok` or an error. */
-export interface ReplicaChange extends QueueName {
+export interface ReplicaChange extends QueueRef {
   size: number | '?'
   result: string
 }
@@ -151,7 +151,7 @@ async function changeAll(
   for (const queue of queues) {
     const {vhost, name, members} = queue
     try {
-      if ((await supportsAllRaftTypes(client)) && !(await isStable(client, queue)))
+      if ((await supportsAllRaftTypes(client)) && !(await hasStableMembership(client, queue)))
         throw new ReplicaChangeError('{error,non_stable_members}')
       await change(queue)
       results.push({vhost, name, size: members.length + sizeDelta, result: 'ok'})
@@ -165,7 +165,7 @@ async function changeAll(
 }
 
 /** From 4.3 on, replicas can be changed only when all of them are online and have caught up. */
-async function isStable(client: HttpClient, {vhost, name}: QuorumQueue): Promise<boolean> {
+async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueue): Promise<boolean> {
   try {
     const replicas = await client.list<{Membership: string}>(path`/queues/quorum/${vhost}/${name}/status`)
     return replicas.every(({Membership}) => ['voter', 'non_voter'].includes(Membership))
@@ -208,7 +208,7 @@ class ReplicaChangeError extends ToolError {
 
 async function sendChange(
   client: HttpClient,
-  queue: QueueName,
+  queue: QueueRef,
   action: ReplicaAction,
   request: () => Promise<number>,
 ): Promise<void> {
@@ -225,7 +225,7 @@ async function sendChange(
 
 async function toChangeError(
   client: HttpClient,
-  queue: QueueName,
+  queue: QueueRef,
   action: ReplicaAction,
   reason: string,
 ): Promise<ReplicaChangeError> {
@@ -243,7 +243,7 @@ async function toChangeError(
  * Returns the message of rabbitmq-queues for a queue that is not a quorum queue. From 4.3 on it names the Erlang module
  * of the queue type, which takes `GET /api/queues/{vhost}/{name}`.
  */
-export async function describeWrongType(client: HttpClient, queue: QueueName, reason: string, classicMessage: string) {
+export async function describeWrongType(client: HttpClient, queue: QueueRef, reason: string, classicMessage: string) {
   if (!(await supportsAllRaftTypes(client))) return reason === 'classic_queue_not_supported' ? classicMessage : reason
   const {type} = await fetchQueue(client, queue.vhost, queue.name)
   return `{:unsupported, :${type.startsWith('rabbit_') ? type : `rabbit_${type}_queue`}}`

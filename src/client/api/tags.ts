@@ -6,19 +6,19 @@ import * as overview from './overview.js'
 const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`
 
 /** Tags that the API would trim. */
-const trimmedTagPatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace}|${whitespace}$`)}
+const outerWhitespacePatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace}|${whitespace}$`)}
 
 /**
  * Checks that the API would store tags unchanged. Non-ASCII tags need the version from `GET /api/overview`.
  *
- * @throws ToolError (65) for a tag that the API would trim or, on 3.10.8, garble
+ * @throws ToolError (65) for a tag that the API would trim or, before 4.0, corrupt
  */
 export async function assertStorableTags(
   client: HttpClient,
-  owner: keyof typeof trimmedTagPatterns,
+  owner: keyof typeof outerWhitespacePatterns,
   tags: string[] | string,
 ): Promise<void> {
-  const throwAltered = (tag: string, effect: string) => {
+  const throwTagError = (tag: string, effect: string) => {
     throw new ToolError(
       `the management API ${effect} the tag '${tag}', so nothing was changed: use another tag.`,
       'dataError',
@@ -26,7 +26,7 @@ export async function assertStorableTags(
   }
   for (const tag of [tags].flat()) {
     if (/[^\0-\x7f]/.test(tag) && (await overview.getMajorVersion(client)) < 4)
-      throwAltered(tag, 'of this release would garble')
-    if (trimmedTagPatterns[owner].test(tag)) throwAltered(tag, 'would trim')
+      throwTagError(tag, 'of this release would garble')
+    if (outerWhitespacePatterns[owner].test(tag)) throwTagError(tag, 'would trim')
   }
 }

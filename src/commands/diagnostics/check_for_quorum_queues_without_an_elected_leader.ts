@@ -28,11 +28,15 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends CheckCom
     return `Checking leader replicas of quorum queues matching '${this.args.pattern}' in ${scope} ...`
   }
 
-  /** The result is the same on every node. With -q this check prints no output, like rabbitmqctl. */
+  /** The result is the same on every node. With -q this check prints no output, like rabbitmq-diagnostics. */
   protected override async probe() {
-    const {node, vhost, 'across-all-vhosts': isForAll} = this.flags
-    const {passed, queues} = await health.checkLeaders(this.client, this.args.pattern, isForAll ? undefined : vhost)
-    // "all quorum queue" is a typo in rabbitmqctl.
+    const {node, vhost, 'across-all-vhosts': isAcrossAllVhosts} = this.flags
+    const {passed, queues} = await health.checkLeaders(
+      this.client,
+      this.args.pattern,
+      isAcrossAllVhosts ? undefined : vhost,
+    )
+    // "all quorum queue" is a typo in rabbitmq-diagnostics.
     const message = passed
       ? `Node ${node} reported all quorum queue as having responsive leader replicas`
       : `Node ${node} reported quorum queues with a missing (not elected) or unresponsive leader replica`

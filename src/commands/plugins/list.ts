@@ -42,10 +42,10 @@ export default class List extends ApiCommand<typeof List> {
   }
 
   protected override async work() {
-    const {enabled, 'implicitly-enabled': implicitly, formatter, node, verbose, minimal} = this.flags
+    const {enabled, 'implicitly-enabled': includesImplicit, formatter, node, verbose, minimal} = this.flags
     await this.preferVia(pluginDelayLimitation)
     const isMatch = compileBytePattern(this.args.pattern)
-    if (!enabled && !implicitly)
+    if (!enabled && !includesImplicit)
       await this.warnOfLimitation('does not list disabled plugins', '; only enabled ones are shown')
     if (verbose) await this.warnOfLimitation('does not list the dependencies of plugins', '; they are left empty')
     const detail = verbose ? 'verbose' : minimal ? 'minimal' : 'normal'

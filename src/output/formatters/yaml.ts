@@ -1,7 +1,7 @@
 import {Document, type Node, Pair, Scalar, YAMLMap, YAMLSeq} from 'yaml'
 import {atomName, Bytes, Float, isList, isNumber, type Row, type Term, Tuple} from '../../lib/erlang/term.js'
 import {toObjectEntries} from '../json_text.js'
-import {escapeInQuotes} from '../terminal.js'
+import {escapeControlCharacters} from '../terminal.js'
 
 /** Produces the same values as the JSON formatter. */
 export const formatValue = (term: Term) =>
@@ -47,7 +47,7 @@ function toSequenceNode(nodes: Node[]): Node {
 
 /** YAML allows control characters only as escapes in double-quoted strings. */
 function toStringNode(content: string): Node {
-  const isUnsafe = escapeInQuotes(content) !== content
+  const isUnsafe = escapeControlCharacters(content) !== content
   return Object.assign(new Scalar(content), isUnsafe ? {type: Scalar.QUOTE_DOUBLE} : {})
 }
 
@@ -55,5 +55,7 @@ function toStringNode(content: string): Node {
 function serialize(contents: Node): string {
   const document = new Document(null, {compat: 'yaml-1.1'})
   document.contents = contents
-  return escapeInQuotes(document.toString({lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY}))
+  return escapeControlCharacters(
+    document.toString({lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY}),
+  )
 }

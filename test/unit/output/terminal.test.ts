@@ -1,5 +1,10 @@
 import {describe, expect, it} from 'vitest'
-import {escapeForTerminal, escapeInQuotes, escapeLineForTerminal, foldText} from '../../../src/output/terminal.js'
+import {
+  escapeControlCharacters,
+  escapeForTerminal,
+  escapeLineForTerminal,
+  foldText,
+} from '../../../src/output/terminal.js'
 import {unsafeText} from './terms.js'
 
 const unsafe = [
@@ -12,7 +17,7 @@ describe('text for a terminal', () => {
     const character = String.fromCodePoint(code)
     expect(escapeForTerminal(`a${character}b`)).toBe(`a\\u{${code.toString(16)}}b`)
     expect(escapeLineForTerminal(character)).toBe(`\\u{${code.toString(16)}}`)
-    expect(JSON.parse(`"${escapeInQuotes(character)}"`)).toBe(character)
+    expect(JSON.parse(`"${escapeControlCharacters(character)}"`)).toBe(character)
   })
 
   it('keeps letters of every script', () => {

@@ -17,7 +17,7 @@ const vhostKey = (name: string | undefined) => key('vhost', name)
 const namedVhost: Rule = (_, [name]) => ({changes: [vhostKey(name)], dependencies: []})
 const currentVhost: Rule = (vhost) => ({changes: [vhostKey(vhost)], dependencies: []})
 /** Permissions need both the user and the virtual host. */
-const grant: Rule = (vhost, [name]) => ({
+const permissionsRule: Rule = (vhost, [name]) => ({
   changes: [key('permissions', vhost, name)],
   dependencies: [vhostKey(vhost), key('user', name)],
 })
@@ -52,10 +52,10 @@ const rules: Readonly<Record<string, Rule>> = {
   clear_vhost_limits: currentVhost,
   trace_on: currentVhost,
   trace_off: currentVhost,
-  set_permissions: grant,
-  clear_permissions: grant,
-  set_topic_permissions: grant,
-  clear_topic_permissions: grant,
+  set_permissions: permissionsRule,
+  clear_permissions: permissionsRule,
+  set_topic_permissions: permissionsRule,
+  clear_topic_permissions: permissionsRule,
   set_policy: policies,
   clear_policy: policies,
   set_operator_policy: policies,

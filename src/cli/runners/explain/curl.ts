@@ -5,7 +5,7 @@ import {ToolError} from '../../../lib/errors.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import {shellJoin, shellQuote} from '../../../lib/shell_quote.js'
 import type {Redactor} from '../../../output/redactor.js'
-import {escapeInQuotes, escapeLineForTerminal} from '../../../output/terminal.js'
+import {escapeControlCharacters, escapeLineForTerminal} from '../../../output/terminal.js'
 import type {CommandClass, CommandConfig} from '../../parser/load.js'
 import {recordCommand} from './record.js'
 
@@ -85,7 +85,7 @@ class SecretVariables {
     if ('token' in credentials) return `-H "Authorization: Bearer ${this.#variable('RMQCTL_TOKEN', 'the token')}"`
     const {username, password} = credentials
     if (username === 'guest' && password === 'guest') return '-u guest:guest'
-    const description = `the password of ${escapeInQuotes(JSON.stringify(username))}`
+    const description = `the password of ${escapeControlCharacters(JSON.stringify(username))}`
     return `-u ${quoteArgument(`${username}:`)}"${this.#variable('RMQCTL_PASSWORD', description)}"`
   }
 
@@ -102,7 +102,7 @@ class SecretVariables {
     const redacted = redactSecrets(json, '', (name, secret) =>
       name === 'password_hash' ? secret : toPlaceholder(name, secret),
     )
-    const parts = escapeInQuotes(this.redactor.text(redacted, toPlaceholder)).split(delimiter)
+    const parts = escapeControlCharacters(this.redactor.text(redacted, toPlaceholder)).split(delimiter)
     // Every second part is a variable.
     const quote = isArgument ? shellQuote : (text: string) => text.replace(/[\\$`]/g, '\\$&')
     return parts.map((part, index) => (index % 2 === 0 ? quote(part) : isArgument ? `"${part}"` : part)).join('')

@@ -2,7 +2,7 @@ import {Document, type Node, Pair, Scalar, YAMLMap, YAMLSeq} from 'yaml'
 
 import {Float} from '../../../lib/float.js'
 import {isObject, type Json, type JsonObject, stringify} from '../../../lib/json.js'
-import {escapeInQuotes} from '../../../output/terminal.js'
+import {escapeControlCharacters} from '../../../output/terminal.js'
 
 /** A string that contains references and is serialized verbatim. In all other strings, `${` is escaped. */
 export class InterpolatedString {
@@ -14,12 +14,12 @@ const maxInlineItemLength = 140
 
 /** Serializes definitions as JSON, or as YAML with one line per short item. */
 export async function serializeDefinitions(definitions: JsonObject, isJson: boolean): Promise<string> {
-  // Exports are not interpolated, so they need no escaping.
+  // A file with `rabbitmq_version` is an export, which is loaded without interpolation.
   const escapeText = 'rabbitmq_version' in definitions ? (text: string) => text : escapeReferences
   if (isJson) return `${await stringify(toPlainJson(definitions, escapeText))}\n`
   const document = new Document(null, {compat: 'yaml-1.1'})
   document.contents = toYamlNode(definitions, escapeText)
-  return escapeInQuotes(document.toString({lineWidth: 0, flowCollectionPadding: false}))
+  return escapeControlCharacters(document.toString({lineWidth: 0, flowCollectionPadding: false}))
 }
 
 /** Escapes `${` as `$${`. The replacement is a function because `$$` in a replacement string yields a single `$`. */
@@ -39,8 +39,8 @@ function toYamlNode(value: Json | InterpolatedString, escapeText: EscapeText): N
   const text =
     value instanceof InterpolatedString ? value.text : typeof value === 'string' ? escapeText(value) : undefined
   if (text !== undefined) {
-    const isUnsafe = escapeInQuotes(text) !== text
-    return Object.assign(new Scalar(text), isUnsafe ? {type: Scalar.QUOTE_DOUBLE} : {})
+    const hasControlCharacters = escapeControlCharacters(text) !== text
+    return Object.assign(new Scalar(text), hasControlCharacters ? {type: Scalar.QUOTE_DOUBLE} : {})
   }
   if (value instanceof Float) return Object.assign(new Scalar(value.value), {minFractionDigits: 1})
   if (Array.isArray(value)) {

@@ -47,7 +47,7 @@ export interface Kind {
    *
    * @param isExported whether the item comes from an export; an older RabbitMQ version may have accepted it
    */
-  findContradiction?: (item: JsonObject, isExported: boolean) => string | undefined
+  findFieldConflict?: (item: JsonObject, isExported: boolean) => string | undefined
   /** Fields of which an object has at most one. An override file that sets one removes the others. */
   mutuallyExclusiveFields?: readonly string[]
   /** Converts an item to normal form. Fields that the result omits are left unchanged on the broker. */

@@ -34,7 +34,7 @@ export const queue: FindableKind = {
       description: 'Such as x-dead-letter-exchange; a policy can be changed later',
     },
   }),
-  findContradiction({type, durable, auto_delete, arguments: args}, isExported) {
+  findFieldConflict({type, durable, auto_delete, arguments: args}, isExported) {
     const {'x-queue-type': declaredType = type, ...otherArgs} = toMap(args)
     if (type !== undefined && type !== declaredType) return `type is ${type}, but x-queue-type is ${declaredType}`
     if (isExported) return undefined

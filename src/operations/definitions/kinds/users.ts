@@ -39,7 +39,7 @@ export const user: Kind = {
     limits: {description: 'max-connections and max-channels', $ref: '#/definitions/limits'},
   }),
   mutuallyExclusiveFields: ['password', 'password_hash'],
-  findContradiction: ({password, password_hash: hash}) =>
+  findFieldConflict: ({password, password_hash: hash}) =>
     password !== undefined && hash !== undefined ? 'it has both a password and a password_hash' : undefined,
   normalize: ({name, password, password_hash, hashing_algorithm, tags, limits}) =>
     omitUndefined({

@@ -227,7 +227,7 @@ class DesiredStateBuilder {
     const {item} = desiredItem
     const problem =
       (items === desired.present ? describeMissingField(desiredItem) : undefined) ??
-      kind.findContradiction?.(desiredItem.raw, desiredItem.isExported)
+      kind.findFieldConflict?.(desiredItem.raw, desiredItem.isExported)
     if (problem) return addProblem(`${describeItem(desiredItem)}: ${problem}`)
     const vhostName = isInVhost(kind) ? item.vhost : kind.category === 'vhosts' ? item.name : undefined
     if (vhostName !== undefined) desired.vhosts.add(String(vhostName))
