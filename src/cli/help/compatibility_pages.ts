@@ -1,4 +1,4 @@
-import {groupBy} from '../../lib/text.js'
+import {groupBy} from '../../lib/collections.js'
 import {bold} from '../../output/io.js'
 import {alignColumns} from '../../output/layout.js'
 import {globalFlagGroups} from '../parser/flags.js'

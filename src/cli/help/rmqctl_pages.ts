@@ -1,7 +1,7 @@
 import {listEffectiveSettings} from '../../config/effective.js'
 import {findUrls, readLayers} from '../../config/sources.js'
+import {groupBy} from '../../lib/collections.js'
 import {type ExitName, exitCodes, ToolError} from '../../lib/errors.js'
-import {groupBy} from '../../lib/text.js'
 import type {Context} from '../../output/context.js'
 import {
   type DescriptionListItem,

@@ -1,6 +1,6 @@
 import type {StreamClient} from '../../client/api/streams.js'
+import {groupValues} from '../../lib/collections.js'
 import {type Row, rowToTerm, type Term} from '../../lib/erlang/term.js'
-import {groupValues} from '../../lib/text.js'
 import {column, fromAtoms, unavailable} from '../../output/columns.js'
 import type {FormatterName} from '../../output/formatters/index.js'
 

@@ -1,5 +1,5 @@
+import {countBy} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
-import {countBy} from '../../lib/text.js'
 import type {HttpClient} from '../http/client.js'
 import type {Queue} from './queue.js'
 import {isAvailable} from './queue_counts.js'

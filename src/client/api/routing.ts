@@ -1,4 +1,4 @@
-import {groupBy} from '../../lib/text.js'
+import {groupBy} from '../../lib/collections.js'
 import type {HttpClient} from '../http/client.js'
 import * as bindings from './bindings.js'
 import * as exchanges from './exchanges.js'

@@ -1,5 +1,5 @@
+import {countBy} from '../../lib/collections.js'
 import {HttpError} from '../../lib/errors.js'
-import {countBy} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import {type Binding, listDeclaredFrom} from './bindings.js'
 import {PluginDisabled} from './broker_errors.js'

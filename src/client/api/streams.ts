@@ -1,6 +1,6 @@
+import {countBy} from '../../lib/collections.js'
 import {HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
-import {countBy} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ResponseShape} from '../http/validate.js'
 import {ignoreNotFound, PluginDisabled, StreamUnavailable} from './broker_errors.js'

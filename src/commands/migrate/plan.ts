@@ -1,5 +1,6 @@
 import {clusterFlags, MigrationCommand, queueTypeFlag} from '../../cli/base/migration.js'
-import {formatList, groupValues} from '../../lib/text.js'
+import {groupValues} from '../../lib/collections.js'
+import {formatList} from '../../lib/text.js'
 import {formatApplication, formatSubjects} from '../../operations/diagnostics/text.js'
 import {listQueueUsage} from '../../operations/migrate/progress.js'
 

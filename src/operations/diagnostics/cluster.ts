@@ -5,7 +5,7 @@ import type {QueueSnapshot} from '../../client/api/history.js'
 import {Retention} from '../../client/api/retention.js'
 import {Routing} from '../../client/api/routing.js'
 import {type ExchangeSnapshot, keyOf, type Snapshot} from '../../client/api/snapshot.js'
-import {groupBy} from '../../lib/text.js'
+import {groupBy} from '../../lib/collections.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 
 /** A snapshot with the lookups that rules need: the consumers and limits of a queue, and the routing of an exchange. */

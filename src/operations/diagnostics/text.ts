@@ -1,7 +1,7 @@
 import type {ClientApplication} from '../../client/api/clients.js'
+import {groupValues} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
 import {shellJoin} from '../../lib/shell_quote.js'
-import {groupValues} from '../../lib/text.js'
 import {red, yellow} from '../../output/colors.js'
 import {getWrapWidth} from '../../output/description_list.js'
 import type {Output} from '../../output/io.js'

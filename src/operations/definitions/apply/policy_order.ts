@@ -1,7 +1,6 @@
 import {randomUUID} from 'node:crypto'
-
+import {groupBy} from '../../../lib/collections.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {groupBy} from '../../../lib/text.js'
 import {temporaryPolicyPrefix} from '../kinds/policies.js'
 import type {Change} from '../plan/plan.js'
 

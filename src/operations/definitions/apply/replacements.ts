@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {groupBy} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
-import {groupBy} from '../../../lib/text.js'
 import type {Io} from '../../../output/io.js'
 import {replaceAll} from '../../recreate/index.js'
 import type {ReplacementItem, ResourceDefinition} from '../../recreate/item.js'

@@ -1,7 +1,7 @@
 import type {HttpClient} from '../../../client/http/client.js'
+import {groupBy} from '../../../lib/collections.js'
 import {HttpError, isPartialFailure, ToolError, UnknownOutcome} from '../../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
-import {groupBy} from '../../../lib/text.js'
 import {queue, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'

@@ -1,7 +1,7 @@
 /** Merges `--override` files into the objects of earlier files. */
 
+import {groupBy} from '../../../lib/collections.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
-import {groupBy} from '../../../lib/text.js'
 import type {DefinitionItem} from '../kinds/kind.js'
 import {compare} from '../kinds/values.js'
 import {describeItem} from './naming.js'

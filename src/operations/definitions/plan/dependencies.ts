@@ -1,8 +1,9 @@
 /** Dependencies between objects: a queue depends on its virtual host, a binding on its source and destination. */
 
+import {groupBy} from '../../../lib/collections.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
-import {groupBy, pluralize} from '../../../lib/text.js'
+import {pluralize} from '../../../lib/text.js'
 import {binding, exchange, permission, queue, user, vhost} from '../kinds/index.js'
 import type {DefinitionItem} from '../kinds/kind.js'
 import {isInVhost, type Kind, keyOf} from '../kinds/kind.js'

@@ -4,7 +4,7 @@ import * as consumers from '../../../client/api/consumers.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {groupBy} from '../../../lib/text.js'
+import {groupBy} from '../../../lib/collections.js'
 
 export interface QueueUsage {
   type: string

@@ -1,6 +1,7 @@
 import {compareBytes} from '../../../lib/byte_order.js'
+import {groupBy} from '../../../lib/collections.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
-import {groupBy, pluralize} from '../../../lib/text.js'
+import {pluralize} from '../../../lib/text.js'
 import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {isInVhost, type Kind} from '../kinds/kind.js'
 import {omitUndefined} from '../kinds/values.js'

@@ -1,7 +1,7 @@
 import {findPolicyBlocker, type PolicyBlocker, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../../client/api/history.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
-import {groupBy} from '../../../lib/text.js'
+import {groupBy} from '../../../lib/collections.js'
 import type {ClusterView} from '../cluster.js'
 import type {RuleFinding} from '../finding.js'
 import {type DiagnosticRule, queueCommandArgs} from '../finding.js'

@@ -1,6 +1,6 @@
 import type {ChannelSnapshot, QueueSnapshot} from '../../../client/api/history.js'
+import {groupBy, groupValues} from '../../../lib/collections.js'
 import {formatCount, formatPerSecond} from '../../../lib/numbers.js'
-import {groupBy, groupValues} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
 import {type DiagnosticRule, type FindingSubject, queueCommandArgs, subjectsOrVhost} from '../finding.js'
 

@@ -1,5 +1,6 @@
 import {findUnsupportedSettings, resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
-import {formatList, groupValues, selectPlural} from '../../../lib/text.js'
+import {groupValues} from '../../../lib/collections.js'
+import {formatList, selectPlural} from '../../../lib/text.js'
 import {listMirroredQueues} from './queues.js'
 import {crossesVersion, findingsByVhost, type UpgradeRule} from './rule.js'
 

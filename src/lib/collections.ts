@@ -1,0 +1,20 @@
+/** Groups items by key, preserving their order. */
+export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, [T, ...T[]]> {
+  const groups = new Map<K, [T, ...T[]]>()
+  for (const item of items) {
+    const key = keyOf(item)
+    const group = groups.get(key)
+    if (group) group.push(item)
+    else groups.set(key, [item])
+  }
+  return groups
+}
+
+/** Like `groupBy`, but returns only the groups. */
+export const groupValues = <T>(items: Iterable<T>, keyOf: (item: T) => unknown): [T, ...T[]][] => [
+  ...groupBy(items, keyOf).values(),
+]
+
+/** Counts items by key. */
+export const countBy = <T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, number> =>
+  new Map([...groupBy(items, keyOf)].map(([key, group]) => [key, group.length]))
