@@ -15,13 +15,16 @@ interface CommandSpec {
   advice?: string
   /** Mocks the requests of a dry run. Default: none. */
   arrangeDryRun?: () => void
+  /** Whether only rmqctl has the command. It then confirms a dry run on stderr. */
+  isExtension?: boolean
 }
 
 /** Tests the behaviour shared by all commands that use a broker. */
-export function testBrokerCommand({argv, banner, firstRequest, advice, arrangeDryRun}: CommandSpec) {
+export function testBrokerCommand({argv, banner, firstRequest, advice, arrangeDryRun, isExtension}: CommandSpec) {
   it(`prints its banner and ${arrangeDryRun ? 'changes' : 'asks for'} nothing in a dry run`, async () => {
     arrangeDryRun?.()
-    expect(await run(...argv, '--dry-run')).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr: ''})
+    const stderr = isExtension ? 'Nothing was done, because of --dry-run.\n' : ''
+    expect(await run(...argv, '--dry-run')).toEqual({exitCode: 0, stdout: `${banner}\n`, stderr})
   })
 
   for (const status of [401, 403]) {
