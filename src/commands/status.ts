@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import {ApiCommand} from '../cli/base/api.js'
 import {describeUnreported, printReport} from '../cli/base/node_report.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
-import {StatusReport} from '../cli/views/status.js'
+import {toStatusReport} from '../cli/views/status.js'
 import {isUnit} from '../cli/views/units.js'
 import * as overview from '../client/api/overview.js'
 import * as status from '../client/api/status.js'
@@ -47,7 +47,7 @@ export default class Status extends ApiCommand<typeof Status> {
   }
 
   protected override async work() {
-    const report = new StatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
+    const report = toStatusReport(await status.get(this.client, `${this.flags.node}`), this.flags.unit)
     if (report.unreported.length > 0) await this.preferVia(describeUnreported(report))
     await printReport(this, report)
   }
