@@ -27,15 +27,13 @@ function inspectList(terms: readonly Term[], limit: number): string {
     return inspectString("'", characters, ' ++ ...')
   }
   const pairs = getPairs(terms) ?? []
-  const hasKeywordKeys = pairs.length > 0 && pairs.every(([key]) => isKeyword(key))
-  return hasKeywordKeys
+  return hasKeywordKeys(pairs)
     ? inspectContainer('[', pairs, ']', limit, inspectKeyword)
     : inspectContainer('[', terms, ']', limit, inspect)
 }
 
 function inspectMap(entries: TermMap['entries'], limit: number): string {
-  const hasKeywordKeys = entries.length > 0 && entries.every(([key]) => isKeyword(key))
-  return inspectContainer('%{', entries, '}', limit, hasKeywordKeys ? inspectKeyword : inspectAssociation)
+  return inspectContainer('%{', entries, '}', limit, hasKeywordKeys(entries) ? inspectKeyword : inspectAssociation)
 }
 
 function inspectContainer<Item>(
@@ -57,10 +55,8 @@ const inspectAssociation: ItemFormatter<readonly [Term, Term]> = ([key, value], 
 const inspectKeyword: ItemFormatter<readonly [Term, Term]> = ([key, value], limit) =>
   `${formatAtomName(atomName(key) ?? '')}: ${inspect(value, limit)}`
 
-function isKeyword(key: Term): boolean {
-  const name = atomName(key)
-  return name !== undefined && !name.startsWith('Elixir.')
-}
+const hasKeywordKeys = (pairs: TermMap['entries']) =>
+  pairs.length > 0 && pairs.every(([key]) => atomName(key)?.startsWith('Elixir.') === false)
 
 function inspectBinary(content: string, limit: number): string {
   const characters = Array.from(content)

@@ -1,17 +1,6 @@
-const escapes: Readonly<Record<string, string>> = {
-  '\0': '\\0',
-  '\u0007': '\\a',
-  '\b': '\\b',
-  '\t': '\\t',
-  '\n': '\\n',
-  '\v': '\\v',
-  '\f': '\\f',
-  '\r': '\\r',
-  '\u001b': '\\e',
-  '\u007f': '\\d',
-  '\\': '\\\\',
-  '\ufeff': '\\uFEFF',
-}
+import {escapes as erlangEscapes} from './text.js'
+
+const escapes: Readonly<Record<string, string>> = {...erlangEscapes, '\0': '\\0', '\u0007': '\\a', '\ufeff': '\\uFEFF'}
 
 const isGraphic = (code: number) => (code >= 32 && code <= 126) || (code >= 160 && code !== 0xfffe && code !== 0xffff)
 

@@ -1,5 +1,6 @@
+import {parseNumber} from '../json.js'
 import {Atom, binaryTerm, Float, isInteger, isList, type Term, TermMap, Tuple} from './term.js'
-import {isPrintable} from './text.js'
+import {escapes, isPrintable} from './text.js'
 
 /** Adjacent string literals, such as `"a" "b"`, form one string. */
 const quotedString = String.raw`"(?:[^"\\]|\\[^])*"`
@@ -59,7 +60,7 @@ function parseWith(text: string, toOpaqueTerm: (printed: string) => Term): Term 
     const {string, binary, number, name, opaque, word, mark} = shift()
     if (string !== undefined) return parseCharlist(string)
     if (binary !== undefined) return parseBinary(binary)
-    if (number !== undefined) return /\./.test(number) ? new Float(Number(number)) : parseInteger(number)
+    if (number !== undefined) return /\./.test(number) ? new Float(Number(number)) : parseNumber(number)
     if (word === 'true' || word === 'false') return word === 'true'
     if (opaque !== undefined) return toOpaqueTerm(opaque)
     const atom = name === undefined ? word : unescapeString(name)
@@ -128,7 +129,7 @@ function createTokenizer(text: string): () => Token {
 
 const quotedStringPattern = new RegExp(quotedString, 'g')
 const parseCharlist = (string: string) =>
-  [...(string.match(quotedStringPattern) ?? [])].flatMap((part) =>
+  (string.match(quotedStringPattern) ?? []).flatMap((part) =>
     Array.from(unescapeString(part.slice(1, -1)), (character) => character.codePointAt(0) ?? 0),
   )
 
@@ -153,23 +154,13 @@ function parseBinary(content: string): Term {
   return binaryTerm(Buffer.concat(chunks))
 }
 
-const parseInteger = (digits: string) => (Number.isSafeInteger(Number(digits)) ? Number(digits) : BigInt(digits))
-
-const escapes: Readonly<Record<string, string>> = {
-  n: '\n',
-  r: '\r',
-  t: '\t',
-  v: '\v',
-  b: '\b',
-  f: '\f',
-  e: '\u001b',
-  d: '\u007f',
-  s: ' ',
-}
+const charactersByEscape = new Map(Object.entries(escapes).map(([character, sequence]) => [sequence, character]))
+// Erlang reads this sequence, but never prints it.
+charactersByEscape.set('\\s', ' ')
 
 const unescapeString = (text: string) =>
-  text.replace(/\\(?:x\{([\dA-Fa-f]+)\}|([0-7]{1,3})|([\s\S]))/g, (_, hex, octal, character) =>
+  text.replace(/\\(?:x\{([\dA-Fa-f]+)\}|([0-7]{1,3})|([\s\S]))/g, (sequence, hex, octal, character) =>
     hex || octal
       ? String.fromCodePoint(Number.parseInt(hex ?? octal, hex ? 16 : 8))
-      : (escapes[character] ?? character),
+      : (charactersByEscape.get(sequence) ?? character),
   )

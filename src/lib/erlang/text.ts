@@ -3,7 +3,8 @@ const reservedWords = new Set(
   receive rem try when xor`.split(/\s+/),
 )
 
-const escapes: Readonly<Record<string, string>> = {
+/** The escape sequences of Erlang literals, by character. */
+export const escapes: Readonly<Record<string, string>> = {
   '\n': '\\n',
   '\r': '\\r',
   '\t': '\\t',
@@ -56,15 +57,8 @@ export function formatFloat(value: number): string {
   if (Object.is(value, -0)) return '-0.0'
   const [mantissa = '', exponent = ''] = value.toExponential().split('e')
   const scientific = `${mantissa.includes('.') ? mantissa : `${mantissa}.0`}e${Number(exponent)}`
-  if (Math.abs(value) >= 2 ** 53) return scientific
-  const decimal = formatDecimal(mantissa, Number(exponent))
+  const decimal = Number.isInteger(value) ? `${value}.0` : String(value)
+  // JavaScript uses an exponent below 10^-6, where the scientific notation is always shorter.
+  if (Math.abs(value) >= 2 ** 53 || decimal.includes('e')) return scientific
   return decimal.length <= scientific.length ? decimal : scientific
-}
-
-function formatDecimal(mantissa: string, exponent: number): string {
-  const sign = mantissa.startsWith('-') ? '-' : ''
-  const digits = mantissa.replace(/[-.]/g, '')
-  if (exponent < 0) return `${sign}0.${'0'.repeat(-exponent - 1)}${digits}`
-  const integerPart = digits.slice(0, exponent + 1).padEnd(exponent + 1, '0')
-  return `${sign}${integerPart}.${digits.slice(exponent + 1) || '0'}`
 }
