@@ -5,7 +5,7 @@ import {parse, TomlError} from 'smol-toml'
 import {ConfigError} from '../../lib/errors.js'
 import {readTextFile} from '../../output/input.js'
 import {isTable, type TomlTable} from '../toml.js'
-import type {ConvertedProfile} from './conversion.js'
+import type {ConvertedProfile, ProfileLocation} from './conversion.js'
 import {type IniDocument, IniError, parseIni, readSection} from './ini.js'
 import {convertV1Profile} from './v1.js'
 import {convertV2Profile} from './v2.js'
@@ -18,9 +18,6 @@ export interface RabbitmqadminConfig {
   convertProfile(name: string): ConvertedProfile
 }
 
-/** rabbitmqadmin v1 and v2 use the same path. */
-const locateRabbitmqadminConfig = (env: NodeJS.ProcessEnv) => join(env.HOME || homedir(), '.rabbitmqadmin.conf')
-
 /**
  * Reads rabbitmqadmin's config file, which is INI for v1 and TOML for v2. Returns `undefined` if it does not exist.
  *
@@ -28,7 +25,8 @@ const locateRabbitmqadminConfig = (env: NodeJS.ProcessEnv) => join(env.HOME || h
  *   content.
  */
 export async function readRabbitmqadminConfig(env: NodeJS.ProcessEnv): Promise<RabbitmqadminConfig | undefined> {
-  const file = locateRabbitmqadminConfig(env)
+  // rabbitmqadmin v1 and v2 use the same path.
+  const file = join(env.HOME || homedir(), '.rabbitmqadmin.conf')
   let text: string
   try {
     text = await readTextFile(file)
@@ -45,7 +43,7 @@ export async function readRabbitmqadminConfig(env: NodeJS.ProcessEnv): Promise<R
   try {
     const ini = parseIni(text)
     const names = [...ini.keys()].filter((name) => name !== 'DEFAULT')
-    return {file, names, convertProfile: (name) => convertIniProfile(ini, name, file, toml)}
+    return {file, names, convertProfile: (profile) => convertIniProfile(ini, {profile, file}, toml)}
   } catch (error) {
     if (!(error instanceof IniError)) throw error
     const tomlClause = toml === undefined ? '' : ` nor the TOML of rabbitmqadmin 2 (line ${toml})`
@@ -64,21 +62,14 @@ function parseAsToml(text: string): Map<string, TomlTable> | number | undefined 
     const tables = Object.entries<unknown>(parse(text))
     const pairs = tables.flatMap(([, table]) => (isTable(table) ? Object.entries(table) : []))
     const isV1 = pairs.some(([key]) => v1OnlyKeys.test(key)) && !pairs.some(([, value]) => typeof value === 'string')
-    return isV1
-      ? undefined
-      : new Map(tables.filter((pair): pair is [string, Record<string, unknown>] => isTable(pair[1])))
+    return isV1 ? undefined : new Map(tables.filter((pair): pair is [string, TomlTable] => isTable(pair[1])))
   } catch (error) {
     if (error instanceof TomlError) return error.line
     throw error
   }
 }
 
-function convertIniProfile(
-  ini: IniDocument,
-  profile: string,
-  file: string,
-  tomlErrorLine: number | undefined,
-): ConvertedProfile {
+function convertIniProfile(ini: IniDocument, {profile, file}: ProfileLocation, tomlErrorLine: number | undefined) {
   let section: ReadonlyMap<string, string>
   try {
     section = readSection(ini, profile)

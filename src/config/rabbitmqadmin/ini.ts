@@ -21,14 +21,6 @@ const optionPattern = new RegExp(`^(.*?)${whitespace}*[=:]${whitespace}*(.*)$`, 
 const strip = (text: string) => text.replace(outerWhitespace, '')
 const measureIndent = (line: string) => indentPattern.exec(line)?.[0].length ?? 0
 
-interface ParserState {
-  section: string
-  options: Map<string, string[]>
-  /** The option that a continuation line would extend, or '' directly after a section header. */
-  option: string
-  indent: number
-}
-
 /**
  * Parses INI like Python's ConfigParser, which rabbitmqadmin v1 uses: a value may contain `;` and `#`, and continues on
  * lines with a deeper indent.
@@ -37,38 +29,33 @@ interface ParserState {
  */
 export function parseIni(text: string): IniDocument {
   const sections = new Map<string, Map<string, string[]>>()
-  let state: ParserState | undefined
+  let options: Map<string, string[]> | undefined
+  // The lines of the option that a continuation line would extend. There is none directly after a section header.
+  let valueLines: string[] | undefined
+  let indent = 0
   for (const [index, line] of text.split(/\r\n|\r|\n/).entries()) {
     const content = strip(line)
-    const values = state?.options.get(state.option)
     if (/^[#;]/.test(content)) continue
-    if (content === '') values?.push('')
-    else if (state?.option && values && measureIndent(line) > state.indent) values.push(content)
-    else state = parseLine(sections, state, content, measureIndent(line), index + 1)
+    if (content === '' || (valueLines && measureIndent(line) > indent)) {
+      valueLines?.push(content)
+      continue
+    }
+    indent = measureIndent(line)
+    const [, section] = headerPattern.exec(content) ?? []
+    if (section === undefined) {
+      const [, name = '', value = ''] = optionPattern.exec(content) ?? []
+      const key = strip(name).toLowerCase()
+      if (!options || key === '' || options.has(key)) throw new IniError(index + 1)
+      valueLines = [value]
+      options.set(key, valueLines)
+    } else {
+      if (sections.has(section) && section !== 'DEFAULT') throw new IniError(index + 1)
+      valueLines = undefined
+      options = sections.get(section) ?? new Map<string, string[]>()
+      sections.set(section, options)
+    }
   }
-  return new Map([...sections].map(([name, options]) => [name, joinLines(options)]))
-}
-
-/** Parses a line that starts a section or an option. */
-function parseLine(
-  sections: Map<string, Map<string, string[]>>,
-  state: ParserState | undefined,
-  content: string,
-  indent: number,
-  lineNumber: number,
-): ParserState {
-  const [, section] = headerPattern.exec(content) ?? []
-  if (section !== undefined) {
-    if (sections.has(section) && section !== 'DEFAULT') throw new IniError(lineNumber)
-    const options = sections.get(section) ?? new Map<string, string[]>()
-    sections.set(section, options)
-    return {section, options, option: '', indent}
-  }
-  const [, name = '', value = ''] = optionPattern.exec(content) ?? []
-  const key = strip(name).toLowerCase()
-  if (!state || key === '' || state.options.has(key)) throw new IniError(lineNumber)
-  state.options.set(key, [value])
-  return {...state, option: key, indent}
+  return new Map([...sections].map(([name, sectionOptions]) => [name, joinLines(sectionOptions)]))
 }
 
 const joinLines = (options: ReadonlyMap<string, string[]>) =>
