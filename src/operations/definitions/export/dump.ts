@@ -3,8 +3,7 @@ import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
 import {groupByCategory} from '../apply/undo.js'
 import {binding, byKindAndName, exchange, kinds, queue, user, vhost} from '../kinds/index.js'
-import type {DefinitionItem} from '../kinds/kind.js'
-import {isDefaultValue, isInVhost, type Kind, toDefinition} from '../kinds/kind.js'
+import {type DefinitionItem, isDefaultValue, isInVhost, type Kind, toDefinition} from '../kinds/kind.js'
 import {mayContainSecrets} from '../load/secrets.js'
 import {fetchLiveState, type LiveState, listVhostNames} from '../plan/live_state.js'
 import {escapeReferences, InterpolatedString} from './serialize.js'
@@ -95,9 +94,9 @@ function toEditableItem(kind: Kind, item: JsonObject, references: ReferenceFacto
 function withoutDefaults(kind: Kind, item: JsonObject): JsonObject {
   const isNeeded = ([name, value]: readonly [string, Json]) =>
     (kind.schema.required as string[]).includes(name) || !isDefaultValue(kind, name, value)
-  const {name, ...fields} = item
-  const nameEntries: (readonly [string, Json])[] = name === undefined ? [] : [['name', name]]
-  return Object.fromEntries([...nameEntries, ...Object.entries(fields)].filter(isNeeded))
+  return Object.fromEntries(
+    Object.entries(item.name === undefined ? item : {name: item.name, ...item}).filter(isNeeded),
+  )
 }
 
 /** Creates references to descriptively named environment variables, one per secret. */

@@ -16,18 +16,17 @@ const maxInlineItemLength = 140
 export async function serializeDefinitions(definitions: JsonObject, isJson: boolean): Promise<string> {
   // A file with `rabbitmq_version` is an export, which is loaded without interpolation.
   const escapeText = 'rabbitmq_version' in definitions ? (text: string) => text : escapeReferences
-  if (isJson) return `${await stringify(toPlainJson(definitions, escapeText))}\n`
+  const plainJson = toPlainJson(definitions, escapeText)
+  if (isJson) return `${await stringify(plainJson)}\n`
   const document = new Document(null, {compat: 'yaml-1.1'})
-  document.contents = toYamlNode(definitions, escapeText)
+  document.contents = toYamlNode(plainJson)
   return escapeControlCharacters(document.toString({lineWidth: 0, flowCollectionPadding: false}))
 }
 
 /** Escapes `${` as `$${`. The replacement is a function because `$$` in a replacement string yields a single `$`. */
 export const escapeReferences = (text: string) => text.replaceAll('${', () => '$${')
 
-type EscapeText = (text: string) => string
-
-function toPlainJson(value: Json | InterpolatedString, escapeText: EscapeText): Json {
+function toPlainJson(value: Json | InterpolatedString, escapeText: (text: string) => string): Json {
   if (value instanceof InterpolatedString) return value.text
   if (typeof value === 'string') return escapeText(value)
   if (Array.isArray(value)) return value.map((item) => toPlainJson(item, escapeText))
@@ -35,17 +34,13 @@ function toPlainJson(value: Json | InterpolatedString, escapeText: EscapeText): 
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, toPlainJson(item, escapeText)]))
 }
 
-function toYamlNode(value: Json | InterpolatedString, escapeText: EscapeText): Node {
-  const text =
-    value instanceof InterpolatedString ? value.text : typeof value === 'string' ? escapeText(value) : undefined
-  if (text !== undefined) {
-    const hasControlCharacters = escapeControlCharacters(text) !== text
-    return Object.assign(new Scalar(text), hasControlCharacters ? {type: Scalar.QUOTE_DOUBLE} : {})
-  }
+function toYamlNode(value: Json): Node {
+  if (typeof value === 'string' && escapeControlCharacters(value) !== value)
+    return Object.assign(new Scalar(value), {type: Scalar.QUOTE_DOUBLE})
   if (value instanceof Float) return Object.assign(new Scalar(value.value), {minFractionDigits: 1})
   if (Array.isArray(value)) {
     const sequence = new YAMLSeq()
-    sequence.items = value.map((item) => toYamlNode(item, escapeText))
+    sequence.items = value.map(toYamlNode)
     // Short items and lists of scalars, such as tags, use flow style.
     for (const node of sequence.items as (Node & {flow?: boolean})[])
       if (node instanceof YAMLMap && String(node).length <= maxInlineItemLength) node.flow = true
@@ -54,6 +49,6 @@ function toYamlNode(value: Json | InterpolatedString, escapeText: EscapeText): N
   }
   if (!isObject(value)) return new Scalar(value)
   const map = new YAMLMap()
-  map.items = Object.entries(value).map(([name, item]) => new Pair(new Scalar(name), toYamlNode(item, escapeText)))
+  map.items = Object.entries(value).map(([name, item]) => new Pair(new Scalar(name), toYamlNode(item)))
   return map
 }

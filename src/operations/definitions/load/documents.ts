@@ -1,21 +1,12 @@
 import {readdir, stat} from 'node:fs/promises'
 import {join, sep} from 'node:path'
 import {ToolError} from '../../../lib/errors.js'
-import type {Json} from '../../../lib/json.js'
-import {
-  findSyntaxError,
-  formatPosition,
-  isObject,
-  isTooDeep,
-  type JsonObject,
-  parse,
-  parseNumber,
-} from '../../../lib/json.js'
+import type {Json, JsonObject} from '../../../lib/json.js'
+import * as json from '../../../lib/json.js'
 import {NotText, readTextFile} from '../../../output/input.js'
 import {readStdinText} from '../../../output/input_streams.js'
 import type {Io} from '../../../output/io.js'
-import type {DocumentPath} from '../kinds/values.js'
-import {mapScalars} from '../kinds/values.js'
+import {type DocumentPath, mapScalars} from '../kinds/values.js'
 
 /** One document of a file. A YAML file may contain several. */
 export interface DefinitionsDocument {
@@ -72,14 +63,14 @@ async function readFileDocuments(io: Io, path: string): Promise<DefinitionsDocum
 }
 
 async function readJson(file: string, text: string): Promise<DefinitionsDocument> {
-  if (isTooDeep(text)) throw fileError(file, 'the JSON is nested too deeply.')
+  if (json.isTooDeep(text)) throw fileError(file, 'the JSON is nested too deeply.')
   try {
     // RabbitMQ's exports have no duplicate keys. Skipping that check parses a large export ten times faster.
-    const value = /"rabbit(mq)?_version"/.test(text) ? await parse(text) : await parseJsonStrictly(file, text)
+    const value = /"rabbit(mq)?_version"/.test(text) ? await json.parse(text) : await parseJsonStrictly(file, text)
     return {file, value: requireObject(file, value), lineOf: (path) => findLineInJson(text, path)}
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
-    const {position, reason} = await findSyntaxError(text)
+    const {position, reason} = await json.findSyntaxError(text)
     throw fileError(file, `${reason}.`, position)
   }
 }
@@ -88,9 +79,9 @@ async function readJson(file: string, text: string): Promise<DefinitionsDocument
 async function parseJsonStrictly(file: string, text: string): Promise<unknown> {
   const lossless = await import('lossless-json')
   return lossless.parse(text, undefined, {
-    parseNumber,
+    parseNumber: json.parseNumber,
     onDuplicateKey({key, position: offset}) {
-      throw fileError(file, `the key ${JSON.stringify(key)} is there twice.`, formatPosition(text, offset))
+      throw fileError(file, `the key ${JSON.stringify(key)} is there twice.`, json.formatPosition(text, offset))
     },
   })
 }
@@ -156,7 +147,7 @@ const floatTag = {
   tag: 'tag:yaml.org,2002:float',
   default: true,
   test: /^[-+]?(?:\d+\.\d*|\.\d+|\d+(?:\.\d*)?[eE][-+]?\d+)$/,
-  resolve: (text: string) => parseNumber(text),
+  resolve: (text: string) => json.parseNumber(text),
 } as const
 
 /** The parser's message cannot be used, because it quotes the file. */
@@ -170,6 +161,6 @@ const narrowBigInt = (value: Json) =>
   typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value
 
 function requireObject(file: string, value: unknown): JsonObject {
-  if (isObject(value)) return value
+  if (json.isObject(value)) return value
   throw fileError(file, 'the file has no definitions: a member such as "queues" is expected at its top.')
 }

@@ -1,8 +1,7 @@
 import {dirname, resolve} from 'node:path'
 import {type Json, parseNumber} from '../../../lib/json.js'
 import {readTextFileSync} from '../../../output/input.js'
-import type {DocumentPath} from '../kinds/values.js'
-import {mapScalars} from '../kinds/values.js'
+import {type DocumentPath, mapScalars} from '../kinds/values.js'
 
 interface UnresolvedReference {
   path: DocumentPath
@@ -50,13 +49,8 @@ export function interpolate(
 
   function interpolateScalar(scalar: Json, path: DocumentPath): Json {
     if (typeof scalar !== 'string' || !scalar.includes('${')) return scalar
-    const text = interpolateString(scalar, path)
-    return singleReferencePattern.test(scalar) && !expectsString(path) ? parseScalar(text) : text
-  }
-
-  function interpolateString(text: string, path: DocumentPath): string {
-    const isUri = /^[a-z][a-z0-9+.-]*:\/\//i.test(text)
-    return text.replace(referencePattern, (match, name: string | undefined, closingBrace: string) => {
+    const isUri = /^[a-z][a-z0-9+.-]*:\/\//i.test(scalar)
+    const text = scalar.replace(referencePattern, (match, name: string | undefined, closingBrace: string) => {
       if (name === undefined) return '${'
       try {
         const value = resolveReference(env, closingBrace && name, file)
@@ -67,6 +61,7 @@ export function interpolate(
         return match
       }
     })
+    return singleReferencePattern.test(scalar) && !expectsString(path) ? parseScalar(text) : text
   }
 }
 

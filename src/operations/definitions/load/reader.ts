@@ -4,8 +4,7 @@ import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import type {Context} from '../../../output/context.js'
 import {kindOf} from '../kinds/index.js'
 import {type Category, categories, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
-import type {DocumentPath} from '../kinds/values.js'
-import {omitFields} from '../kinds/values.js'
+import {type DocumentPath, omitFields} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from './desired_state.js'
 import {type DefinitionsDocument, readDocuments} from './documents.js'
 import {interpolate} from './interpolation.js'
@@ -46,10 +45,7 @@ export const loadDesiredState = async (paths: readonly string[], options: LoadOp
 export const toDesiredState = (name: string, definitions: JsonObject, options: LoadOptions): Promise<DesiredState> =>
   buildDesiredState([{file: name, value: definitions, lineOf: async () => undefined}], options)
 
-async function buildDesiredState(
-  documents: readonly DefinitionsDocument[],
-  options: LoadOptions,
-): Promise<DesiredState> {
+async function buildDesiredState(documents: DefinitionsDocument[], options: LoadOptions): Promise<DesiredState> {
   const {overrides = []} = options
   const builder = new DesiredStateBuilder(options, [...documents.map(({file}) => file), ...overrides])
   for (const document of documents) await builder.add(document)
@@ -100,7 +96,8 @@ class DesiredStateBuilder {
     const {value, replaced, unresolved} = isExport
       ? {value: normalizeExport(document.value), replaced: [], unresolved: []}
       : interpolate(env, document.value, document.file, expectsString)
-    registerSecrets(io.redactor, value as JsonObject, replaced, this.fileNames)
+    const definitions = value as JsonObject
+    registerSecrets(io.redactor, definitions, replaced, this.fileNames)
     for (const {path, message, isSyntaxError} of unresolved) {
       const hint = path[0] === 'users' ? '. Set it, or leave the password out to keep the one that the user has' : ''
       if (isSyntaxError) await this.#addProblem(document, path, message)
@@ -110,7 +107,6 @@ class DesiredStateBuilder {
     if (isExport) await this.#rejectReferences(document)
     const isUnresolved = (path: DocumentPath) =>
       unresolved.some((reference) => reference.path.join('\0') === path.join('\0'))
-    const definitions = value as JsonObject
     const tolerance = isExport ? 'unknown' : this.#layer > 0 ? 'incomplete' : undefined
     const violations = findSchemaViolations(definitions, tolerance).filter(({path}) => !isUnresolved(path))
     for (const {path, message} of violations)
@@ -198,8 +194,7 @@ class DesiredStateBuilder {
     if (this.#scopeKeys.has(key)) return
     this.#scopeKeys.add(key)
     if (!isClusterWide) this.#desired.vhosts.add(String(vhost))
-    const location = isClusterWide ? {} : {vhost: String(vhost)}
-    this.#desired.scopes.push({category, ...location, ...(owns && {owns})})
+    this.#desired.scopes.push({category, ...(!isClusterWide && {vhost: String(vhost)}), ...(owns && {owns})})
   }
 
   async #addItem(

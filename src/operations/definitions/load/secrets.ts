@@ -18,7 +18,7 @@ export function createSecretPredicate(
   item: JsonObject,
   references: readonly ResolvedReference[] = [],
 ): (field: string) => boolean {
-  if (references.length === 0) return isNeverSecret
+  if (references.length === 0) return () => false
   const raw = references.reduce((marked, {path}) => withValueAt(marked, path.slice(2), sentinel), item)
   const markedItem = kindOf(category, raw).normalize(raw)
   return (field) => {
@@ -28,8 +28,6 @@ export function createSecretPredicate(
     return toCanonicalJson(value).includes(sentinel)
   }
 }
-
-const isNeverSecret = () => false
 
 /** These values appear throughout plans, so they are redacted only if they occur in a field that holds secrets. */
 const keywords = new Set([...queueTypes, ...exchangeTypes, ...userTags])

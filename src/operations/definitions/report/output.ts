@@ -1,12 +1,11 @@
 import type {Row} from '../../../lib/erlang/term.js'
-import type {JsonObject} from '../../../lib/json.js'
 import {green, red, yellow} from '../../../output/colors.js'
 import {fromJson} from '../../../output/columns.js'
 import {escapeMarkdown, formatCodeBlock} from '../../../output/formatters/markdown.js'
 import type {Output} from '../../../output/io.js'
 import {foldText} from '../../../output/terminal.js'
 import type {Comparison} from '../plan/comparison.js'
-import type {Change, Plan, RequiredFlag} from '../plan/plan.js'
+import type {Change, RequiredFlag} from '../plan/plan.js'
 import * as report from './report.js'
 
 const colors = {create: green, update: yellow, replace: yellow, delete: red, failed: red}
@@ -19,18 +18,16 @@ const colors = {create: green, update: yellow, replace: yellow, delete: red, fai
  */
 export function renderPlan(
   stdout: Output,
-  comparison: Comparison,
+  {cluster, plan}: Comparison,
   missingFlags: readonly RequiredFlag[],
   isQuiet: boolean,
 ) {
-  const {cluster, plan} = comparison
-  const lines = [
-    ...formatPlanLines(stdout, plan),
-    ...(isQuiet ? [] : report.formatSummary(plan, missingFlags).map((line) => foldText(line, wrapWidth(stdout)))),
-  ]
+  const groups = report.groupPlanEntries(plan)
+  const summary = isQuiet ? [] : report.formatSummary(plan, missingFlags)
+  const lines = [...formatPlanLines(stdout, groups), ...summary.map((line) => foldText(line, wrapWidth(stdout)))]
   return {
     text: lines.map((line) => `${line}\n`).join(''),
-    markdown: formatPlanMarkdown(comparison, missingFlags, isQuiet),
+    markdown: formatPlanMarkdown(cluster, groups, summary),
     object: fromJson(report.toPlanJson(cluster, plan)),
     rows: plan.changes.map(toRow),
   }
@@ -40,8 +37,7 @@ export function renderPlan(
 const wrapWidth = (stdout: Output) => (stdout.isInteractive ? stdout.columns || undefined : undefined)
 
 /** Formats the changes of a plan, grouped by virtual host. */
-function formatPlanLines(stdout: Output, plan: Plan): string[] {
-  const groups = report.groupPlanEntries(plan)
+function formatPlanLines(stdout: Output, groups: Map<string, report.PlanEntry[]>): string[] {
   const formatEntry = report.createEntryFormatter([...groups.values()].flat())
   const wrapAndColor = ({tone, indent, text}: report.PlanLine) =>
     foldText(`  ${text}`, wrapWidth(stdout), indent + 2)
@@ -52,7 +48,7 @@ function formatPlanLines(stdout: Output, plan: Plan): string[] {
 
 function toRow(change: Change): Row {
   const {action, kind, needs, result, error} = change
-  const {vhost} = change.item as {vhost?: string} & JsonObject
+  const {vhost} = change.item as {vhost?: string}
   const cells = {
     action,
     kind: kind.name,
@@ -68,15 +64,13 @@ function toRow(change: Change): Row {
 /**
  * Formats a plan as Markdown for a pull request, with the destructive changes first.
  *
- * @param missingFlags the flags that are still required to apply the plan
- * @param isQuiet whether to omit the summary and the notes
+ * @param summary the summary line and the notes; empty to omit them and the heading
  */
-function formatPlanMarkdown({cluster, plan}: Comparison, missingFlags: readonly RequiredFlag[], isQuiet: boolean) {
-  const [summaryLine = '', ...noteLines] = report.formatSummary(plan, missingFlags)
-  const groups = [...report.groupPlanEntries(plan)]
-  const formatEntry = report.createEntryFormatter(groups.flatMap(([, entries]) => entries))
+function formatPlanMarkdown(cluster: string, groups: Map<string, report.PlanEntry[]>, summary: readonly string[]) {
+  const [summaryLine, ...noteLines] = summary
+  const formatEntry = report.createEntryFormatter([...groups.values()].flat())
   const formatSection = (title: string, predicate: (entry: report.PlanEntry) => boolean) => {
-    const lines = groups.flatMap(([heading, entries]) => {
+    const lines = [...groups].flatMap(([heading, entries]) => {
       const groupLines = entries.filter(predicate).flatMap((entry) => {
         // GitHub highlights lines that start with `+`, `-` and `!` in green, red and orange.
         const mark = '+-'.includes(entry.mark) ? entry.mark : '!'
@@ -90,7 +84,7 @@ function formatPlanMarkdown({cluster, plan}: Comparison, missingFlags: readonly 
     ...formatSection('Deletes or may lose something', ({isDestructive}) => isDestructive),
     ...formatSection('Creates or changes', ({isDestructive}) => !isDestructive),
   ]
-  const summary = isQuiet ? [] : [`### Plan for ${escapeMarkdown(cluster)}\n\n${summaryLine}\n`]
-  const notes = isQuiet || noteLines.length === 0 ? [] : [formatCodeBlock('text', noteLines)]
-  return [...summary, ...sections, ...notes].join('\n')
+  const header = summaryLine === undefined ? [] : [`### Plan for ${escapeMarkdown(cluster)}\n\n${summaryLine}\n`]
+  const notes = noteLines.length === 0 ? [] : [formatCodeBlock('text', noteLines)]
+  return [...header, ...sections, ...notes].join('\n')
 }

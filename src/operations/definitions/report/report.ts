@@ -1,6 +1,7 @@
 import {compareBytes} from '../../../lib/byte_order.js'
-import {groupBy} from '../../../lib/collections.js'
+import {countBy, groupBy} from '../../../lib/collections.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
+import {maxOf} from '../../../lib/numbers.js'
 import {pluralize} from '../../../lib/text.js'
 import {escapeLineForTerminal} from '../../../output/terminal.js'
 import {isInVhost, type Kind} from '../kinds/kind.js'
@@ -82,8 +83,8 @@ export interface PlanLine {
 
 /** Returns a function that formats an entry as lines, with columns aligned across all `entries`. */
 export function createEntryFormatter(entries: readonly PlanEntry[]): (entry: PlanEntry) => PlanLine[] {
-  const kindWidth = columnWidth(entries, 9, ({kind}) => kind)
-  const titleWidth = columnWidth(entries, 20, ({title}) => title)
+  const kindWidth = Math.max(9, maxOf(entries.map(({kind}) => kind.length)))
+  const titleWidth = Math.max(20, maxOf(entries.map(({title}) => title.length)))
   return ({tone, mark, kind, title, details: [firstDetail = '', ...otherDetails], outcome}) => {
     const prefix = `${mark} ${kind.padEnd(kindWidth)} ${title.padEnd(Math.min(40, titleWidth))} `
     const indent = prefix.length
@@ -95,9 +96,6 @@ export function createEntryFormatter(entries: readonly PlanEntry[]): (entry: Pla
     ]
   }
 }
-
-const columnWidth = (entries: readonly PlanEntry[], minWidth: number, getText: (entry: PlanEntry) => string) =>
-  entries.reduce((width, entry) => Math.max(width, getText(entry).length), minWidth)
 
 function describeOutcome({result, error, objection}: Change): string[] {
   // RabbitMQ wraps long reasons across lines.
@@ -124,15 +122,15 @@ export function formatSummary(plan: Plan, missingFlags: readonly RequiredFlag[])
   const {changes, unchanged, unmanaged, builtIn, dangling} = plan
   const isApplied = changes.some(({result}) => result !== undefined)
   const countedChanges = isApplied ? changes.filter(({result}) => result === 'done') : changes
-  const formatCount = ({length}: readonly Change[], label: string) => (length > 0 ? [`${length} ${label}`] : [])
-  const byAction = groupBy(countedChanges, ({action}) => action)
-  const byResult = groupBy(changes, ({result}) => result)
+  const formatCount = (label: string, count?: number) => (count ? [`${count} ${label}`] : [])
+  const byAction = countBy(countedChanges, ({action}) => action)
+  const byResult = countBy(changes, ({result}) => result)
   const counts = [
     ...(Object.keys(verbs) as ChangeAction[]).flatMap((action) =>
-      formatCount(byAction.get(action) ?? [], verbs[action][isApplied ? 1 : 0]),
+      formatCount(verbs[action][isApplied ? 1 : 0], byAction.get(action)),
     ),
-    ...formatCount(byResult.get('failed') ?? [], 'failed'),
-    ...formatCount(byResult.get('skipped') ?? [], 'not started'),
+    ...formatCount('failed', byResult.get('failed')),
+    ...formatCount('not started', byResult.get('skipped')),
   ]
   const totals = [changes.length === 0 ? 'There is nothing to change' : counts.join(', ')]
   if (unchanged > 0) totals.push(`${unchanged} unchanged`)
@@ -168,7 +166,7 @@ export function toPlanJson(cluster: string, plan: Plan): JsonObject {
       ...pickIdentityFields(kind, item),
       members: fields,
     })),
-    changes: plan.changes.map((change) => toChangeJson(change)),
+    changes: plan.changes.map(toChangeJson),
     losses: plan.losses.map((loss) => ({...loss, fields: loss.fields.map((field) => ({...field}))})),
   }
 }
