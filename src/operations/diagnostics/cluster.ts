@@ -1,6 +1,6 @@
 import {type ClientApplication, groupByApplication} from '../../client/api/clients.js'
 import type {Connection} from '../../client/api/connections.js'
-import {type PolicyRules, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
+import {type EffectivePolicy, type PolicyRules, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
 import {Retention} from '../../client/api/retention.js'
 import {Routing} from '../../client/api/routing.js'
@@ -65,9 +65,13 @@ export class ClusterView {
 
   /** Returns the limits of a queue, from its arguments and policies. */
   retention(queue: QueueSnapshot): Retention {
-    const {name, type, vhost, effective_policy_definition: definition} = queue
-    const policy = definition ? {definition} : resolveEffectivePolicy({queue: name, type}, this.policyRules(vhost))
-    return new Retention(queue, policy, this.snapshot.version)
+    const {effective_policy_definition: definition} = queue
+    return new Retention(queue, definition ? {definition} : this.resolvePolicy(queue), this.snapshot.version)
+  }
+
+  /** Resolves the policies that apply to a queue from those in the snapshot. */
+  resolvePolicy({vhost, name, type}: QueueSnapshot): EffectivePolicy {
+    return resolveEffectivePolicy({queue: name, type}, this.policyRules(vhost))
   }
 
   policyRules(vhost: string): PolicyRules {

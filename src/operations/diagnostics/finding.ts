@@ -1,7 +1,7 @@
 import type {ClientApplication} from '../../client/api/clients.js'
 
 /** An object that a finding is about. Nodes have no virtual host. */
-export interface FindingSubject {
+export type FindingSubject = {
   kind:
     | 'node'
     | 'vhost'

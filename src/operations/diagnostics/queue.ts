@@ -1,6 +1,6 @@
 import type {ClientApplication} from '../../client/api/clients.js'
 import type {Consumer} from '../../client/api/consumers.js'
-import {findPolicyBlocker, resolveEffectivePolicy} from '../../client/api/effective_policy.js'
+import {findPolicyBlocker} from '../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
 import type {QueueDetails} from '../../client/api/queue_details.js'
 import type {Retention} from '../../client/api/retention.js'
@@ -48,7 +48,7 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
   const queue: QueueSnapshot = {...details, consumers: details.consumers ?? 0}
   const cluster = new ClusterView(snapshot, [queue])
   const rules = cluster.policyRules(vhost)
-  const {policy, operatorPolicy, definition} = resolveEffectivePolicy({queue: name, type}, rules)
+  const {policy, operatorPolicy, definition} = cluster.resolvePolicy(queue)
   const retention = cluster.retention(queue)
   const growth = computeGrowthRate(details)
   return {

@@ -35,13 +35,18 @@ function formatMessageCounts(queue: QueueDescription['queue']): string {
     : `${formatCount(messages)}: ${formatCount(ready)} ready, ${formatCount(messages - ready)} held by consumers`
 }
 
+const getRates = ({message_stats: stats}: QueueDescription['queue']) => ({
+  publish: stats?.publish_details?.rate ?? 0,
+  deliver_get: stats?.deliver_get_details?.rate ?? 0,
+  ack: stats?.ack_details?.rate ?? 0,
+})
+
 function toSummaryEntries(description: QueueDescription): DescriptionListItem[] {
   const {queue, policy, operatorPolicy, ineffectivePolicies, deadLetters, growth} = description
   const features = [queue.type, queue.durable ? 'durable' : 'transient']
   if (queue.exclusive) features.push('exclusive')
   if (queue.auto_delete) features.push('deleted after its last consumer')
-  const {message_stats: stats} = queue
-  const formatRate = (details: {rate?: number} | undefined) => formatPerSecond(details?.rate ?? 0)
+  const {publish, deliver_get: deliver, ack} = getRates(queue)
   const summary: (DescriptionListItem | undefined)[] = [
     ['type', features.join(', ')],
     ['state', formatState(description)],
@@ -49,7 +54,7 @@ function toSummaryEntries(description: QueueDescription): DescriptionListItem[] 
     growth === undefined ? undefined : ['growth', formatGrowth(growth)],
     [
       'per second',
-      `${formatRate(stats?.publish_details)} arrive, ${formatRate(stats?.deliver_get_details)} are delivered, ${formatRate(stats?.ack_details)} are acknowledged`,
+      `${formatPerSecond(publish)} arrive, ${formatPerSecond(deliver)} are delivered, ${formatPerSecond(ack)} are acknowledged`,
     ],
     ['keeps', formatRetention(description)],
     ['policy', [policy, operatorPolicy && `operator policy ${operatorPolicy}`].filter(Boolean).join(', ') || 'none'],
@@ -90,10 +95,8 @@ function formatRetention({retention, deadLetters}: QueueDescription): string {
     return Number.isFinite(value) ? [format(value)] : []
   })
   if (limits.length === 0) return 'all messages'
-  const hasLengthLimit = (['max-length', 'max-length-bytes'] as const).some((name) =>
-    Number.isFinite(retention.limit(name)),
-  )
-  if (!hasLengthLimit) return limits.join(', ')
+  if (!Number.isFinite(retention.limit('max-length')) && !Number.isFinite(retention.limit('max-length-bytes')))
+    return limits.join(', ')
   const overflowText = retention.dropsOldest
     ? `the oldest ${deadLetters ? 'become dead letters' : 'are dropped'}`
     : 'new ones are refused'
@@ -130,16 +133,10 @@ function formatUnacked(unackedCount: number, prefetchCount: number): string {
 /** Converts a queue description to its machine-readable form, with field names in the style of the HTTP API. */
 export function queueDescriptionToJson(description: QueueDescription): JsonObject {
   const {queue, growth, policy, operatorPolicy, deadLetters, consumers, findings} = description
-  const {consumer_details: _consumers, messages_details: _lengths, message_stats: stats, ...queueFields} = queue
-  const rateOf = (details: {rate?: number} | undefined) => details?.rate ?? 0
+  const {consumer_details: _consumers, messages_details: _lengths, message_stats: _stats, ...queueFields} = queue
   return {
     ...(queueFields as unknown as JsonObject),
-    rates: {
-      publish: rateOf(stats?.publish_details),
-      deliver_get: rateOf(stats?.deliver_get_details),
-      ack: rateOf(stats?.ack_details),
-      messages: growth ?? null,
-    },
+    rates: {...getRates(queue), messages: growth ?? null},
     policy: policy ?? null,
     operator_policy: operatorPolicy ?? null,
     effective_policy_definition: description.policyDefinition,

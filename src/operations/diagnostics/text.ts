@@ -89,7 +89,6 @@ export const formatCommand = (args: readonly string[]) => `rmqctl ${shellJoin(ar
 /** Converts a finding to its machine-readable form, in which `command` is a command line or `null`. */
 export const findingToJson = ({clients, command, ...finding}: Finding): JsonObject => ({
   ...finding,
-  objects: finding.objects.map((subject) => ({...subject})),
   clients: clients.map((client) => ({...client})),
   command: command ? formatCommand(command) : null,
 })

@@ -48,26 +48,19 @@ async function handshake({tls, url}: Target, timeoutMs: number, tunnel?: Duplex)
   const address = toSocketAddress(url)
   const {getPassphrase, checkServerIdentity: _names, ...options} = tls
   const passphrase = options.passphrase ?? (await getPassphrase?.())
-  return new Promise((resolve, reject) => {
-    const socket = connect({
-      ...options,
-      ...(passphrase !== undefined && {passphrase}),
-      ...(tunnel ? {socket: tunnel} : address),
-      rejectUnauthorized: false,
-      servername: isIP(address.host) ? '' : address.host,
-    })
-    const onTimeout = () =>
-      socket.destroy(new TimedOut('connect', `The TLS handshake did not end in ${timeoutMs / 1000} s.`))
-    const timer = setTimeout(onTimeout, timeoutMs)
-    socket.once('secureConnect', () => {
-      clearTimeout(timer)
-      resolve(socket)
-    })
-    socket.once('error', (error) => {
-      clearTimeout(timer)
-      reject(error)
-    })
+  const socket = connect({
+    ...options,
+    ...(passphrase !== undefined && {passphrase}),
+    ...(tunnel ? {socket: tunnel} : address),
+    rejectUnauthorized: false,
+    servername: isIP(address.host) ? '' : address.host,
   })
+  const timeoutMessage = `The TLS handshake did not end in ${timeoutMs / 1000} s.`
+  const timer = setTimeout(() => socket.destroy(new TimedOut('connect', timeoutMessage)), timeoutMs)
+  // Unlike `events.once`, this leaves a listener for an error that follows the handshake.
+  const connected = new Promise((resolve, reject) => socket.once('secureConnect', resolve).once('error', reject))
+  await connected.finally(() => clearTimeout(timer))
+  return socket
 }
 
 /** Reports OpenSSL's verification result for the chain. Validity errors are left to `checkExpiry`. */

@@ -1,6 +1,5 @@
 import type {Duplex} from 'node:stream'
-import type {HttpProxy, Target} from '../../../client/http/options.js'
-import {isLoopback} from '../../../client/http/options.js'
+import {type HttpProxy, isLoopback, type Target} from '../../../client/http/options.js'
 import {connectToProxy, proxyAuthHeaders} from '../../../client/http/proxied.js'
 import type {Settings} from '../../../config/resolve.js'
 import type {Io} from '../../../output/io.js'

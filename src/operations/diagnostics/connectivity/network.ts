@@ -31,15 +31,12 @@ export async function checkDns(host: string): Promise<{result: CheckResult; addr
 /** Connects to each address. Fails if none accepts the connection, and warns if only some do. */
 export async function checkTcp(port: number, addresses: readonly string[], timeoutMs: number): Promise<CheckResult> {
   const errors = await Promise.all(addresses.map((address) => probePort({host: address, port}, timeoutMs)))
-  const errorCodes = errors.map((error) => error && (error.code ?? 'failed'))
-  const unreachable = addresses.flatMap((address, index) =>
-    errorCodes[index] ? [`${address} (${errorCodes[index]})`] : [],
-  )
+  const unreachable = errors.flatMap((error, index) => (error ? `${addresses[index]} (${error.code ?? 'failed'})` : []))
   if (unreachable.length === 0) return okResult('tcp', `port ${port} accepts connections`)
   const detail = `port ${port} does not accept connections at ${unreachable.join(', ')}`
   if (unreachable.length < addresses.length)
     return warningResult('tcp', detail, 'remove these addresses from the name, or make the server listen on them')
-  const advice = errorCodes.every((code) => code === 'ECONNREFUSED')
+  const advice = errors.every((error) => error?.code === 'ECONNREFUSED')
     ? 'check that the broker is running, that its plugin rabbitmq_management is enabled, and that this is the port of the management API'
     : 'check the network and any firewalls'
   return failedResult('tcp', detail, advice)

@@ -32,8 +32,4 @@ function toErlangReason(error: NodeJS.ErrnoException): string {
 }
 
 /** Erlang's names for Node.js error codes, where they differ. */
-const erlangReasons: Readonly<Record<string, string>> = {
-  ENOTFOUND: 'nxdomain',
-  EAI_AGAIN: 'nxdomain',
-  ETIMEDOUT: 'etimedout',
-}
+const erlangReasons: Readonly<Record<string, string>> = {ENOTFOUND: 'nxdomain', EAI_AGAIN: 'nxdomain'}

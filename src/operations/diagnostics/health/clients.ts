@@ -1,5 +1,4 @@
-import type {ClientApplication} from '../../../client/api/clients.js'
-import {groupByApplication} from '../../../client/api/clients.js'
+import {type ClientApplication, groupByApplication} from '../../../client/api/clients.js'
 import type {Connection} from '../../../client/api/connections.js'
 import type {ChannelSnapshot} from '../../../client/api/history.js'
 import {groupBy} from '../../../lib/collections.js'

@@ -3,8 +3,7 @@ import type {QueueSnapshot} from '../../../client/api/history.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {groupBy} from '../../../lib/collections.js'
 import type {ClusterView} from '../cluster.js'
-import type {RuleFinding} from '../finding.js'
-import {type DiagnosticRule, queueCommandArgs} from '../finding.js'
+import {type DiagnosticRule, queueCommandArgs, type RuleFinding} from '../finding.js'
 
 /** Reports policies that match a queue but apply to none. Only one policy applies to each queue. */
 export const ineffectivePolicyRule: DiagnosticRule<ClusterView> = {
@@ -31,9 +30,8 @@ function groupQueuesByPolicy(cluster: ClusterView): QueuesByPolicy {
   const queuesByPolicy: QueuesByPolicy = new Map()
   for (const {vhost, name} of exchanges)
     queuesByPolicy.set(resolveEffectivePolicy({exchange: name}, cluster.policyRules(vhost)).policy, [])
-  const policyOf = ({vhost, name, type}: QueueSnapshot) =>
-    resolveEffectivePolicy({queue: name, type}, cluster.policyRules(vhost)).policy
-  for (const [policy, policyQueues] of groupBy(queues, policyOf)) queuesByPolicy.set(policy, policyQueues)
+  for (const [policy, group] of groupBy(queues, (queue) => cluster.resolvePolicy(queue).policy))
+    queuesByPolicy.set(policy, group)
   return queuesByPolicy
 }
 

@@ -5,8 +5,7 @@ import {keyOf} from '../../../client/api/snapshot.js'
 import {groupBy} from '../../../lib/collections.js'
 import {selectPlural} from '../../../lib/text.js'
 import {listMirroredQueues, toQueueFindings} from './queues.js'
-import type {UpgradeRule} from './rule.js'
-import {clusterFinding} from './rule.js'
+import {clusterFinding, type UpgradeRule} from './rule.js'
 
 const connectionNames = (connections: readonly Connection[]) => connections.map(({name}) => name)
 

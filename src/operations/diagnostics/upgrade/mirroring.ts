@@ -1,4 +1,3 @@
-import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import {type NamedPolicy, withoutMirroring} from '../../../client/api/policies.js'
 import {retentionLimits} from '../../../client/api/retention.js'
 import {groupValues} from '../../../lib/collections.js'
@@ -7,8 +6,7 @@ import {ClusterView} from '../cluster.js'
 import type {Finding, RuleFinding} from '../finding.js'
 import {formatSubjects} from '../text.js'
 import {listMirroredQueues} from './queues.js'
-import type {UpgradeContext, UpgradeRule} from './rule.js'
-import {clusterFinding} from './rule.js'
+import {clusterFinding, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const removeCommand = 'remove_classic_queue_mirroring_from_policies'
 
@@ -94,12 +92,11 @@ function findNewLimit(cluster: ClusterView): {vhost: string; name: string; setti
     policies: stripMirroring(cluster.snapshot.policies),
     operatorPolicies: stripMirroring(cluster.snapshot.operatorPolicies),
   })
-  for (const {vhost, name, type} of cluster.snapshot.queues) {
-    const target = {queue: name, type}
-    const current = resolveEffectivePolicy(target, cluster.policyRules(vhost)).definition
-    const next = resolveEffectivePolicy(target, clusterWithoutMirroring.policyRules(vhost)).definition
+  for (const queue of cluster.snapshot.queues) {
+    const current = cluster.resolvePolicy(queue).definition
+    const next = clusterWithoutMirroring.resolvePolicy(queue).definition
     const settings = retentionLimits.filter((setting) => setting in next && next[setting] !== current[setting])
-    if (settings.length > 0) return {vhost, name, settings}
+    if (settings.length > 0) return {vhost: queue.vhost, name: queue.name, settings}
   }
   return undefined
 }

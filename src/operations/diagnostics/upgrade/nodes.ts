@@ -1,7 +1,7 @@
+import type {FeatureFlag} from '../../../client/api/features.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import {selectPlural} from '../../../lib/text.js'
-import type {UpgradeRule} from './rule.js'
-import {clusterFinding, findingsByVhost} from './rule.js'
+import {clusterFinding, findingsByVhost, type UpgradeRule} from './rule.js'
 import {minErlangVersion, oldestSeries, seriesOf} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {
@@ -15,6 +15,8 @@ export const noUpgradePathRule: UpgradeRule = {
   },
 }
 
+const isKhepriEnabled = ({name, state}: FeatureFlag) => name === 'khepri_db' && state === 'enabled'
+
 /** Khepri was experimental in 3.13, and no later version can read its data. */
 export const earlyKhepriRule: UpgradeRule = {
   name: 'early-khepri',
@@ -22,13 +24,10 @@ export const earlyKhepriRule: UpgradeRule = {
   since: '4.0',
   source: 'https://www.rabbitmq.com/docs/metadata-store/khepri-faq, release notes of 4.0.1',
   find: ({featureFlags = []}) =>
-    featureFlags
-      .filter(({name, state}) => name === 'khepri_db' && state === 'enabled')
-      .map(({name}) => ({
-        objects: [{kind: 'feature flag', name}],
-        message: 'is enabled, and 4.0 cannot read what 3.13 has stored: move to a new cluster instead',
-        command: ['help', 'migrate'],
-      })),
+    findingsByVhost('feature flag', featureFlags.filter(isKhepriEnabled), () => ({
+      message: 'is enabled, and 4.0 cannot read what 3.13 has stored: move to a new cluster instead',
+      command: ['help', 'migrate'],
+    })),
 }
 
 /** From 4.0 on, an upgraded node enables the feature flags that it requires during boot. */
@@ -38,14 +37,11 @@ export const featureFlagsRule: UpgradeRule = {
   source: 'https://www.rabbitmq.com/docs/feature-flags, seen on 4.0.5 and 4.3.6',
   find({from, featureFlags = []}) {
     const disabled = featureFlags.filter(({state, stability}) => state === 'disabled' && stability === 'stable')
-    if (disabled.length === 0 || isAtLeast(from, '4.0')) return []
-    return [
-      {
-        objects: disabled.map(({name}) => ({kind: 'feature flag', name})),
-        message: `${selectPlural(disabled, 'is', 'are')} disabled: enable all stable feature flags before each upgrade, or the new node does not start`,
-        command: ['enable_feature_flag', 'all'],
-      },
-    ]
+    if (isAtLeast(from, '4.0')) return []
+    return findingsByVhost('feature flag', disabled, () => ({
+      message: `${selectPlural(disabled, 'is', 'are')} disabled: enable all stable feature flags before each upgrade, or the new node does not start`,
+      command: ['enable_feature_flag', 'all'],
+    }))
   },
 }
 
@@ -102,7 +98,7 @@ export const khepriRule: UpgradeRule = {
   since: '4.3',
   source: 'https://www.rabbitmq.com/docs/metadata-store/how-to-enable-khepri, seen on 4.3.6',
   find({from, featureFlags = []}) {
-    if (featureFlags.some(({name, state}) => name === 'khepri_db' && state === 'enabled')) return []
+    if (featureFlags.some(isKhepriEnabled)) return []
     return clusterFinding(
       '4.3 moves all metadata to the store Khepri while it starts, unless you enable the feature flag khepri_db before, on 4.2',
       isAtLeast(from, '4.2') ? {command: ['enable_feature_flag', 'khepri_db']} : {},
@@ -117,14 +113,10 @@ export const ramNodesRule: UpgradeRule = {
   source: 'https://www.rabbitmq.com/docs/deprecated-features, release notes of 4.3.0',
   find({cluster}) {
     const nodes = cluster.snapshot.nodes.filter(({type}) => type === 'ram')
-    if (nodes.length === 0) return []
-    return [
-      {
-        objects: nodes.map(({name}) => ({kind: 'node', name})),
-        message: `${selectPlural(nodes, 'keeps', 'keep')} metadata in memory only, which 4.3 does not have: make ${selectPlural(nodes, 'it a disc node', 'them disc nodes')}`,
-        command: ['change_cluster_node_type', 'disc'],
-      },
-    ]
+    return findingsByVhost('node', nodes, () => ({
+      message: `${selectPlural(nodes, 'keeps', 'keep')} metadata in memory only, which 4.3 does not have: make ${selectPlural(nodes, 'it a disc node', 'them disc nodes')}`,
+      command: ['change_cluster_node_type', 'disc'],
+    }))
   },
 }
 
@@ -162,14 +154,10 @@ export const thirdPartyPluginsRule: UpgradeRule = {
   source: 'https://www.rabbitmq.com/docs/plugins#plugin-list',
   find({cluster, to}) {
     const enabled = new Set(cluster.snapshot.nodes.flatMap(({enabled_plugins: plugins = []}) => plugins))
-    const thirdPartyPlugins = [...enabled].filter((name) => !bundledPlugins.has(name))
-    if (thirdPartyPlugins.length === 0) return []
-    return [
-      {
-        objects: thirdPartyPlugins.map((name) => ({kind: 'plugin', name})),
-        message: `${selectPlural(thirdPartyPlugins, 'does', 'do')} not come with RabbitMQ: look for ${selectPlural(thirdPartyPlugins, 'a version', 'versions')} for ${seriesOf(to)}`,
-        command: ['plugins', 'list', '--enabled'],
-      },
-    ]
+    const thirdPartyPlugins = [...enabled].filter((name) => !bundledPlugins.has(name)).map((name) => ({name}))
+    return findingsByVhost('plugin', thirdPartyPlugins, () => ({
+      message: `${selectPlural(thirdPartyPlugins, 'does', 'do')} not come with RabbitMQ: look for ${selectPlural(thirdPartyPlugins, 'a version', 'versions')} for ${seriesOf(to)}`,
+      command: ['plugins', 'list', '--enabled'],
+    }))
   },
 }

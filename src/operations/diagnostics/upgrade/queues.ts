@@ -1,4 +1,3 @@
-import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {listRejectedArguments} from '../../../client/api/queue_arguments.js'
 import {isAtLeast} from '../../../client/api/versions.js'
@@ -6,10 +5,8 @@ import {compareBytes} from '../../../lib/byte_order.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
 import type {ClusterView} from '../cluster.js'
-import type {RuleFinding} from '../finding.js'
-import {queueCommandArgs} from '../finding.js'
-import type {UpgradeContext, UpgradeRule} from './rule.js'
-import {clusterFinding, findingsByVhost} from './rule.js'
+import {queueCommandArgs, type RuleFinding} from '../finding.js'
+import {clusterFinding, findingsByVhost, type UpgradeContext, type UpgradeRule} from './rule.js'
 
 const compareQueues = (a: Queue, b: Queue) => compareBytes(a.vhost, b.vhost) || compareBytes(a.name, b.name)
 
@@ -87,10 +84,9 @@ export const celeryQueuesRule: UpgradeRule = {
  */
 export function listMirroredQueues(cluster: ClusterView): Queue[] {
   if (cluster.snapshot.nodes.length === 1) return []
-  return cluster.snapshot.queues.filter(({vhost, name, type, exclusive, durable, auto_delete}) => {
-    if (type !== 'classic' || exclusive || !durable || auto_delete) return false
-    return 'ha-mode' in resolveEffectivePolicy({queue: name, type}, cluster.policyRules(vhost)).definition
-  })
+  return cluster.snapshot.queues
+    .filter(({type, exclusive, durable, auto_delete}) => type === 'classic' && !exclusive && durable && !auto_delete)
+    .filter((queue) => 'ha-mode' in cluster.resolvePolicy(queue).definition)
 }
 
 export const mirroredQueuesRule: UpgradeRule = {

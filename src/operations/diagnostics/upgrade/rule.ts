@@ -47,13 +47,13 @@ export const clusterFinding = (message: string, details: Pick<RuleFinding, 'clie
   {objects: [], message, ...details},
 ]
 
-/** Groups objects of one kind by virtual host, and returns one finding per group. */
-export const findingsByVhost = <T extends {vhost: string; name: string}>(
+/** Returns one finding per virtual host for objects of one kind. Objects without one, such as nodes, form one group. */
+export const findingsByVhost = <T extends {vhost?: string; name: string}>(
   kind: FindingSubject['kind'],
   objects: readonly T[],
   describe: (group: [T, ...T[]]) => Omit<RuleFinding, 'objects'>,
 ): RuleFinding[] =>
   groupValues(objects, ({vhost}) => vhost).map((group) => ({
-    objects: group.map(({vhost, name}) => ({kind, vhost, name})),
+    objects: group.map(({vhost, name}) => ({kind, ...(vhost !== undefined && {vhost}), name})),
     ...describe(group),
   }))
