@@ -7,7 +7,7 @@ import * as overview from '../client/api/overview.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {formatList} from '../lib/text.js'
 import {readSnapshot} from '../operations/definitions/load/snapshot.js'
-import {ClusterView} from '../operations/diagnostics/cluster.js'
+import {ClusterView} from '../operations/diagnostics/cluster_view.js'
 import {type Finding, prependCommandFlags} from '../operations/diagnostics/finding.js'
 import {
   createFindingStyle,

@@ -3,7 +3,7 @@ import type {Connection} from '../../../client/api/connections.js'
 import type {ChannelSnapshot} from '../../../client/api/history.js'
 import {groupBy} from '../../../lib/collections.js'
 import {formatApproximateDuration, formatQuantity} from '../../../lib/numbers.js'
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, subjectsOrVhost, vhostSubject} from '../finding.js'
 
 interface Inactivity {

@@ -1,4 +1,4 @@
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
 import {manyChannelsRule, manyConnectionsRule, stuckConsumerRule} from './clients.js'
 import {federationLinkDownRule, shovelDownRule} from './links.js'

@@ -1,4 +1,4 @@
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
 
 /** A shovel or link that is still `starting` after several seconds cannot connect. */

@@ -1,7 +1,7 @@
 import type {Alarm} from '../../../client/api/health.js'
 import type {MonitoredNode} from '../../../client/api/monitor.js'
 import {formatSize} from '../../../lib/numbers.js'
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
 import {isBlocked} from './clients.js'
 

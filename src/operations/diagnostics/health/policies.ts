@@ -2,7 +2,7 @@ import {findPolicyBlocker, type PolicyBlocker, resolveEffectivePolicy} from '../
 import type {QueueSnapshot} from '../../../client/api/history.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {groupBy} from '../../../lib/collections.js'
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, queueCommandArgs, type RuleFinding} from '../finding.js'
 
 /** Reports policies that match a queue but apply to none. Only one policy applies to each queue. */

@@ -1,7 +1,7 @@
 import type {QueueSnapshot} from '../../../client/api/history.js'
 import {isAvailable} from '../../../client/api/queue_counts.js'
 import {formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'
 
 const queueSubjects = ({vhost, name}: QueueSnapshot): Finding['objects'] => [{kind: 'queue', vhost, name}]

@@ -1,7 +1,7 @@
 import type {ChannelSnapshot, QueueSnapshot} from '../../../client/api/history.js'
 import {groupBy, groupValues} from '../../../lib/collections.js'
 import {formatCount, formatPerSecond} from '../../../lib/numbers.js'
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, type FindingSubject, queueCommandArgs, subjectsOrVhost} from '../finding.js'
 
 const dropRate = ({message_stats: stats}: ChannelSnapshot) => Number(stats?.drop_unroutable_details?.avg_rate ?? 0)

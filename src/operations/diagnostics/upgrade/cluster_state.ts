@@ -9,7 +9,7 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, TermMap} from '../../../lib/erlang/term.js'
 import {formatList} from '../../../lib/text.js'
-import {ClusterView} from '../cluster.js'
+import {ClusterView} from '../cluster_view.js'
 import type {UpgradeContext} from './rule.js'
 
 /** The part of `UpgradeContext` that does not depend on the target version. */

@@ -2,7 +2,7 @@ import {type NamedPolicy, withoutMirroring} from '../../../client/api/policies.j
 import {retentionLimits} from '../../../client/api/retention.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
-import {ClusterView} from '../cluster.js'
+import {ClusterView} from '../cluster_view.js'
 import type {Finding, RuleFinding} from '../finding.js'
 import {formatSubjects} from '../text.js'
 import {listMirroredQueues} from './queues.js'

@@ -4,7 +4,7 @@ import {isAtLeast} from '../../../client/api/versions.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import {queueCommandArgs, type RuleFinding} from '../finding.js'
 import {clusterFinding, findingsByVhost, type UpgradeContext, type UpgradeRule} from './rule.js'
 

@@ -2,7 +2,7 @@ import type {FeatureFlag} from '../../../client/api/features.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {isAtLeast} from '../../../client/api/versions.js'
 import {groupValues} from '../../../lib/collections.js'
-import type {ClusterView} from '../cluster.js'
+import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule, FindingSubject, RuleFinding} from '../finding.js'
 
 /** The input of the upgrade rules. Optional fields are `undefined` if the information is not available. */
