@@ -389,7 +389,7 @@ describe('apply that is disturbed', () => {
   it('comes to the same when two of them run at once', async () => {
     const file = big()
     const both = await Promise.all([1, 2].map(() => runRmqctlInNewProcess(broker, ['apply', file], asRmqctl)))
-    for (const {exitCode, stderr} of both) expect({exitCode, stderr}).toEqual({exitCode: 0, stderr: ''})
+    for (const {exitCode, stdout, stderr} of both) expect({exitCode, stderr}, stdout).toEqual({exitCode: 0, stderr: ''})
     expect((await planOf('diff', '--prune', file)).changes).toEqual([])
   })
 })

@@ -28,7 +28,7 @@ export class PermissionCleanupError extends ToolError {
  * `GET /api/config/effective`, then `PUT` or `DELETE /api/permissions/{vhost}/{user}`.
  *
  * @param vhosts the names of virtual hosts that do not exist yet
- * @param create sends the request that creates them, passing `ifLost` as its option; must not modify the caller's user
+ * @param create sends the request that creates them, passing `outcomeIfLost` as its option; must not modify the caller's user
  * @throws PermissionCleanupError (3) if the permissions could not be reset; any error of `create`
  */
 export async function withoutCreatorPermissions(
