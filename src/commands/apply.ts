@@ -1,27 +1,36 @@
+import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import {abortAndReport, assertAbortIsAlone} from '../cli/base/abort.js'
 import {ApiCommand} from '../cli/base/api.js'
-import {PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
+import {abortFlag, PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
 import {readDefinitionsText} from '../cli/flags/definition_files.js'
 import {definitionFileArgs, scopeFlags, toScopeOptions} from '../cli/flags/definitions.js'
 import {vhost} from '../cli/parser/flags.js'
+import {UsageError} from '../lib/errors.js'
 import {assertExpectedPlan} from '../operations/definitions/apply/expected_plan.js'
+import {loadDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
+import {concernsRun} from '../operations/definitions/plan/unfinished_runs.js'
+import type {Journal} from '../operations/recreate/journal.js'
 
 export default class Apply extends ApiCommand<typeof Apply> {
   static override summary = 'Make the broker match definitions files'
   static override description =
     'Make the broker match definitions files. Objects that the files do not list stay, unless --prune is given. A change that could lose something needs an option of its own: without it nothing at all is changed'
   static override usage =
-    'apply <file> [<file> ...] [--override <file>] [--prune] [--replace] [--disconnect] [--allow-data-loss] [--undo-file <file>]'
+    'apply <file> [<file> ...] [--override <file>] [--prune] [--replace] [--disconnect] [--allow-data-loss] [--undo-file <file>] [--abort]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> orders.yaml',
     '<%= config.bin %> <%= command.id %> base.yaml --override production.yaml',
     '<%= config.bin %> <%= command.id %> --prune --undo-file undo.yaml definitions/',
+    '<%= config.bin %> <%= command.id %> --abort --vhost orders',
   ]
   static override section = 'Definitions'
   static override access =
     'the administrator tag for users, permissions and limits; access to the virtual host for everything else'
-  static override args = definitionFileArgs
+  static override args = {
+    file: Args.string({multiple: true, description: `${definitionFileArgs.file.description}; optional with --abort`}),
+  }
   static override flags = {
     ...vhost,
     ...scopeFlags,
@@ -29,6 +38,7 @@ export default class Apply extends ApiCommand<typeof Apply> {
       summary: 'Replace queues and exchanges that the broker cannot change in place, with their messages and bindings',
     }),
     ...planFlags,
+    ...abortFlag,
     expect: Flags.string({
       helpValue: '<plan.json>',
       summary: 'Change nothing if the plan differs from this one, as printed by diff --formatter json',
@@ -43,28 +53,45 @@ export default class Apply extends ApiCommand<typeof Apply> {
   private readonly planRunner = new PlanRunner(this, {
     compare: () => this.compare(),
     getFlags: () => this.flags,
-    dependsOn: (vhost, comparison) => !comparison || comparison.vhosts.has(vhost) || this.flags['prune-vhosts'],
     review: async (comparison) => {
       if (this.flags.expect !== undefined)
         await assertExpectedPlan(await readDefinitionsText(this.io, this.flags.expect), comparison)
     },
   })
 
-  private compare() {
+  protected override validate() {
+    if (this.flags.abort) assertAbortIsAlone(this, [...Object.keys({...planFlags, ...scopeFlags}), 'replace', 'expect'])
+    else if (!this.args.file) throw UsageError.notEnoughArguments()
+  }
+
+  private get loadOptions() {
     const {vhost, override: overrides} = this.flags
-    const options = {context: this.context, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
-    return Comparison.fromFiles(this.client, this.args.file, options, toScopeOptions(this.flags))
+    return {context: this.context, vhost: this.explicitVhost, defaultVhost: vhost, overrides}
+  }
+
+  private compare() {
+    return Comparison.fromFiles(this.client, this.args.file ?? [], this.loadOptions, toScopeOptions(this.flags))
+  }
+
+  /** Aborts the runs that concern the objects of the files, or else those of --vhost, or else all. */
+  private async abort() {
+    const {file: files} = this.args
+    const items = files && [...(await loadDesiredState(files, this.loadOptions)).present.values()]
+    const isSelected = (journal: Journal) =>
+      items ? concernsRun(journal, items, []) : (this.explicitVhost ?? journal.vhost) === journal.vhost
+    await abortAndReport(this, isSelected, this.isDryRun)
   }
 
   protected override banner() {
     if (!this.io.stdout.isInteractive) return undefined
+    if (this.flags.abort) return 'Aborting interrupted replacements ...'
     return this.flags['dry-run'] ? 'Planning changes ...' : 'Applying definitions ...'
   }
 
   protected override reportInterruption() {}
 
   protected override preview() {
-    return this.planRunner.preview()
+    return this.flags.abort ? this.abort() : this.planRunner.preview()
   }
 
   protected override progress() {
@@ -72,6 +99,6 @@ export default class Apply extends ApiCommand<typeof Apply> {
   }
 
   protected override work() {
-    return this.planRunner.apply()
+    return this.flags.abort ? this.abort() : this.planRunner.apply()
   }
 }

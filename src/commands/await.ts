@@ -33,12 +33,6 @@ export default class Await extends BaseCommand<typeof Await> {
   }
   static override effect = 'read' as const
 
-  private blocker = ''
-
-  protected override progress() {
-    return this.blocker && `Waiting: ${this.blocker}`
-  }
-
   protected override async work() {
     const {context} = this
     const wrapped = await findWrappedCommand(context, this.invocation)
@@ -52,9 +46,14 @@ export default class Await extends BaseCommand<typeof Await> {
       if (invocation.options.has('watch')) throw new UsageError('--watch has no end, so await cannot repeat it')
       const {flags} = await parseValues(invocation, Class)
       const {timeout = defaultTimeout} = await resolveSettings(flags, this.context)
-      const {stdout, stderr} = await repeatUntilPassed(Class, {invocation, context}, timeout, (reason) => {
-        this.blocker = reason
-      })
+      let blocker = ''
+      const {stdout, stderr} = await this.io.withProgress(
+        {kind: 'wait', describe: () => blocker && `Waiting: ${blocker}`},
+        () =>
+          repeatUntilPassed(Class, {invocation, context}, timeout, (reason) => {
+            blocker = reason
+          }),
+      )
       this.io.print(stdout)
       if (stderr !== '') this.io.warn(stderr.trimEnd())
     } catch (error) {

@@ -4,7 +4,9 @@ import {repeatable, timeout, vhost} from '../cli/parser/flags.js'
 import {parseCondition, Selection} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {ignoreNotFound} from '../client/api/broker_errors.js'
+import {describeOutage} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
+import {listUnavailable} from '../client/api/unavailable_queues.js'
 
 const limitFlag = (summary: string) => repeatable({helpValue: '<column=number>', summary})
 
@@ -12,7 +14,7 @@ const fail = (message: string) => ({passed: false, message: `Error: ${message}`,
 
 export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
   static override isExtension = true
-  static override summary = 'Fail unless a queue exists and its columns have certain values'
+  static override summary = 'Fail unless a queue is running and its columns have certain values'
   static override description =
     'Fail unless a queue exists and its columns have certain values. The columns are those of list_queues. Repeat it with await until it passes'
   static override usage =
@@ -61,6 +63,8 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const fields = [...new Set(['name', ...this.expected.requiredFields])]
     const queue = await ignoreNotFound(queues.find(this.client, vhost, name, fields))
     if (!queue) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
+    const outage = (await listUnavailable(this.client, vhost)).find((each) => each.name === name)
+    if (outage && !fields.includes('state')) return fail(`${describeOutage(outage)}.`)
     const violations = this.expected.listViolations(queue)
     return violations.length > 0
       ? fail(`queue '${name}' in vhost '${vhost}': ${violations.join('; ')}.`)

@@ -129,7 +129,7 @@ function formatHeading(cluster: string, {from, to, path}: UpgradeContext): strin
 }
 
 function formatConclusion({path}: UpgradeContext, findings: readonly Finding[]): string {
-  if (path?.length === 0) return 'There is nothing to upgrade.\n'
+  if (path?.length === 0) return findings.length === 0 ? 'There is nothing to upgrade.\n' : ''
   const hasUnknown = findings.some(({level}) => level === 'unknown')
   return hasUnknown
     ? 'Find out what is unknown. Nothing else has to be repaired before the upgrade.\n'

@@ -1,7 +1,8 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
+import {abortAndReport, assertAbortIsAlone} from '../cli/base/abort.js'
 import {ApiCommand} from '../cli/base/api.js'
-import {PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
+import {abortFlag, PlanRunner, planExits, planFlags} from '../cli/base/plan_runner.js'
 import {vhost} from '../cli/parser/flags.js'
 import {parseMatchFlag} from '../cli/views/conditions.js'
 import * as vhosts from '../client/api/vhosts.js'
@@ -9,16 +10,19 @@ import {UsageError} from '../lib/errors.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {planQuorumConversion} from '../operations/definitions/plan/conversion.js'
+import type {Requirements} from '../operations/preflight.js'
+import type {Journal} from '../operations/recreate/journal.js'
 
 export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   static override summary = 'Turn classic queues into quorum queues, with their messages'
   static override description =
-    'Turn classic queues, mirrored ones too, into quorum queues of the same name, with their messages, bindings and arguments. Without names, this means all queues of the virtual host that can be converted, except those whose consumers could not use a quorum queue. Whatever ends in the middle, nothing is lost: run the command again, and it goes on. Messages that are published through an exchange meanwhile may be delivered twice, and so may some if rmqctl or the broker is killed'
+    'Turn classic queues, mirrored ones too, into quorum queues of the same name, with their messages, bindings and arguments. Without names, this means all queues of the virtual host that can be converted, except those whose consumers could not use a quorum queue. Whatever ends in the middle, nothing is lost: run the command again to go on, or with --abort to roll back. Messages that are published through an exchange meanwhile may be delivered twice, and so may some if rmqctl or the broker is killed'
   static override usage =
-    'convert_queues [<queue> ...] [--match <regexp>] [--dry-run] [--disconnect] [--undo-file <file>]'
+    'convert_queues [<queue> ...] [--match <regexp>] [--dry-run] [--disconnect] [--undo-file <file>] [--abort]'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --vhost orders --dry-run',
     '<%= config.bin %> <%= command.id %> --vhost orders --disconnect invoices',
+    '<%= config.bin %> <%= command.id %> --vhost orders --abort',
   ]
   static override section = 'Queues'
   static override guides = ['quorum-queues']
@@ -34,6 +38,7 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
       summary: 'Convert only queues whose names match a regular expression',
     }),
     ...planFlags,
+    ...abortFlag,
     'ignore-clients': Flags.boolean({
       summary: 'Convert also queues whose consumers could not use them any more, since you change these clients too',
     }),
@@ -47,14 +52,32 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   private readonly planRunner = new PlanRunner(this, {
     compare: () => this.compare(),
     getFlags: () => ({...this.flags, replace: true}),
+    isNamed: (journal) => this.isNamed(journal),
   })
+
+  /** Whether an unfinished run has one of the selected queues. */
+  private isNamed({vhost, items}: Journal): boolean {
+    const {queue: names} = this.args
+    const isMatch = parseMatchFlag(this.flags.match)
+    const isSelected = ({name}: {name: string}) => (names?.includes(name) ?? true) && isMatch(name)
+    return (this.flags['all-vhosts'] || vhost === this.flags.vhost) && (items.length === 0 || items.some(isSelected))
+  }
 
   protected override validate() {
     parseMatchFlag(this.flags.match)
+    if (this.flags.abort) assertAbortIsAlone(this, [...Object.keys(planFlags), 'ignore-clients'])
     if (this.flags['all-vhosts'] && this.explicitVhost !== undefined)
       throw new UsageError('--vhost and --all-vhosts exclude each other')
     if (this.flags['all-vhosts'] && this.args.queue)
       throw new UsageError('--all-vhosts takes no names of queues: use --match')
+  }
+
+  /** A replacement has further requirements, which the plan declares. Without these, there can be no plan. */
+  protected override get requirements(): Requirements | undefined {
+    const purpose = 'convert queues'
+    return this.flags.abort
+      ? undefined
+      : {purpose, features: ['quorumQueues'], tag: 'policymaker', needsStatistics: true}
   }
 
   private async compare() {
@@ -72,13 +95,14 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
 
   protected override banner() {
     if (!this.io.stdout.isInteractive) return undefined
+    if (this.flags.abort) return 'Aborting interrupted replacements ...'
     return this.flags['dry-run'] ? 'Planning changes ...' : 'Converting queues ...'
   }
 
   protected override reportInterruption() {}
 
   protected override preview() {
-    return this.planRunner.preview()
+    return this.flags.abort ? this.abort() : this.planRunner.preview()
   }
 
   protected override progress() {
@@ -86,6 +110,10 @@ export default class ConvertQueues extends ApiCommand<typeof ConvertQueues> {
   }
 
   protected override work() {
-    return this.planRunner.apply()
+    return this.flags.abort ? this.abort() : this.planRunner.apply()
+  }
+
+  private abort(): Promise<void> {
+    return abortAndReport(this, (journal) => this.isNamed(journal), this.isDryRun)
   }
 }

@@ -94,7 +94,7 @@ export default class DeleteQueue extends RemovalCommand<typeof DeleteQueue, queu
     ]
     return {
       ...createQueueTargets(client, flags, selection),
-      remove: (queue: queues.Queue) => this.removeSelected(queue, queues.hasStaleCounts(queue) ? [] : checks),
+      remove: (queue: queues.Queue) => this.removeSelected(queue, queue.type === 'classic' ? checks : []),
     }
   }
 

@@ -4,8 +4,8 @@ import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatShovelNotFound} from '../cli/views/links.js'
 import {ShovelNotFound} from '../client/api/broker_errors.js'
-import * as overview from '../client/api/overview.js'
 import * as shovels from '../client/api/shovels.js'
+import {nodeSupports} from '../client/api/versions.js'
 import {HttpError, ToolError} from '../lib/errors.js'
 
 export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
@@ -37,7 +37,7 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
       if (force && HttpError.is(error, 400, 401, 403))
         this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
-      const isNew = (await overview.getMajorVersion(this.client)) >= 4
+      const isNew = await nodeSupports(this.client, 'cliClusterWideShovels')
       throw ToolError.block(formatShovelNotFound(await this.node(), vhost, isNew), 'unavailable')
     }
   }

@@ -3,9 +3,9 @@ import {userErrorTexts} from '../cli/base/error_texts.js'
 import {RemovalCommand} from '../cli/base/removal.js'
 import {userColumns} from '../cli/views/users.js'
 import {UserNotFound} from '../client/api/broker_errors.js'
-import * as overview from '../client/api/overview.js'
 import * as session from '../client/api/session.js'
 import * as users from '../client/api/users.js'
+import {nodeSupports} from '../client/api/versions.js'
 
 export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.User> {
   static override summary = 'Delete a user'
@@ -36,13 +36,13 @@ export default class DeleteUser extends RemovalCommand<typeof DeleteUser, users.
     return `Deleting user "${this.args.username}" ...`
   }
 
-  /** From 4.0 on, deleting an unknown user is not an error. */
+  /** From 3.13 on, deleting an unknown user is not an error. */
   protected override async perform() {
     await this.prefetchNode()
     try {
       await users.remove(this.client, this.args.username)
     } catch (error) {
-      const isIgnored = error instanceof UserNotFound && (await overview.getMajorVersion(this.client)) >= 4
+      const isIgnored = error instanceof UserNotFound && (await nodeSupports(this.client, 'cliIgnoresMissingUsers'))
       if (!isIgnored) throw error
     }
   }

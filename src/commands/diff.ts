@@ -4,16 +4,16 @@ import {definitionFileArgs, scopeFlags, toScopeOptions} from '../cli/flags/defin
 import {vhost} from '../cli/parser/flags.js'
 import {resolveCluster} from '../config/clusters.js'
 import {connect} from '../config/connect.js'
-import {ToolError, UsageError} from '../lib/errors.js'
+import {NothingChanged, ToolError, UsageError} from '../lib/errors.js'
 import {toExport} from '../operations/definitions/apply/undo.js'
 import {toDesiredState} from '../operations/definitions/load/reader.js'
-import {assertAccess} from '../operations/definitions/plan/access.js'
 import {Comparison} from '../operations/definitions/plan/comparison.js'
 import {ItemFilter} from '../operations/definitions/plan/item_filter.js'
 import {fetchUserDefinedItems} from '../operations/definitions/plan/live_state.js'
+import {preflightPlan} from '../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../operations/definitions/report/report.js'
-import {listUnfinishedItems} from '../operations/recreate/journal.js'
+import {describeJournal, listJournals} from '../operations/recreate/journal.js'
 
 export default class Diff extends ApiCommand<typeof Diff> {
   static override isExtension = true
@@ -85,18 +85,18 @@ export default class Diff extends ApiCommand<typeof Diff> {
     const comparison = await this.compare()
     const {changes, isPrunable} = comparison.plan
     for (const note of comparison.notes) this.io.warn(`Note: ${note}.`)
-    const [unfinished] = await listUnfinishedItems(client)
-    if (unfinished)
-      this.io.warn(
-        `Note: a run that replaced '${unfinished.name}' was interrupted. Nothing is lost: the next apply finishes it first.`,
-      )
+    for (const {journal} of await listJournals(client))
+      if (comparison.dependsOn(journal))
+        this.io.warn(
+          `Note: ${describeJournal(journal)} is unfinished. Nothing is lost: the next apply finishes it first.`,
+        )
     const requiredFlags = flags.from === undefined ? listRequiredFlags(comparison.plan) : []
     await this.printResultAs(renderPlan(this.io.stdout, comparison, requiredFlags, this.isQuiet))
     if (isPrunable && this.io.stdout.isInteractive && !this.isQuiet)
       this.io.warn('Note: add --prune to see what is on the broker and not in the files.')
     if (changes.length > 0 && !this.isObjectFormat)
-      await assertAccess(client, changes).catch((error: Error) =>
-        this.io.warn(`Note: apply would fail: ${error.message}`),
+      await preflightPlan(client, changes).catch((error: Error) =>
+        this.io.warn(`Note: apply would fail: ${error instanceof NothingChanged ? error.reason : error.message}`),
       )
     if (flags['exit-code'] && changes.length > 0) throw ToolError.bare('', 'differs')
   }

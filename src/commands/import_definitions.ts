@@ -10,7 +10,7 @@ import {
 } from '../cli/flags/definition_files.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import * as definitions from '../client/api/definitions.js'
-import * as overview from '../client/api/overview.js'
+import {nodeSupports} from '../client/api/versions.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'
 import type {JsonObject} from '../lib/json.js'
@@ -86,7 +86,7 @@ export default class ImportDefinitions extends ApiCommand<typeof ImportDefinitio
 
   /** The message of rabbitmqctl, although over HTTP the import has already finished. */
   private async formatSuccessMessage() {
-    const advice = (await overview.getMajorVersion(this.client)) < 4 ? '' : ' Watch target node logs for completion.'
+    const advice = (await nodeSupports(this.client, 'cliImportAdvice')) ? ' Watch target node logs for completion.' : ''
     return `Successfully started definition import. This process is asynchronous and can take some time.${advice}`
   }
 }

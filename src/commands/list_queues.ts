@@ -2,7 +2,10 @@ import * as Flags from '@oclif/core/flags'
 import {columnArgs, ListCommand} from '../cli/base/list.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
+import {describeOutage, isAvailable} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
+import type {Row} from '../lib/erlang/term.js'
+import {pluralize} from '../lib/text.js'
 
 export default class ListQueues extends ListCommand<typeof ListQueues, queues.Queue> {
   static override summary = 'List queues and their properties'
@@ -33,7 +36,19 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
   }
 
   protected override async items(requiredFields: string[]) {
-    return queues.withLeaders(this.client, await this.listFiltered(requiredFields), requiredFields)
+    const listed = await this.listFiltered(requiredFields)
+    const [first, ...others] = listed.filter((queue) => !isAvailable(queue))
+    const more = others.length > 0 ? `, and so are those of ${pluralize(others.length, 'other queue')}` : ''
+    if (first && !requiredFields.includes('state'))
+      this.warn(`${describeOutage({...first, vhost: this.flags.vhost})}, so its counts are unknown${more}.`)
+    return queues.withLeaders(this.client, listed, requiredFields)
+  }
+
+  /** Where rabbitmqctl leaves the count of an unavailable queue empty, a terminal shows why. */
+  protected override row(names: readonly string[], queue: queues.Queue): Row {
+    const row = super.row(names, queue)
+    if (isAvailable(queue) || this.formatterName !== 'aligned' || names.includes('state')) return row
+    return row.map(([name, value]) => [name, /^(messages|consumers)/.test(name) ? queue.state : value])
   }
 
   private async listFiltered(requiredFields: string[]) {

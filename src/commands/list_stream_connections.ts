@@ -3,7 +3,7 @@ import {choosePluginColumns, type PluginColumnSets, verboseFlag} from '../cli/fl
 import {connectionColumns} from '../cli/views/connections.js'
 import type {Connection} from '../client/api/connections.js'
 import * as streams from '../client/api/streams.js'
-import {isBrokerAtLeast} from '../client/api/versions.js'
+import {nodeSupports} from '../client/api/versions.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 import {type Columns, column, displayAs, fields, splitNames} from '../output/columns.js'
 
@@ -45,7 +45,7 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
 
   protected override async chooseColumns(requested?: string[]) {
     const names = await choosePluginColumns(this.client, columnSets, this.flags.verbose, requested)
-    if (!this.flags.verbose || !(await isBrokerAtLeast(this.client, '4.3.1'))) return names
+    if (!this.flags.verbose || !(await nodeSupports(this.client, 'cliStreamCertificateSerial'))) return names
     return names.toSpliced(names.indexOf('peer_cert_subject') + 1, 0, 'peer_cert_serial_number')
   }
 

@@ -1,12 +1,11 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-
 import {ActionCommand} from '../cli/base/action.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {ToolError, UsageError} from '../lib/errors.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {fetchMovableCount} from '../operations/messages/move/counts.js'
-import {moveMessages} from '../operations/messages/move/move.js'
+import {moveMessages, moveRequirements} from '../operations/messages/move/move.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {withRouteCleanup} from '../operations/messages/move/route.js'
 import {
@@ -47,6 +46,10 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     ...timeout,
   }
 
+  protected override get requirements() {
+    return moveRequirements
+  }
+
   protected override banner() {
     const {source, destination} = this.args
     return `Moving messages from '${source}' to '${destination}' in vhost '${this.flags['to-vhost'] ?? this.flags.vhost}' ...`
@@ -63,7 +66,7 @@ export default class MoveMessages extends ActionCommand<typeof MoveMessages> {
     const total = Math.min(ready, count)
     if (source.mayDropOnRequeue && total < ready && !isLossAllowed)
       throw new ToolError(
-        `nothing was moved: messages of '${name}' have been delivered so often that the broker may drop those behind the first ${total}. Move all, without --count, or add --allow-data-loss.`,
+        `nothing was moved: messages of '${name}' have been delivered so often that the broker may drop those behind the first ${total}${source.dropNote ?? ''}. Move all, without --count, or add --allow-data-loss.`,
         'differs',
       )
     const destinationRef = {vhost: toVhost, name: to}

@@ -1,7 +1,7 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {timeout} from '../cli/parser/flags.js'
 import * as health from '../client/api/health.js'
-import {isBrokerAtLeast} from '../client/api/versions.js'
+import {nodeSupports} from '../client/api/versions.js'
 import {termMap} from '../lib/erlang/term.js'
 import {ToolError} from '../lib/errors.js'
 
@@ -23,7 +23,7 @@ export default class NodeHealthCheck extends ApiCommand<typeof NodeHealthCheck> 
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await isBrokerAtLeast(this.client, '3.13')
+    this.isNoOp = await nodeSupports(this.client, 'cliNoNodeHealthCheck')
   }
 
   protected override banner() {

@@ -4,9 +4,9 @@ import {RemovalCommand} from '../cli/base/removal.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {objectNotFoundError, QueueNotFound} from '../client/api/broker_errors.js'
-import * as overview from '../client/api/overview.js'
 import {isAvailable, QueueUnavailable} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
+import {nodeSupports} from '../client/api/versions.js'
 import {ToolError} from '../lib/errors.js'
 
 export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues.Queue> {
@@ -47,7 +47,7 @@ export default class PurgeQueue extends RemovalCommand<typeof PurgeQueue, queues
 
   protected override async perform() {
     await queues.purge(this.client, this.flags.vhost, this.args.queue).catch(async (error) => {
-      if (!(error instanceof QueueNotFound) || (await overview.getMajorVersion(this.client)) < 4) throw error
+      if (!(error instanceof QueueNotFound) || !(await nodeSupports(this.client, 'cliObjectNotFound'))) throw error
       throw objectNotFoundError()
     })
   }

@@ -4,7 +4,7 @@ import {ApiCommand} from '../cli/base/api.js'
 import {timeout, vhost} from '../cli/parser/flags.js'
 import {withCancellation} from '../operations/messages/move/cancellation.js'
 import {fetchMovableCount} from '../operations/messages/move/counts.js'
-import {formatRequeueResult, requeueDeadLetters} from '../operations/messages/move/requeue.js'
+import {formatRequeueResult, requeueDeadLetters, requeueRequirements} from '../operations/messages/move/requeue.js'
 import {summarizeMove} from '../operations/messages/move/result.js'
 import {fetchMoveSource} from '../operations/messages/move/source_destination.js'
 
@@ -27,6 +27,10 @@ export default class RequeueMessages extends ApiCommand<typeof RequeueMessages> 
     ...timeout,
   }
   static override effect = 'write' as const
+
+  protected override get requirements() {
+    return requeueRequirements
+  }
 
   protected override banner() {
     return `Sending dead letters of queue '${this.args.queue}' in vhost '${this.flags.vhost}' back ...`

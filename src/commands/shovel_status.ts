@@ -1,9 +1,9 @@
 import {ApiCommand} from '../cli/base/api.js'
 import {vhost} from '../cli/parser/flags.js'
 import {formatPermissionNote, toLinkRows, toShovelRecord} from '../cli/views/links.js'
-import * as overview from '../client/api/overview.js'
 import * as session from '../client/api/session.js'
 import * as shovels from '../client/api/shovels.js'
+import {nodeSupports} from '../client/api/versions.js'
 import {compareBytes} from '../lib/byte_order.js'
 
 export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
@@ -27,7 +27,7 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
   protected override async work() {
     const all = await shovels.list(this.client)
     // Up to 3.x rabbitmqctl lists only the shovels of the node itself.
-    const isNodeLocal = all.length > 0 && (await overview.getMajorVersion(this.client)) < 4
+    const isNodeLocal = all.length > 0 && !(await nodeSupports(this.client, 'cliClusterWideShovels'))
     const listed = isNodeLocal ? all.filter(({node}) => node === this.flags.node) : all
     await this.warnOfHiddenShovels()
     const {explicitVhost} = this
@@ -39,8 +39,8 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
 
   private async warnOfHiddenShovels() {
     const user = await session.whoami(this.client)
-    if (!session.isAdministrator(user)) return this.io.warn(formatPermissionNote(user.name, 'shovels'))
-    const hidden = await shovels.listInaccessibleVhosts(this.client)
+    const hidden = session.isAdministrator(user) ? await shovels.listInaccessibleVhosts(this.client) : undefined
+    if (!hidden) return this.io.warn(formatPermissionNote(user.name, 'shovels'))
     if (hidden.length === 0) return
     const names = hidden.map((vhost) => `'${vhost}'`).join(', ')
     this.io.warn(`Note: the shovels in ${names} are hidden, because user '${user.name}' has no permissions there.`)

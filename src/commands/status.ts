@@ -4,8 +4,8 @@ import {describeUnreported, printReport} from '../cli/base/node_report.js'
 import {timeout, watchFlag} from '../cli/parser/flags.js'
 import {toStatusReport} from '../cli/views/status.js'
 import {isUnit} from '../cli/views/units.js'
-import * as overview from '../client/api/overview.js'
 import * as status from '../client/api/status.js'
+import {nodeSupports} from '../client/api/versions.js'
 import {UsageError} from '../lib/errors.js'
 
 export default class Status extends ApiCommand<typeof Status> {
@@ -38,8 +38,8 @@ export default class Status extends ApiCommand<typeof Status> {
   /** Up to 3.x rabbitmqctl names fewer units in this error; without a broker the newest text is used. */
   override async catch(error: Error) {
     const isUnknown = error instanceof UsageError && !this.recording && this.flags && !isUnit(this.flags.unit)
-    const majorVersion = isUnknown ? await this.fetchMajorVersion().catch(() => undefined) : undefined
-    return super.catch(majorVersion && majorVersion < 4 ? this.createUnitError('bytes, mb, gb') : error)
+    const hasBinaryUnits = !isUnknown || (await this.hasBinaryUnits().catch(() => true))
+    return super.catch(hasBinaryUnits ? error : this.createUnitError('bytes, mb, gb'))
   }
 
   protected override banner() {
@@ -52,10 +52,10 @@ export default class Status extends ApiCommand<typeof Status> {
     await printReport(this, report)
   }
 
-  private async fetchMajorVersion() {
+  private async hasBinaryUnits() {
     await this.route()
     await this.prepare()
-    return overview.getMajorVersion(this.client)
+    return nodeSupports(this.client, 'cliBinaryUnits')
   }
 
   private createUnitError(known: string) {

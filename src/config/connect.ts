@@ -15,6 +15,7 @@ export function connect(io: Io, settings: Settings, limits?: Partial<ConnectionL
 /** Creates the hooks that print a client's progress, HTTP traces and warnings. */
 export const createHooks = (io: Io, {traceHttp}: Settings): ClientHooks => ({
   onRequest: (description, send) => io.withProgress({kind: 'response', describe: () => description}, send),
+  onWait: (describe, wait) => io.withProgress({kind: 'wait', describe}, wait),
   onWarning: (warning) => io.warn(`Warning: ${warning}`),
   ...(traceHttp && {onResponse: (trace) => io.notify(`${trace}\n`)}),
   ...(io.root.stderr.isTTY && {onUnencrypted: (warning) => io.notify(`Warning: ${warning}\n`)}),

@@ -78,6 +78,22 @@ export const isDataError = (error: unknown): boolean => isOfKind(error, 'dataErr
 /** Whether some changes were made before the error. */
 export const isPartialFailure = (error: unknown): boolean => isOfKind(error, 'partial')
 
+/**
+ * A command stops before its first change. If the client has sent a write nevertheless, `explainError` reports that
+ * instead, so no other code may claim that nothing was changed.
+ */
+export class NothingChanged extends ToolError {
+  override name = 'NothingChanged'
+
+  /** @param reason one or more sentences, starting in lower case */
+  constructor(
+    readonly reason: string,
+    exit: ExitName = 'differs',
+  ) {
+    super(`nothing was changed: ${reason}`, exit)
+  }
+}
+
 /** An invalid command line. It is printed with the arguments and the usage line. */
 export class UsageError extends ToolError {
   override name = 'UsageError'
@@ -142,6 +158,30 @@ export class MissingFromApi extends ToolError {
     advice = '',
   ) {
     super(`${limitation}${advice && `: ${advice}`}.`, 'unavailable')
+  }
+}
+
+/** The broker's version lacks a feature (69). */
+export class UnsupportedFeature extends ToolError {
+  override name = 'UnsupportedFeature'
+
+  /** @param reason a clause that names the version that has the feature */
+  constructor(reason: string) {
+    super(`${reason}.`, 'unavailable')
+  }
+}
+
+/** Why the API has no statistics, as a clause. It does not tell which of the two settings is the cause. */
+export const statisticsDisabledReason =
+  'statistics are disabled by management_agent.disable_metrics_collector or management.disable_stats'
+
+/** Something is known only from the management statistics, which the broker's configuration disables (69). */
+export class StatisticsDisabled extends MissingFromApi {
+  override name = 'StatisticsDisabled'
+
+  /** @param subject a noun phrase, such as `consumers` */
+  constructor(subject: string) {
+    super(`the management API does not report ${subject}, because ${statisticsDisabledReason}`)
   }
 }
 

@@ -37,6 +37,7 @@ export function createContext({
     isCompatibilityMode,
     isAscii: process.platform !== 'win32' && !/utf-?8/i.test(env.LC_ALL || env.LC_CTYPE || env.LANG || ''),
     showsProgress: !isCompatibilityMode && !isQuiet && streams.stderr.canRedraw,
+    logsWaits: !isCompatibilityMode && !isQuiet && !streams.stderr.canRedraw,
   })
   shutdown.reportError = (message) => io.error(message)
   return {io, env, signal: shutdown.signal, shutdown}

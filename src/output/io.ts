@@ -4,6 +4,10 @@ import type {Activity, ProgressLine} from './progress.js'
 import {Redactor} from './redactor.js'
 import {escapeForTerminal, escapeStyledForTerminal, foldText} from './terminal.js'
 
+/** How often a wait is checked for the log, and how soon the same line may be repeated. */
+const waitLogIntervalMs = 5000
+const waitLogRepeatMs = 29_000
+
 /** Standard output or standard error, with its display capabilities. */
 export interface Output {
   readonly isTTY: boolean
@@ -35,6 +39,8 @@ interface IoOptions {
   /** Whether the locale of the terminal lacks UTF-8. */
   isAscii: boolean
   showsProgress: boolean
+  /** Whether long waits are written to stderr as lines, because it is not a terminal. */
+  logsWaits: boolean
 }
 
 /**
@@ -50,6 +56,8 @@ export class Io {
   readonly root: Io
   readonly #streams: Streams
   readonly #warnings = new Set<string>()
+  /** When each wait was last logged. Concurrent waits for the same thing share a line. */
+  readonly #waitLogTimes = new Map<string, number>()
   #progress: ProgressLine | undefined
   #deferredLine: string | undefined
 
@@ -146,12 +154,29 @@ export class Io {
     if (line !== undefined) this.log(line)
   }
 
-  /** Runs `task`, and shows its progress on the last line of the terminal if it takes long. */
+  /** Runs `task`, and shows its progress on the last line of the terminal, or its waits in a log, if it takes long. */
   async withProgress<T>({kind, describe}: Activity, task: () => Promise<T>): Promise<T> {
+    if (this.options.logsWaits && kind !== 'work') return this.#logWait(describe, task)
     if (!this.options.showsProgress) return task()
     const {ProgressLine} = await import('./progress.js')
     this.root.#progress ??= new ProgressLine(this.root.stderr)
     return this.root.#progress.track({kind, describe: () => this.redactor.text(describe())}, task)
+  }
+
+  async #logWait<T>(describe: () => string, task: () => Promise<T>): Promise<T> {
+    const startedAt = Date.now()
+    const log = () => {
+      const text = describe().replace(/\.$/, '').replaceAll('\n', ' ')
+      if (text === '' || Date.now() - (this.root.#waitLogTimes.get(text) ?? 0) < waitLogRepeatMs) return
+      this.root.#waitLogTimes.set(text, Date.now())
+      this.notify(`${text} (${Math.round((Date.now() - startedAt) / 1000)} s)\n`)
+    }
+    const timer = setInterval(log, waitLogIntervalMs).unref()
+    try {
+      return await task()
+    } finally {
+      clearInterval(timer)
+    }
   }
 
   #write(stream: Output, chunk: string | Uint8Array): void {

@@ -3,14 +3,14 @@ import {isStdoutPiped, terminationSignals} from './signals.js'
 import {escapeLineForTerminal} from './terminal.js'
 
 /** How long an activity runs before it is shown. */
-const delayMs = {work: 1000, response: 3000}
+const delayMs = {work: 1000, wait: 1000, response: 3000}
 
 const refreshMs = 200
 
 /** An operation that may take long. */
 export interface Activity {
-  /** Whether rmqctl is working, or waiting for a response. */
-  kind: 'work' | 'response'
+  /** Whether rmqctl is working, waiting for a condition, or waiting for a response. A log shows only the waits. */
+  kind: 'work' | 'wait' | 'response'
   /** Describes the progress, or what is being waited for. An empty string is not shown. */
   describe: () => string
 }
@@ -53,7 +53,7 @@ export class ProgressLine {
   }
 
   #draw(): void {
-    const text = [this.#describeOldest('work'), this.#describeOldest('response')].filter(Boolean).join('. ')
+    const text = (['work', 'wait', 'response'] as const).flatMap((kind) => this.#describeOldest(kind) ?? []).join('. ')
     if (text === '' || this.#isLineOpen || this.#isPiped) {
       this.#clear()
       return

@@ -130,6 +130,8 @@ export class FakeBroker {
     switch (kind) {
       case 'overview':
         return {node: 'rabbit@one', cluster_name: 'mq', rabbitmq_version: this.version}
+      case 'extensions':
+        return [{javascript: 'shovel.js'}]
       case 'whoami':
         return {name: 'guest', tags: ['administrator']}
       case 'vhosts':

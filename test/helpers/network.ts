@@ -20,6 +20,8 @@ const isUnavailableQueuesQuery = ({columns, disable_stats, enable_queue_totals}:
 nock.restore()
 let isBlocked = false
 
+const hosts = ['localhost', 'mq', 'two', 'blue', 'green']
+
 /** Makes nock intercept all connections of this test file. An unmocked request or an unused mock fails the test. */
 export function blockNetwork(): void {
   beforeAll(() => {
@@ -51,7 +53,7 @@ export function mockNetwork(): void {
   // rmqctl sends the first two requests before a path with an encoded slash, to detect a reverse proxy that decodes it.
   beforeEach(() => {
     omittedQueues.length = 0
-    for (const host of ['localhost', 'mq', 'two', 'blue', 'green']) {
+    for (const host of hosts) {
       const api = nock(`http://${host}:15672/api`).persist()
       api.get('/whoami%2F').optionally().reply(400)
       api.get('/whoami%252F').optionally().reply(404)
@@ -63,6 +65,39 @@ export function mockNetwork(): void {
           .reply(() => [200, isPaged ? {items: omittedQueues} : omittedQueues, {vary: 'origin'}])
     }
   })
+}
+
+/** The responses of a healthy node of the newest version to the requests with which commands find out what it can do. */
+const healthyBroker: [path: string, query: Record<string, string>, body: object][] = [
+  [
+    '/overview',
+    {columns: 'node,rabbitmq_version', disable_stats: 'true'},
+    {node: 'rabbit@one', rabbitmq_version: '4.3.6'},
+  ],
+  ['/overview', {columns: 'disable_stats'}, {disable_stats: false}],
+  ['/nodes', {columns: 'running,applications.name,applications.version'}, []],
+  ['/nodes', {columns: 'name,running,being_drained', disable_stats: 'true'}, []],
+  ['/extensions', {}, [{javascript: 'shovel.js'}]],
+  ['/health/checks/alarms', {}, {status: 'ok'}],
+]
+
+/**
+ * Runs a command against a healthy broker, unless the test has mocked another response to those requests. nock prefers
+ * the mocks that were added first.
+ */
+export async function withHealthyBroker<T>(runCommand: () => Promise<T>): Promise<T> {
+  const interceptors = hosts.flatMap((host) =>
+    healthyBroker.map(([path, query, body]) => {
+      const interceptor = nock(`http://${host}:15672/api`).persist().get(path).query(query).optionally()
+      interceptor.reply(200, body, {vary: 'origin'})
+      return interceptor
+    }),
+  )
+  try {
+    return await runCommand()
+  } finally {
+    for (const interceptor of interceptors) nock.removeInterceptor(interceptor)
+  }
 }
 
 /** @throws Error if a command could reach a real broker on this machine */

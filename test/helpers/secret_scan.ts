@@ -87,5 +87,7 @@ export function scanOutcome<Outcome extends {stdout: string; stderr: string}>(
   const isTraceDisabled = env.RMQCTL_TRACE_HTTP === ''
   if (!isTraceDisabled) countScannedOutput()
   const isTraceRequested = env.RMQCTL_TRACE_HTTP !== undefined || args.some((arg) => /^--(no-)?trace-http\b/.test(arg))
-  return isTraceRequested ? outcome : {...outcome, stderr: stderr.replace(traceLinePattern, '')}
+  // Whether a wait is long enough to be logged depends on the load of the machine.
+  const withoutWaits = stderr.replace(/^Waiting\b.* \(\d+ s\)\n/gm, '')
+  return {...outcome, stderr: isTraceRequested ? withoutWaits : withoutWaits.replace(traceLinePattern, '')}
 }

@@ -12,7 +12,6 @@ import {ReplacementRun} from '../../src/operations/recreate/journal.js'
 import {removeOrphanedQueue} from '../../src/operations/recreate/orphaned_queue.js'
 import {callApi} from '../helpers/broker/api.js'
 import type {Broker, Cluster} from '../helpers/broker/index.js'
-import {createTestContext} from '../helpers/context.js'
 import {startNodes} from '../helpers/live/dedicated_brokers.js'
 import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
 import {createVhost, sendRequest} from '../helpers/live/requests.js'
@@ -300,9 +299,7 @@ describe('apply --replace', {timeout: 600_000}, () => {
     }
     const clients = [1, 2].map(() => HttpClient.connect(createSettings(broker.url, {password: broker.password})))
     expect(
-      await Promise.all(
-        clients.map((client) => ReplacementRun.recoverInterrupted(client, createTestContext().io, finish)),
-      ),
+      await Promise.all(clients.map((client) => ReplacementRun.recoverInterrupted(client, () => true, finish))),
     ).toEqual([true, true])
     await Promise.all(clients.map((client) => client.close()))
     expect(finished).toBe(1)

@@ -1,5 +1,4 @@
 import type {Command} from '@oclif/core/command'
-
 import * as nodes from '../../client/api/nodes.js'
 import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
@@ -7,6 +6,7 @@ import type {ConnectionLimits} from '../../client/http/options.js'
 import {resolveSettings, type Settings} from '../../config/resolve.js'
 import {type Term, termMap} from '../../lib/erlang/term.js'
 import {MissingFromApi, ToolError, UsageError} from '../../lib/errors.js'
+import type {Requirements} from '../../operations/preflight.js'
 import {connectionFlags} from '../parser/flags.js'
 import {BaseCommand, type CommandFlags, type NestedConfig, type Route} from './base.js'
 import {Connection} from './connection.js'
@@ -110,6 +110,17 @@ export abstract class ApiCommand<T extends typeof Command> extends BaseCommand<T
       this.connection.confirmNode(node.name, node.source)
     }
     if (this.statics.actsOnNode) await this.selectNode()
+  }
+
+  /** What an operation of several steps needs from the broker. It is checked before the work, and in a dry run. */
+  protected get requirements(): Requirements | undefined {
+    return undefined
+  }
+
+  /** @throws NothingChanged if the broker does not meet `requirements` */
+  protected override async preflight(): Promise<void> {
+    if (this.requirements)
+      await (await import('../../operations/preflight.js')).preflight(this.client, this.requirements)
   }
 
   /** Makes an interrupted command report its changes. Commands that know more about them override it. */

@@ -161,7 +161,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     this.commandLineFlags = this.flags
   }
 
-  /** The steps of every command: route, validate, prepare, banner, work. */
+  /** The steps of every command: route, validate, prepare, banner, preflight, work. */
   async run(): Promise<void> {
     const route = await this.route().catch((error) => {
       this.validate()
@@ -178,6 +178,7 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     const banner = this.fullBanner()
     const isMachineReadable = machineReadableFormatters.has(this.flags.formatter?.toLowerCase() ?? '')
     if (banner !== undefined && !this.isQuiet && !isMachineReadable) this.printBanner(banner)
+    await this.preflight()
     if (this.isDryRun) return this.preview()
     await this.io.withProgress({kind: 'work', describe: () => this.progress()}, () => this.workOrWatch())
   }
@@ -207,6 +208,9 @@ export abstract class BaseCommand<T extends typeof Command> extends Command {
     const {stdout} = this.io
     this.io.log(stdout.isInteractive ? foldText(banner, stdout.columns || undefined) : banner)
   }
+
+  /** Checks that the work can be completed, before it or a dry run begins. */
+  protected async preflight(): Promise<void> {}
 
   /** What --dry-run does after the banner. */
   protected async preview(): Promise<void> {}

@@ -1,6 +1,5 @@
 import {AmqpError, QueueNotFound} from '../../client/api/broker_errors.js'
-import * as overview from '../../client/api/overview.js'
-import * as versions from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {type ExitName, ToolError} from '../../lib/errors.js'
 
@@ -56,8 +55,8 @@ export const missingPasswordError = (exit: ExitName) =>
  */
 export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
   if (error instanceof QueueNotFound)
-    return (await versions.isBrokerAtLeast(client, '4.1')) ? ToolError.block('No such queue was found', 'usage') : error
+    return (await nodeSupports(client, 'cliNoSuchQueue')) ? ToolError.block('No such queue was found', 'usage') : error
   if (!(error instanceof AmqpError && error.code === 'precondition_failed')) return error
-  if ((await overview.getMajorVersion(client)) >= 4) return error
+  if (await nodeSupports(client, 'cliAmqpErrors')) return error
   return ToolError.block(error.subject.endsWith('in use') ? 'Queue is in use' : 'Queue is not empty', 'usage')
 }

@@ -2,7 +2,7 @@ import {NodeNotRunning, VhostNotFound} from '../../client/api/broker_errors.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {formatRetryAdvice} from '../../client/http/unknown_outcomes.js'
-import {BrokerError, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
+import {BrokerError, NothingChanged, TimedOut, ToolError, UnexpectedResponse, UnknownOutcome} from '../../lib/errors.js'
 import type {Output} from '../../output/io.js'
 import type {ErrorTexts} from './error_texts.js'
 
@@ -25,6 +25,8 @@ export async function explainError(error: Error, context: ErrorContext): Promise
   const unknownOutcome = UnknownOutcome.findInCauses(error)
   if (unknownOutcome) return withRetryAdvice(error as ToolError, unknownOutcome, context)
   if (isTimeout(error)) return timeoutError()
+  if (error instanceof NothingChanged && client.changes.effectiveCount > 0)
+    return new ToolError(`the command stopped after it had made changes: ${error.reason}`, 'partial', {cause: error})
   if (!(error instanceof ToolError) && client.recentRequests.length > 0) return toUnexpectedResponse(error, client)
   // The node name may come from a variable or a profile that the user has forgotten.
   if (error instanceof NodeNotRunning)

@@ -12,6 +12,7 @@ import {Comparison} from '../../operations/definitions/plan/comparison.js'
 import type {Change} from '../../operations/definitions/plan/plan.js'
 import {fetchMigrationTarget, OldCluster} from '../../operations/migrate/clusters.js'
 import {translateDefinitions} from '../../operations/migrate/definitions.js'
+import {type MigrationStep, preflightMigration} from '../../operations/migrate/requirements.js'
 import {vhost} from '../parser/flags.js'
 import {ApiCommand} from './api.js'
 import type {PlanFlags} from './plan_runner.js'
@@ -70,6 +71,15 @@ export abstract class MigrationCommand<T extends typeof Command> extends ApiComm
     await super.prepare()
     const flags = {...this.flags, vhost: undefined}
     this.old = await OldCluster.connect(this.context, String(this.migrationFlags.from), flags, this.recording?.recorder)
+  }
+
+  /** What the command's shovels need. By default it starts none. */
+  protected get step(): MigrationStep {
+    return {destinations: []}
+  }
+
+  protected override preflight() {
+    return preflightMigration(this.old, this.client, this.step)
   }
 
   protected override reportInterruption() {}

@@ -2,21 +2,20 @@ import {existsSync} from 'node:fs'
 import type {Command} from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import * as session from '../../client/api/session.js'
-import {BrokerError, isAccessDenied, ToolError} from '../../lib/errors.js'
+import {isPartialFailure, isTimeoutOrRateLimit, NothingChanged, ToolError} from '../../lib/errors.js'
 import {concurrency} from '../../lib/parallel.js'
 import {applyChanges} from '../../operations/definitions/apply/apply.js'
 import {redactErrors, verifyChanges} from '../../operations/definitions/apply/result.js'
 import {buildUndoDefinitions} from '../../operations/definitions/apply/undo.js'
 import {serializeDefinitions} from '../../operations/definitions/export/serialize.js'
 import {describeItem} from '../../operations/definitions/load/naming.js'
-import {assertAccess} from '../../operations/definitions/plan/access.js'
 import type {Comparison} from '../../operations/definitions/plan/comparison.js'
 import type {Change, RequiredFlag} from '../../operations/definitions/plan/plan.js'
+import {preflightPlan} from '../../operations/definitions/plan/requirements.js'
 import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../../operations/definitions/report/report.js'
 import {recoverInterruptedRuns} from '../../operations/recreate/index.js'
-import {listUnfinishedItems} from '../../operations/recreate/journal.js'
-import {IncompleteReplacementError} from '../../operations/recreate/rollback.js'
+import type {JournalFilter} from '../../operations/recreate/journal.js'
 import {writeDefinitionsText} from '../flags/definition_files.js'
 import type {ApiCommand} from './api.js'
 
@@ -30,6 +29,13 @@ export const planFlags = {
   'undo-file': Flags.string({
     helpValue: '<file>',
     summary: 'Before the first change, write a file that restores the old state, but not the messages',
+  }),
+}
+
+/** For the commands that replace queues. */
+export const abortFlag = {
+  abort: Flags.boolean({
+    summary: 'Roll back an interrupted replacement where possible, unblock its users, and show where its messages are',
   }),
 }
 
@@ -48,13 +54,13 @@ interface PlanSteps {
   getFlags(): PlanFlags
   /** Checks a plan that the flags allow, before anything is changed. */
   review?(comparison: Comparison): Promise<void>
-  /** Whether the command has to wait for an unfinished replacement in a virtual host. By default it has to. */
-  dependsOn?(vhost: string, comparison: Comparison | undefined): boolean
+  /** Whether the command line names the objects of a run. Such a run is finished before the comparison. */
+  isNamed?: JournalFilter
 }
 
 /**
  * Plans changes, prints them, and applies them if the flags allow all of them: for `apply`, `convert_queues` and `migrate`.
- * It finishes interrupted runs first, and reports an interruption itself.
+ * It first finishes the interrupted runs that concern its objects, and reports an interruption itself.
  */
 export class PlanRunner {
   #comparison: Comparison | undefined
@@ -75,19 +81,21 @@ export class PlanRunner {
     return `${done} of ${changes.length} changes done${current ? `, now ${current}` : ''}`
   }
 
-  /** Prints the plan and changes nothing. */
+  /** Prints the plan and changes nothing. @throws NothingChanged if the broker could not carry it out */
   async preview(): Promise<void> {
-    await this.print(await this.plan({isReadOnly: true}))
+    const comparison = await this.plan({isReadOnly: true})
+    await this.print(comparison)
+    await preflightPlan(this.command.client, comparison.plan.changes)
+    const objection = comparison.plan.changes.find((change) => change.objection !== undefined)?.objection
+    if (objection !== undefined) throw new NothingChanged(`${objection}.`)
   }
 
-  /** Computes the plan. Unless it is read-only or recorded, interrupted runs are finished first. */
+  /** Computes the plan. Unless it is read-only or recorded, the interrupted runs that it concerns are finished first. */
   async plan({isReadOnly = this.command.recording !== undefined} = {}): Promise<Comparison> {
-    this.#comparison = await this.steps.compare().catch(async (error) => {
-      // If the virtual host of that run has been deleted, its users are still blocked.
-      if (error instanceof BrokerError && !isReadOnly) await this.#recoverInterruptedRuns()
-      throw error
-    })
-    if (!isReadOnly && (await this.#recoverInterruptedRuns())) this.#comparison = await this.steps.compare()
+    const {isNamed, compare} = this.steps
+    if (!isReadOnly && isNamed) await this.#recover(isNamed)
+    this.#comparison = await compare()
+    if (!isReadOnly && (await this.#recover(this.#comparison.dependsOn))) this.#comparison = await compare()
     for (const note of this.#comparison.notes) this.command.io.warn(`Note: ${note}.`)
     return this.#comparison
   }
@@ -100,7 +108,7 @@ export class PlanRunner {
     if (changes.length === 0) return this.print(comparison)
     await this.#assertAllowed(comparison)
     await this.steps.review?.(comparison)
-    await assertAccess(client, changes)
+    await preflightPlan(this.command.client, changes)
     if (!recording) await this.#writeUndoFile(changes)
     const user = await session.whoami(client)
     const stopDeferring = context.shutdown.defer(() =>
@@ -130,21 +138,15 @@ export class PlanRunner {
     return listRequiredFlags(plan).filter((name) => !this.steps.getFlags()[name])
   }
 
-  /** An earlier run must not block users with fewer permissions, nor work elsewhere while it waits for a node. */
-  async #recoverInterruptedRuns(): Promise<boolean> {
-    const {client, io} = this.command
-    const isNeeded = ({vhost}: {vhost: string}) => this.steps.dependsOn?.(vhost, this.#comparison) ?? true
-    try {
-      return await recoverInterruptedRuns(client, io)
-    } catch (error) {
-      if (error instanceof IncompleteReplacementError && !(await listUnfinishedItems(client)).some(isNeeded)) {
-        io.warn(`Warning: an earlier run in another virtual host is unfinished: ${error.message}`)
-        return false
-      }
-      if (!(error instanceof ToolError) || !isAccessDenied(error)) throw error
-      io.warn(`Warning: this user cannot finish an earlier run, which an administrator has to do: ${error.message}`)
-      return false
-    }
+  /** Finishes the selected runs. Any failure names the way out, since the command cannot go on without them. */
+  async #recover(isSelected: JournalFilter): Promise<boolean> {
+    const {client, io, id} = this.command
+    return recoverInterruptedRuns(client, io, isSelected).catch((error) => {
+      if (!(error instanceof ToolError) || isPartialFailure(error) || isTimeoutOrRateLimit(error)) throw error
+      const abortCommand = `${id === 'convert_queues' ? id : 'apply'} --abort`
+      const message = `an interrupted run cannot be finished: ${error.message.replace(/\.?$/, '.')} Roll it back with ${abortCommand}.`
+      throw new ToolError(message, client.changes.effectiveCount > 0 ? 'partial' : error.exit, {cause: error})
+    })
   }
 
   /** An existing file is never replaced: it may be the only rollback for an earlier run. */
@@ -152,8 +154,8 @@ export class PlanRunner {
     const file = this.steps.getFlags()['undo-file']
     if (file === undefined) return
     if (existsSync(file))
-      throw new ToolError(
-        `${file} exists and may undo an earlier run: delete it or name another file. Nothing was changed.`,
+      throw new NothingChanged(
+        `${file} exists and may undo an earlier run: delete it or name another file.`,
         'dataError',
       )
     const definitions = await buildUndoDefinitions(this.command.client, changes)
@@ -168,17 +170,20 @@ export class PlanRunner {
     const objection = changes.find((change) => change.objection !== undefined)?.objection
     if (objection === undefined && missingFlags.length === 0) return
     await this.print(comparison)
-    const reason = missingFlags.length > 0 ? `it needs ${missingFlags.join(' and ')}` : objection
+    // No flag would help if the broker cannot do it.
+    await preflightPlan(this.command.client, changes)
+    const reason = objection ?? `it needs ${missingFlags.join(' and ')}`
     const outage = [...changes, ...losses].find((each) => each.outage)?.outage
     const note = outage ? ` The ${outage}, so its message count is unknown: if you can, start the node first.` : ''
-    throw new ToolError(`nothing was changed: ${reason}.${note}`, 'differs')
+    throw new NothingChanged(`${reason}.${note}`)
   }
 
   #assertDone(changes: readonly Change[]): void {
     const pending = changes.filter(({result}) => result !== 'done')
     if (pending.length === 0) return
-    if (changes.every(({result, hasStarted}) => result !== 'done' && !hasStarted))
-      throw new ToolError('nothing was changed: the first changes failed, for the reasons above.', 'differs')
+    const {completedCount, effectiveCount} = this.command.client.changes
+    const rollback = completedCount > 0 ? ' and were rolled back' : ''
+    if (effectiveCount === 0) throw new NothingChanged(`the first changes failed${rollback}, for the reasons above.`)
     throw new ToolError(
       `${pending.length} of ${changes.length} changes were not made. Look at the reasons above, then run ${this.command.id} again.`,
       'partial',

@@ -3,6 +3,7 @@ import * as consumers from '../../client/api/consumers.js'
 import {countOf, describeMessages} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {countsFromStatistics} from '../../client/old_responses.js'
 import {formatCount, formatQuantity} from '../../lib/numbers.js'
 import {selectPlural} from '../../lib/text.js'
 import type {Condition, Selection} from '../views/conditions.js'
@@ -48,6 +49,8 @@ export const createQueueTargets = (
   findBlocker(items) {
     const staleCount = items.filter(queues.hasStaleCounts).length
     if (isLossAllowed || staleCount === 0 || !selection?.conditions.some(excludesUsedQueues)) return undefined
+    if (items.some((queue) => queue[countsFromStatistics]))
+      return 'Before RabbitMQ 3.8, counts are seconds old, so these queues may hold more by now. Add --allow-data-loss to include them.'
     const subject =
       staleCount === 1 ? 'One is a quorum queue or a stream' : `${staleCount} are quorum queues or streams`
     return `${subject}, and may hold more by now than the broker says. Add --allow-data-loss to include them, or --where type=classic to leave them out.`

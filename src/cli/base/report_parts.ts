@@ -1,4 +1,4 @@
-import {isAtLeast} from '../../client/api/versions.js'
+import {supports} from '../../client/capabilities.js'
 import {splitNames} from '../../output/columns.js'
 import type {Io} from '../../output/io.js'
 import type {Manifest} from '../parser/manifest.js'
@@ -54,12 +54,12 @@ export const listVhostParts = (version: string): ReportPart[] => [
 const listQueueColumns = (version: string) =>
   splitNames(
     'name durable auto_delete arguments policy',
-    isAtLeast(version, '4') ? 'operator_policy effective_policy_definition' : '',
+    supports(version, 'cliPolicyColumns') ? 'operator_policy effective_policy_definition' : '',
     'pid owner_pid exclusive exclusive_consumer_pid exclusive_consumer_tag messages_ready messages_unacknowledged',
     'messages messages_ready_ram messages_unacknowledged_ram messages_ram messages_persistent message_bytes',
     'message_bytes_ready message_bytes_unacknowledged message_bytes_ram message_bytes_persistent',
     'head_message_timestamp disk_reads disk_writes consumers consumer_utilisation consumer_capacity memory',
-    isAtLeast(version, '4') ? '' : 'slave_pids synchronised_slave_pids',
+    supports(version, 'mirroring') ? 'slave_pids synchronised_slave_pids' : '',
     'state type leader members online',
   )
 
@@ -67,9 +67,9 @@ const listConnectionColumns = (version: string) =>
   splitNames(
     'pid name port host peer_port peer_host ssl ssl_protocol ssl_key_exchange ssl_cipher ssl_hash peer_cert_subject',
     'peer_cert_issuer',
-    isAtLeast(version, '4.3') ? 'peer_cert_serial_number' : '',
+    supports(version, 'cliConnectionIdentity') ? 'peer_cert_serial_number' : '',
     'peer_cert_validity state channels protocol auth_mechanism user vhost',
-    isAtLeast(version, '4.3') ? 'container_id' : '',
+    supports(version, 'cliConnectionIdentity') ? 'container_id' : '',
     'timeout frame_max channel_max client_properties recv_oct recv_cnt send_oct send_cnt send_pend connected_at',
   )
 
@@ -77,5 +77,5 @@ const listChannelColumns = (version: string) =>
   splitNames(
     'pid connection name number user vhost transactional confirm consumer_count messages_unacknowledged',
     'messages_uncommitted acks_uncommitted messages_unconfirmed prefetch_count',
-    isAtLeast(version, '4') ? '' : 'global_prefetch_count',
+    supports(version, 'globalPrefetchReport') ? 'global_prefetch_count' : '',
   )

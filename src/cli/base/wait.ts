@@ -9,7 +9,7 @@ import {ApiCommand} from './api.js'
 const pollMs = 500
 
 /**
- * Polls until no blocker is left. A terminal shows the current blocker.
+ * Polls until no blocker is left. A long wait shows the current blocker.
  *
  * @param findBlocker returns a sentence, or `undefined` when the wait is over
  */
@@ -21,7 +21,7 @@ export async function waitFor(io: Io, findBlocker: () => Promise<string | undefi
     lastBlocker = reason ?? lastBlocker
     return reason === undefined
   }
-  await io.withProgress({kind: 'work', describe}, () => poll(check, {until: Boolean, intervalMs: pollMs}))
+  await io.withProgress({kind: 'wait', describe}, () => poll(check, {until: Boolean, intervalMs: pollMs}))
 }
 
 const singleNodePrefix = 'Target node seems to be the only one in a single node cluster, the'

@@ -1,4 +1,4 @@
-import * as overview from '../../client/api/overview.js'
+import {nodeSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {prettyPrintAfter} from '../../lib/erlang/print.js'
 import {atom, Tuple} from '../../lib/erlang/term.js'
@@ -35,7 +35,7 @@ export async function parseObjectArgument(
 ): Promise<JsonObject> {
   const value = await parseJsonArgument(io, text).catch(async (error) => {
     if (!io.options.isCompatibilityMode) throw error
-    throw (await overview.getMajorVersion(client)) < 4 ? createDecodingError() : createQuotingError(text)
+    throw (await nodeSupports(client, 'cliQuotingAdvice')) ? createQuotingError(text) : createDecodingError()
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
   throw createJsonError(`${subject} must be a JSON object`)

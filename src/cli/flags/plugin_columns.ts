@@ -1,7 +1,7 @@
+import {nodeSupports} from '../../client/api/versions.js'
 /** Column selection for the list commands of plugins: connections, publishers and consumers of other protocols. */
 
 import * as Flags from '@oclif/core/flags'
-import * as overview from '../../client/api/overview.js'
 import type {HttpClient} from '../../client/http/client.js'
 
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
@@ -26,6 +26,6 @@ export async function choosePluginColumns(
   requestedColumns: string[] | undefined,
 ): Promise<string[]> {
   if (requestedColumns && !isVerbose) return requestedColumns
-  const {all, defaults} = (await overview.getMajorVersion(client)) < 4 ? legacy : current
+  const {all, defaults} = (await nodeSupports(client, 'cliCurrentPluginColumns')) ? current : legacy
   return [...(isVerbose ? all : defaults)]
 }

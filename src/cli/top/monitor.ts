@@ -8,19 +8,26 @@ import {isDescending, isSelected, type TopSnapshot, type TopViewState} from './s
 export async function fetchSnapshot(client: HttpClient, viewState: TopViewState, rows: number): Promise<TopSnapshot> {
   const {vhost, filter, sort, view} = viewState
   const startMs = performance.now()
+  const selection = {vhost, filter, sort, isDescending: isDescending(viewState), count: Math.max(1, rows)}
   const [totals, nodes, {items, total}, connections, vhostList] = await Promise.all([
     monitor.getTotals(client),
     monitor.listNodes(client),
-    monitor.listQueues(client, {vhost, filter, sort, isDescending: isDescending(viewState), count: Math.max(1, rows)}),
+    monitor.listQueues(client, selection),
     view === 'connections' ? monitor.listConnections(client, rows) : [],
     view === 'vhosts' ? vhosts.list(client, ['name']) : [],
   ])
-  const queues = await Promise.all(
-    includeSelectedQueue(items, viewState).map((queue) => monitor.addStatistics(client, queue)),
+  const downQueues = nodes.every(({running}) => running) ? [] : await monitor.listDownQueues(client, selection)
+  const downKeys = new Set(downQueues.map(({vhost, name}) => `${vhost}\0${name}`))
+  const otherQueues = includeSelectedQueue(items, viewState).filter(
+    ({vhost, name}) => !downKeys.has(`${vhost}\0${name}`),
   )
+  const queues = [
+    ...downQueues,
+    ...(await Promise.all(otherQueues.map((queue) => monitor.addStatistics(client, queue)))),
+  ]
   const hint = total === 0 && filter === '' ? await describeMissingAccess(client, vhost) : undefined
   return {
-    ...{totals, nodes, queues, queueCount: total, hint, connections},
+    ...{totals, nodes, queues, queueCount: Math.max(total, queues.length), hint, connections},
     vhosts: vhostList.map(({name}) => name).sort(),
     ...{tookMs: performance.now() - startMs, fetchedAt: new Date()},
   }

@@ -1,4 +1,5 @@
 import type {MetricDetails, MonitoredQueue} from '../../client/api/monitor.js'
+import {isAvailable} from '../../client/api/queue_counts.js'
 import {formatCount, formatPerSecond, formatSize, toPlainNumber} from '../../lib/numbers.js'
 import type {ScreenLine} from '../../output/screen/lines.js'
 import {drawChart, drawSparkline} from '../../output/screen/sparkline.js'
@@ -29,7 +30,10 @@ const createQueueColumns = ({isAscii}: Viewport): (ScreenColumn<MonitoredQueue> 
   {heading: 'VHOST', width: 10, minScreenWidth: 80, text: ({vhost}) => vhost, sort: 'vhost'},
   {heading: 'QUEUE', width: 14, expands: true, text: ({name}) => name, sort: 'name'},
   {heading: 'TYPE', width: 8, minScreenWidth: 90, text: ({type}) => type},
-  {...numberColumn('READY', 10, (queue) => formatCount(queue.messages_ready)), sort: 'messages_ready'},
+  {
+    ...numberColumn('READY', 10, (queue) => (isAvailable(queue) ? formatCount(queue.messages_ready) : 'down')),
+    sort: 'messages_ready',
+  },
   {
     ...numberColumn('UNACKED', 8, (queue) => formatCount(queue.messages_unacknowledged)),
     sort: 'messages_unacknowledged',

@@ -1,8 +1,9 @@
 import type {ClusterStatus} from '../../client/api/cluster.js'
 import {type ClusterNode, toAlarms} from '../../client/api/nodes.js'
-import {isAtLeast} from '../../client/api/versions.js'
+import {supports} from '../../client/capabilities.js'
 import {compareBytes} from '../../lib/byte_order.js'
 import {atom, atomPairs, atoms, type Term, TermMap, Tuple} from '../../lib/erlang/term.js'
+import {statisticsDisabledReason} from '../../lib/errors.js'
 import {selectPlural} from '../../lib/text.js'
 import {fromJson} from '../../output/columns.js'
 import {orNone, type Section, section} from '../../output/sections.js'
@@ -15,6 +16,7 @@ export class ClusterReport {
   readonly #runningNodes: RunningNode[]
   readonly #nodeNames: Record<'disc' | 'ram' | 'running', string[]>
   readonly #reportsCpuCores: boolean
+  readonly #hasStatistics: boolean
 
   constructor(private readonly status: ClusterStatus) {
     const nodes = status.nodes.toSorted((a, b) => compareBytes(a.name, b.name))
@@ -24,7 +26,8 @@ export class ClusterReport {
       ram: getNames(nodes.filter(({type}) => type === 'ram')),
       running: getNames(this.#runningNodes),
     }
-    this.#reportsCpuCores = isAtLeast(status.rabbitmq_version, '3.10.18')
+    this.#hasStatistics = status.listeners !== undefined
+    this.#reportsCpuCores = supports(status.rabbitmq_version, 'cliCpuCores')
   }
 
   /** The values that the API does not report, as phrases for a warning. */
@@ -36,6 +39,7 @@ export class ClusterReport {
       ...(withoutErlang.length > 0 ? [`the Erlang version of ${withoutErlang.join(', ')}`] : []),
       ...(withoutStatus.length > 0 ? [`whether ${withoutStatus.join(', ')} ${verb} under maintenance`] : []),
       ...(this.status.feature_flags ? [] : ['the feature flags']),
+      ...(this.#hasStatistics ? [] : [`network partitions and listeners (${statisticsDisabledReason})`]),
     ]
   }
 
@@ -50,11 +54,15 @@ export class ClusterReport {
     const partitions = this.#partitions.map(
       ([name, peers]) => `Node ${name} cannot communicate with ${peers.join(', ')}`,
     )
+    const orUnknown = (lines: string[]) =>
+      this.#hasStatistics ? orNone(lines) : [`(unknown: ${statisticsDisabledReason})`]
     const flags = feature_flags.map(({name, state}) => `Flag: ${name}, state: ${state}`)
     return [
       section('Basics', [
         `Cluster name: ${cluster_name}`,
-        ...(this.#reportsCpuCores ? [`Total CPU cores available cluster-wide: ${totalCores}`] : []),
+        ...(this.#reportsCpuCores
+          ? [`Total CPU cores available cluster-wide: ${this.#hasStatistics ? totalCores : 'unknown'}`]
+          : []),
       ]),
       ...(cluster_tags ? [section('Cluster Tags', orNone(tags))] : []),
       section('Disk Nodes', disc),
@@ -64,8 +72,8 @@ export class ClusterReport {
       ...(this.#reportsCpuCores ? [section('CPU Cores', cores)] : []),
       section('Maintenance status', statuses),
       section('Alarms', orNone(nodes.flatMap(({alarms}) => alarms.map(formatAlarm)))),
-      section('Network Partitions', orNone(partitions)),
-      section('Listeners', orNone(nodes.flatMap(formatListeners))),
+      section('Network Partitions', orUnknown(partitions)),
+      section('Listeners', orUnknown(nodes.flatMap(formatListeners))),
       section('Feature flags', flags),
     ]
   }
@@ -81,11 +89,11 @@ export class ClusterReport {
       ...(cluster_tags && {cluster_tags: Object.entries(cluster_tags)}),
       ...(this.#reportsCpuCores && {cpu_cores: mapNodes(({processors}) => processors ?? null)}),
       disk_nodes: this.#nodeNames.disc,
-      feature_flags: feature_flags.map(toSortedMap),
-      listeners: mapNodes(({listeners}) => listeners.map(toListenerMap)),
+      feature_flags: feature_flags.map((flag) => toSortedMap({...flag})),
+      listeners: this.#hasStatistics ? mapNodes(({listeners}) => listeners.map(toListenerMap)) : null,
       maintenance_status: mapNodes(({maintenance}) => maintenance),
-      partitions: new TermMap(this.#partitions),
-      ...(isAtLeast(rabbitmq_version, '4.3') ? {} : {ram_nodes: this.#nodeNames.ram}),
+      partitions: this.#hasStatistics ? new TermMap(this.#partitions) : null,
+      ...(supports(rabbitmq_version, 'cliRamNodes') && {ram_nodes: this.#nodeNames.ram}),
       running_nodes: this.#nodeNames.running,
       versions: mapNodes(({versions}) => toSortedMap(versions)),
     })
@@ -101,10 +109,12 @@ export class ClusterReport {
       nodes: toProplist({disc: atoms(disc), ram: ram.length > 0 ? atoms(ram) : undefined}),
       running_nodes: atoms(running),
       cluster_name,
-      partitions: atomPairs(this.#partitions.map(([name, peers]) => [name, atoms(peers)])),
+      partitions: this.#hasStatistics
+        ? atomPairs(this.#partitions.map(([name, peers]) => [name, atoms(peers)]))
+        : undefined,
       cluster_tags: cluster_tags ? Object.entries(cluster_tags).map((tag) => new Tuple(tag)) : undefined,
       alarms: mapNodes(({alarms}) => alarms.map(toAlarmTuple)),
-      listeners: mapNodes(({listeners}) => listeners.map(toListenerTuple)),
+      listeners: this.#hasStatistics ? mapNodes(({listeners}) => listeners.map(toListenerTuple)) : undefined,
       versions: mapNodes(({versions}) => toSortedMap(versions)),
       cpu_cores: this.#reportsCpuCores ? mapNodes(({processors}) => processors ?? null) : undefined,
       maintenance_status: mapNodes(({maintenance}) => maintenance),
@@ -130,7 +140,7 @@ const toRunningNode = (node: ClusterNode, status: ClusterStatus) => ({
   versions: getVersions(node, status),
   maintenance: getMaintenanceStatus(node, status),
   alarms: toAlarms(node),
-  listeners: sortListeners(status.listeners.filter((listener) => listener.node === node.name)),
+  listeners: sortListeners((status.listeners ?? []).filter((listener) => listener.node === node.name)),
 })
 
 /** The API reports the Erlang version only for the serving node. */

@@ -1,5 +1,5 @@
 import type {LeaderCounts} from '../../client/api/leaders.js'
-import {isAtLeast} from '../../client/api/versions.js'
+import {supports} from '../../client/capabilities.js'
 import {atom, type Row, type Term, TermMap} from '../../lib/erlang/term.js'
 
 const headings: Record<string, string> = {
@@ -21,4 +21,4 @@ export function toLeaderRows(leaderCounts: readonly LeaderCounts[]): Row[] {
 
 /** Converts the rows for JSON: objects from 4.3 on, lists of pairs before. */
 export const toLeaderTerms = (rows: readonly Row[], version: string): Term[] =>
-  rows.map((row) => (isAtLeast(version, '4.3') ? new TermMap([...row]) : row.map((pair) => [...pair])))
+  rows.map((row) => (supports(version, 'cliLeaderObjects') ? new TermMap([...row]) : row.map((pair) => [...pair])))

@@ -1,6 +1,8 @@
 import type {ReceivedMessage} from '../../client/api/messages.js'
+import * as overview from '../../client/api/overview.js'
 import type {Queue} from '../../client/api/queue.js'
-import * as versions from '../../client/api/versions.js'
+import {Retention} from '../../client/api/retention.js'
+import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Row} from '../../lib/erlang/term.js'
 import type {JsonObject} from '../../lib/json.js'
@@ -43,9 +45,6 @@ export const concatPayloads = (messages: readonly ReceivedMessage[]): Buffer =>
     ]),
   )
 
-/** The default delivery limit of quorum queues from 4.0 on. */
-const defaultDeliveryLimit = 20
-
 /**
  * Returns how many more times the most-delivered message can be requeued before the broker drops it, or `undefined` if
  * no delivery limit applies. From 4.3 on, getting and requeueing a message does not count toward the limit.
@@ -55,17 +54,12 @@ export async function countRemainingRequeues(
   queue: Queue,
   messages: readonly ReceivedMessage[],
 ): Promise<number | undefined> {
-  if (queue.type !== 'quorum' || messages.length === 0 || (await versions.isBrokerAtLeast(client, '4.3')))
-    return undefined
-  const limits = [queue.arguments['x-delivery-limit'], queue.effective_policy_definition?.['delivery-limit']]
-  const configuredLimits = limits.filter((limit) => typeof limit === 'number')
-  const limit =
-    configuredLimits.length > 0
-      ? Math.min(...configuredLimits)
-      : (await versions.isBrokerAtLeast(client, '4.0'))
-        ? defaultDeliveryLimit
-        : -1
-  if (limit < 0) return undefined
+  if (queue.type !== 'quorum' || messages.length === 0) return undefined
+  const {rabbitmq_version: version} = await overview.get(client)
+  const limit = new Retention(queue, {definition: queue.effective_policy_definition ?? {}}, version).limit(
+    'delivery-limit',
+  )
+  if (!Number.isFinite(limit) || supports(version, 'uncountedRequeues')) return undefined
   const deliveryCounts = messages.map(({properties}) =>
     Number((properties as {headers?: JsonObject}).headers?.['x-delivery-count'] ?? 0),
   )

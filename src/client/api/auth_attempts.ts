@@ -1,6 +1,4 @@
-import {translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {missingFeatureError} from './versions.js'
 
 /** Authentication attempt counters by protocol and, if the node tracks sources, by client address and user. */
 export interface AuthAttemptCounts {
@@ -19,7 +17,7 @@ export interface AuthAttemptCounts {
  */
 export async function list(client: HttpClient, node: string, isBySource: boolean): Promise<AuthAttemptCounts[]> {
   const requestPath = path`/auth/attempts/${node}` + (isBySource ? '/source' : '')
-  return client.list<AuthAttemptCounts>(requestPath, {}, {protocol: 'string'}).catch(explainMissingCounters(client))
+  return client.list<AuthAttemptCounts>(requestPath, {}, {protocol: 'string'})
 }
 
 /**
@@ -27,8 +25,4 @@ export async function list(client: HttpClient, node: string, isBySource: boolean
  *
  * @throws ToolError (69) before 3.8.10
  */
-export const reset = (client: HttpClient, node: string) =>
-  client.delete(path`/auth/attempts/${node}`).catch(explainMissingCounters(client))
-
-const explainMissingCounters = (client: HttpClient) =>
-  translateStatus({404: () => missingFeatureError(client, 'counters of login attempts', '3.8.10')})
+export const reset = (client: HttpClient, node: string) => client.delete(path`/auth/attempts/${node}`)

@@ -5,7 +5,9 @@ import type {ResponseShape} from '../http/validate.js'
 import {ignoreNotFound} from './broker_errors.js'
 import * as exchanges from './exchanges.js'
 import * as queues from './queues.js'
+import {listBindingFeatures} from './required_features.js'
 import * as session from './session.js'
+import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 export interface Binding {
@@ -157,6 +159,7 @@ export async function assertSourceAndDestinationExist(
  */
 export async function create(client: HttpClient, binding: BindingIdentity): Promise<void> {
   for (const name of [binding.source, binding.destination]) session.assertNoNewline(name)
+  await assertSupported(client, listBindingFeatures(binding.arguments))
   const body = {routing_key: binding.routing_key, arguments: binding.arguments}
   await client.post(toBindingPath(binding), body, {outcomeIfLost: 'undone'})
 }

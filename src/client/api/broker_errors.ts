@@ -1,4 +1,12 @@
-import {BrokerError, type ErrorLayout, type ExitName, HttpError, ToolError} from '../../lib/errors.js'
+import {
+  BrokerError,
+  type ErrorLayout,
+  type ExitName,
+  HttpError,
+  ignoreError,
+  ToolError,
+  UnsupportedFeature,
+} from '../../lib/errors.js'
 
 /** Defines a BrokerError that is constructed from its subject alone. `name` is its key in `errorTexts`. */
 const defineError = (
@@ -143,3 +151,7 @@ export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =
     if (!isNotFound(error)) throw error
     return undefined
   })
+
+/** Resolves to an empty list if the broker's version lacks this kind of object, so that there cannot be any. */
+export const emptyIfUnsupported = async <T>(request: Promise<T[]>): Promise<T[]> =>
+  (await request.catch(ignoreError(UnsupportedFeature))) ?? []

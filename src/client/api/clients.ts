@@ -1,10 +1,10 @@
+import {supports} from '../capabilities.js'
 import type {HttpClient} from '../http/client.js'
 import type {Channel} from './channels.js'
 import * as channels from './channels.js'
 import {type Connection, listAllProtocols} from './connections.js'
 import * as consumers from './consumers.js'
 import * as exchanges from './exchanges.js'
-import {isAtLeast} from './versions.js'
 
 /** A client that consumes from a queue or may publish to it. */
 export interface QueueClient {
@@ -76,7 +76,7 @@ export const listWithGlobalPrefetch = (
   connections: readonly Connection[],
   allChannels: readonly Channel[],
 ): string[] =>
-  isAtLeast(version, '4.0')
+  !supports(version, 'globalPrefetchReport')
     ? connections.flatMap(({name, client_properties: details}) => (details?.product === 'py-amqp' ? [name] : []))
     : allChannels.flatMap(({global_prefetch_count: limit, connection_details: details}) =>
         limit && details ? [details.name] : [],

@@ -1,5 +1,8 @@
-import {ignoreStatus, ToolError} from '../../lib/errors.js'
+import {ignoreStatus, StatisticsDisabled, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
+import type {FeatureFlag} from './features.js'
+import {listFlags} from './features.js'
+import * as health from './health.js'
 import * as nodes from './nodes.js'
 import * as session from './session.js'
 
@@ -8,13 +11,6 @@ export interface Listener {
   protocol: string
   ip_address: string
   port: number
-}
-
-/** The other fields depend on the RabbitMQ version. */
-interface FeatureFlagStatus {
-  name: string
-  state: string
-  [field: string]: unknown
 }
 
 export interface ClusterStatus {
@@ -26,10 +22,11 @@ export interface ClusterStatus {
   cluster_name: string
   /** Only on 4.x. */
   cluster_tags?: Record<string, string>
-  listeners: Listener[]
+  /** Absent if statistics are disabled. */
+  listeners?: Listener[]
   nodes: nodes.ClusterNode[]
   /** Absent if the user may not list feature flags. */
-  feature_flags?: FeatureFlagStatus[]
+  feature_flags?: FeatureFlag[]
 }
 
 const overviewFields = ['node', 'rabbitmq_version', 'erlang_version', 'product_name', 'cluster_name', 'cluster_tags']
@@ -60,11 +57,7 @@ export async function listListeners(client: HttpClient, node: string): Promise<L
   const listeners = await findListeners(client)
   if (listeners) return listeners.filter((listener) => listener.node === node)
   const user = await session.whoami(client)
-  if (session.canMonitor(user))
-    throw new ToolError(
-      'the management API hides the listeners while its statistics are disabled: enable them in the configuration of the broker.',
-      'unavailable',
-    )
+  if (session.canMonitor(user)) throw new StatisticsDisabled('listeners')
   throw new ToolError(
     `the management API hides the listeners from user '${user.name}': give the user the monitoring tag.`,
     'noPermission',
@@ -78,10 +71,20 @@ export async function listListeners(client: HttpClient, node: string): Promise<L
  * @throws ToolError (77) if the user lacks the monitoring tag, (69) if management statistics are disabled
  */
 export async function getBootState(client: HttpClient, name: string): Promise<'booted' | 'booting' | 'stopped'> {
-  const listeners = await listListeners(client, name)
+  const protocols = await listProtocols(client, name)
   if (!(await nodes.list(client, ['name', 'running'])).some((node) => node.name === name && node.running))
     return 'stopped'
-  return listeners.some(({protocol}) => /^clustering/.test(protocol)) ? 'booted' : 'booting'
+  return protocols.some((protocol) => /^clustering/.test(protocol)) ? 'booted' : 'booting'
+}
+
+/** Without statistics, only the serving node reports its protocols, in the result of a health check. */
+async function listProtocols(client: HttpClient, node: string): Promise<string[]> {
+  try {
+    return (await listListeners(client, node)).map(({protocol}) => protocol)
+  } catch (error) {
+    if (!(error instanceof StatisticsDisabled) || (await client.getServingNode()).node !== node) throw error
+    return (await health.runCheck(client, '/protocol-listener/clustering')).passed ? ['clustering'] : []
+  }
 }
 
 /** Fetches the status of the cluster: `GET /api/overview`, `GET /api/nodes` and `GET /api/feature-flags`. */
@@ -89,12 +92,16 @@ export async function getStatus(client: HttpClient): Promise<ClusterStatus> {
   const columns = [...overviewFields, ...listenerFields].join()
   const overview = await client.get<ClusterStatus>('/overview', {columns}, {listeners: 'list?'})
   const fields = [...nodeFields, 'applications.name', 'applications.version']
-  return {...overview, nodes: await nodes.list(client, fields), ...(await listFeatureFlags(client))}
+  return {
+    ...overview,
+    nodes: await health.withAlarms(client, await nodes.list(client, fields)),
+    ...(await listFeatureFlags(client)),
+  }
 }
 
 /** 3.10.8 shows feature flags only to administrators. */
 async function listFeatureFlags(client: HttpClient): Promise<Pick<ClusterStatus, 'feature_flags'>> {
-  const flags = await client.list<FeatureFlagStatus>('/feature-flags', {}, {name: 'string'}).catch(ignoreStatus(401))
+  const flags = await listFlags(client).catch(ignoreStatus(401))
   return flags ? {feature_flags: flags} : {}
 }
 

@@ -1,10 +1,11 @@
 import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
+import {supports} from '../capabilities.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ConnectionNotFound} from './broker_errors.js'
-import {noStatistics} from './statistics.js'
-import * as versions from './versions.js'
+import {assertStatistics, noStatistics} from './statistics.js'
+import {nodeSupports} from './versions.js'
 
 /** Some fields are absent without statistics, without TLS or for some protocols. */
 export interface Connection {
@@ -71,11 +72,14 @@ export function markDuplicateNames<T extends {node: string}>(items: T[], nameOf:
 export const listAllProtocols = (client: HttpClient, fields: string[]): Promise<Connection[]> =>
   client.list<Connection>('/connections', {columns: fields.join()}, {name: 'string'})
 
-const fetchConnections = async (client: HttpClient, fields: string[]) =>
-  markDuplicateNames(
-    await client.list<Connection>('/connections', {columns: [...new Set(fields)].join(',')}, connectionShape),
-    ({name}) => name,
-  )
+/** Without statistics, the API reports no protocols, and from 4.3 on no connections at all. */
+async function fetchConnections(client: HttpClient, fields: string[]): Promise<Connection[]> {
+  const query = {columns: [...new Set(fields)].join(',')}
+  const connections = await client.list<Connection>('/connections', query, connectionShape)
+  if (connections.every(({protocol}) => protocol === undefined))
+    await assertStatistics(client, 'the details of connections')
+  return markDuplicateNames(connections, ({name}) => name)
+}
 
 /**
  * Lists AMQP client connections, as rabbitmqctl does: `GET /api/connections`. Stream, MQTT and direct connections are
@@ -97,6 +101,8 @@ export async function list(client: HttpClient, fields: string[]): Promise<Connec
 export async function listOpen(client: HttpClient, scope: {vhost: string} | {node: string}): Promise<string[]> {
   const query = {...noStatistics, columns: 'name,vhost,node'}
   const connections = await client.list<Connection>('/connections', query, {name: 'string'})
+  if (connections.length === 0 && !(await nodeSupports(client, 'trackedConnections')))
+    await assertStatistics(client, 'connections')
   const isInScope = ({vhost, node}: Connection) => ('node' in scope ? node === scope.node : vhost === scope.vhost)
   return connections.filter(isInScope).map(({name}) => name)
 }
@@ -128,7 +134,7 @@ export interface CloseReason {
  */
 export async function toCloseReason(client: HttpClient, explanation: string): Promise<CloseReason> {
   const line = [...explanation.replace(/[^\P{Cc}\t]+/gu, ' ')].slice(0, 1000).join('').trim()
-  const isLatin1 = /[^\0-\x7f]/.test(line) && (await versions.isBrokerAtLeast(client, '3.12'))
+  const isLatin1 = /[^\0-\x7f]/.test(line) && (await nodeSupports(client, 'latin1CloseReason'))
   if (!isLatin1) return {header: Buffer.from(line).toString('latin1'), text: line}
   const text = line.replace(/[^\0-\xff]/gu, '?')
   return {header: text, text}
@@ -200,12 +206,11 @@ function throwPartialFailure(closedCount: number, total: number, firstError: Too
  * @throws ToolError (69) if the RabbitMQ version lacks the endpoint
  */
 export async function closeForUser(client: HttpClient, username: string, {header}: CloseReason): Promise<void> {
-  const unsupportedError = () =>
-    versions.missingFeatureError(client, 'a way to close all connections of a user', '3.10.8')
   // A retry would also close clients that have since reconnected.
-  await client
-    .delete(path`/connections/username/${username}`, {headers: {'x-reason': header}, outcomeIfLost: 'unknown'})
-    .catch(translateStatus({404: unsupportedError, 405: unsupportedError}))
+  await client.delete(path`/connections/username/${username}`, {
+    headers: {'x-reason': header},
+    outcomeIfLost: 'unknown',
+  })
 }
 
 /**
@@ -224,7 +229,7 @@ export async function listByProtocol(client: HttpClient, protocol: RegExp, field
  */
 export async function countOnNode(client: HttpClient, node: string, version: string): Promise<number> {
   const fields = ['node', 'protocol', 'type']
-  const connections = versions.isAtLeast(version, '3.12')
+  const connections = supports(version, 'nativeMqtt')
     ? await client.list<Connection>('/connections', {columns: fields.join()})
     : await list(client, fields)
   return connections.filter((connection) => connection.node === node && connection.type !== 'direct').length

@@ -1,6 +1,6 @@
 import {getProplistValue, parseTerm, termToString} from '../../lib/erlang/parse.js'
 import {getPairs, isList, type Term} from '../../lib/erlang/term.js'
-import {onStatus} from '../../lib/errors.js'
+import {ignoreError, MissingFromApi} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {compileBytePattern} from './byte_pattern.js'
 
@@ -15,8 +15,8 @@ export type DefaultPermissions = (vhost: string) => Record<'configure' | 'write'
  * @throws ToolError or SyntaxError if the configuration cannot be read
  */
 export async function getDefaultPermissions(client: HttpClient, username: string): Promise<DefaultPermissions> {
-  const text = await client.getText('/config/effective').catch(onStatus([404], () => ''))
-  if (!text.includes('default_users')) return () => undefined
+  const text = await client.getText('/config/effective').catch(ignoreError(MissingFromApi))
+  if (!text?.includes('default_users')) return () => undefined
   const settings = findValue(getProplistValue(parseTerm(text), 'rabbit', 'default_users'), username)
   if (settings === undefined) return () => undefined
   const matches = compileBytePattern(readPattern(settings, 'vhost_pattern'))

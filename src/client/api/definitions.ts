@@ -5,7 +5,10 @@ import type {HttpClient} from '../http/client.js'
 import {rejectionError, VhostNotFound} from './broker_errors.js'
 import {PermissionCleanupError, withoutCreatorPermissions} from './creator_permissions.js'
 import * as deletionMarks from './deletion_marks.js'
+import {listItemFeatures} from './required_features.js'
 import * as session from './session.js'
+import {assertAllBindingsListed} from './unavailable_queues.js'
+import {assertSupported, clusterSupports, nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 /** All definitions by category, such as `users` and `queues`, and the RabbitMQ version. */
@@ -45,6 +48,7 @@ export async function exportAll(client: HttpClient, vhost?: string): Promise<Def
     vhosts.list(client, ['name', 'metadata']),
   ])
   if (vhost !== undefined && !existingVhosts.some(({name}) => name === vhost)) throw new VhostNotFound(vhost)
+  await assertAllBindingsListed(client, vhost === undefined ? existingVhosts.map(({name}) => name) : [vhost])
   const selected = vhost === undefined ? response : selectVhost(response, vhost)
   const metadata = new Map(existingVhosts.map((vhost) => [vhost.name, vhost.metadata as JsonObject | undefined]))
   const limits = new Map(
@@ -94,13 +98,17 @@ export function selectVhost(definitions: JsonObject, vhost: string): Record<stri
  * caller's permissions have to be reset, are imported first.
  *
  * @throws VhostNotFound (65) on 3.x
+ * @throws UnsupportedFeature (69) before any change, for definitions that the RabbitMQ version would ignore
  * @throws ToolError (69) with the broker's message if it rejects the definitions
  * @throws PermissionCleanupError (3)
  */
 export async function importAll(client: HttpClient, definitions: JsonObject): Promise<void> {
   const existing = new Set((await vhosts.list(client, ['name'])).map(({name}) => name))
   const newVhosts = getItems(definitions, 'vhosts').filter(({name}) => typeof name === 'string' && !existing.has(name))
+  await assertImportable(client, definitions, newVhosts)
   const body = {...repairOperatorPolicies(definitions)}
+  if (Array.isArray(body.users) && !(await nodeSupports(client, 'userTagLists')))
+    body.users = getItems(body, 'users').map((user) => ({...user, tags: [user.tags ?? []].flat().join()}))
   await deletionMarks.clearBeforeImport(client, getItems(definitions, 'exchanges'))
   let cleanupError: PermissionCleanupError | undefined
   try {
@@ -118,13 +126,35 @@ export async function importAll(client: HttpClient, definitions: JsonObject): Pr
   if (cleanupError) throw cleanupError
 }
 
+/** @throws UnsupportedFeature (69) if the broker would reject or ignore a part of the definitions */
+async function assertImportable(client: HttpClient, definitions: JsonObject, newVhosts: JsonObject[]): Promise<void> {
+  const newItems = (category: string) => (category === 'vhosts' ? newVhosts : getItems(definitions, category))
+  const names = Object.keys(identityFields).flatMap((category) =>
+    newItems(category).flatMap((item) => listItemFeatures(category, item)),
+  )
+  await assertSupported(client, [...new Set(names)])
+  const existingItems = getItems(definitions, 'vhosts').filter((item) => !newVhosts.includes(item))
+  if (existingItems.length === 0 || (await clusterSupports(client, 'vhostMetadataUpdate'))) return
+  const liveVhosts = await vhosts.list(client, ['name', 'description', 'tags'])
+  const isChanged = (item: JsonObject) => {
+    const {description = '', tags = []} = liveVhosts.find(({name}) => name === item.name) ?? {}
+    const fields = Object.fromEntries(listFields(item))
+    return (fields.description || description) !== description || String(fields.tags ?? tags) !== String(tags)
+  }
+  if (existingItems.some(isChanged)) await assertSupported(client, ['vhostMetadataUpdate'])
+}
+
 /** @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite */
 async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {
   const names = items.map(({name}) => String(name))
   try {
-    await withoutCreatorPermissions(client, names, (outcomeIfLost) =>
-      client.post('/definitions', {vhosts: items}, {outcomeIfLost}),
-    )
+    // An import into 3.8.19 would lose the descriptions.
+    if (!(await nodeSupports(client, 'vhostMetadataUpdate')))
+      for (const item of items) await vhosts.create(client, String(item.name), toVhostMetadata(item))
+    else
+      await withoutCreatorPermissions(client, names, (outcomeIfLost) =>
+        client.post('/definitions', {vhosts: items}, {outcomeIfLost}),
+      )
     return undefined
   } catch (error) {
     if (!(error instanceof PermissionCleanupError)) throw error
@@ -132,6 +162,11 @@ async function importNewVhosts(client: HttpClient, items: JsonObject[], permissi
     const isOverwritten = (name: string) => permissions.some(({user, vhost}) => user === caller && vhost === name)
     return error.vhosts.every(isOverwritten) ? undefined : error
   }
+}
+
+function toVhostMetadata(item: JsonObject) {
+  const {description = '', tags = []} = Object.fromEntries(listFields(item))
+  return {description: String(description), tags: session.parseTags(tags as string[] | string)}
 }
 
 /**

@@ -1,9 +1,9 @@
 import {compareBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
+import {type Capability, supports} from '../capabilities.js'
 import {compileBytePattern} from './byte_pattern.js'
 import type {NamedPolicy, Policy} from './policies.js'
-import {isAtLeast} from './versions.js'
 
 /** What policies are matched against: an exchange name, or a queue name and type. The object need not exist. */
 export type PolicyTarget = {queue: string; type: string} | {exchange: string}
@@ -181,36 +181,40 @@ const lowerWinsSettings = new Set([
   'delivery-limit',
 ])
 
-/**
- * Policy keys that a queue type does not support, by RabbitMQ version. Taken from `capabilities` in the type's Erlang
- * module.
- */
-interface UnsupportedSettings {
-  always: string
-  since: Record<string, string>
-  before: Record<string, string>
-}
-
 const selectorSettings = 'selector-fields selector-field-max-bytes'
 const classicOnlySettings =
   'max-priority queue-mode queue-master-locator ha-mode ha-params ha-sync-mode ha-sync-batch-size ha-promote-on-shutdown ha-promote-on-failure'
 
-const unsupportedByQueueType: Partial<Record<string, UnsupportedSettings>> = {
-  classic: {
-    always: 'max-age stream-max-segment-size-bytes initial-cluster-size delivery-limit dead-letter-strategy',
-    since: {'3.12.7': 'max-in-memory-length max-in-memory-bytes target-group-size', '4.3': selectorSettings},
-    before: {'4.0': 'queue-leader-locator'},
-  },
-  quorum: {
-    always: `${classicOnlySettings} max-age stream-max-segment-size-bytes initial-cluster-size`,
-    since: {'4.3': selectorSettings},
-    before: {'4.2': 'single-active-consumer'},
-  },
-  stream: {
-    always: `${classicOnlySettings} expires message-ttl dead-letter-exchange dead-letter-routing-key dead-letter-strategy max-length max-in-memory-length max-in-memory-bytes overflow delivery-limit`,
-    since: {'3.12.7': 'target-group-size', '4.3': selectorSettings},
-    before: {'4.2': 'single-active-consumer'},
-  },
+/** Policy keys, separated by spaces, that a queue type does not support: always, or `with` or `without` a capability. */
+interface UnsupportedSettings {
+  keys: string
+  with?: Capability
+  without?: Capability
+}
+
+/** Taken from `capabilities` in the Erlang module of each type. */
+const unsupportedByQueueType: Partial<Record<string, readonly UnsupportedSettings[]>> = {
+  classic: [
+    {keys: 'max-age stream-max-segment-size-bytes initial-cluster-size delivery-limit dead-letter-strategy'},
+    {keys: 'max-in-memory-length max-in-memory-bytes target-group-size', with: 'strictClassicPolicies'},
+    {keys: selectorSettings, with: 'strictQueueArguments'},
+    {keys: 'queue-leader-locator', without: 'classicLeaderLocator'},
+  ],
+  quorum: [
+    {keys: `${classicOnlySettings} max-age stream-max-segment-size-bytes initial-cluster-size`},
+    {keys: selectorSettings, with: 'strictQueueArguments'},
+    {keys: 'message-ttl', without: 'quorumMessageTtl'},
+    {keys: 'single-active-consumer', without: 'singleActiveConsumerPolicies'},
+  ],
+  stream: [
+    {
+      keys: `${classicOnlySettings} expires message-ttl dead-letter-exchange dead-letter-routing-key dead-letter-strategy`,
+    },
+    {keys: 'max-length max-in-memory-length max-in-memory-bytes overflow delivery-limit'},
+    {keys: 'target-group-size', with: 'strictClassicPolicies'},
+    {keys: selectorSettings, with: 'strictQueueArguments'},
+    {keys: 'single-active-consumer', without: 'singleActiveConsumerPolicies'},
+  ],
 }
 
 const unsupportedSettingsCache = new Map<string, Set<string>>()
@@ -220,11 +224,10 @@ function listUnsupportedSettings(type: string, version: string): Set<string> {
   const key = `${type} ${version}`
   const cached = unsupportedSettingsCache.get(key)
   if (cached) return cached
-  const {always = '', since = {}, before = {}} = unsupportedByQueueType[type] ?? {}
-  const newlyUnsupported = Object.entries(since).filter(([minVersion]) => isAtLeast(version, minVersion))
-  const notYetSupported = Object.entries(before).filter(([minVersion]) => !isAtLeast(version, minVersion))
-  const conditional = [...newlyUnsupported, ...notYetSupported].map(([, names]) => names)
-  const settings = new Set([always, ...conditional].flatMap((names) => names.split(' ')))
+  const groups = (unsupportedByQueueType[type] ?? []).filter(
+    (group) => (!group.with || supports(version, group.with)) && !(group.without && supports(version, group.without)),
+  )
+  const settings = new Set(groups.flatMap(({keys}) => keys.split(' ')))
   unsupportedSettingsCache.set(key, settings)
   return settings
 }

@@ -1,4 +1,4 @@
-import {isAtLeast} from './versions.js'
+import {supports} from '../capabilities.js'
 
 /** The applications of Erlang/OTP and of the RabbitMQ core, across all versions. They are not plugins. */
 const coreApplications = new Set(
@@ -18,4 +18,4 @@ const coreApplications = new Set(
  * @param version the RabbitMQ version; the core depends on `cowlib` from 4.1 on
  */
 export const isCoreApplication = (name: string, version: string): boolean =>
-  coreApplications.has(name) || (name === 'cowlib' && isAtLeast(version, '4.1'))
+  coreApplications.has(name) || (name === 'cowlib' && supports(version, 'cowlibInCore'))

@@ -1,8 +1,8 @@
 import {type HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {FeatureFlagUnsupported, rejectionError} from './broker_errors.js'
+import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from './broker_errors.js'
 import * as nodeVersions from './node_versions.js'
-import {missingFeatureError} from './versions.js'
+import {assertSupported} from './versions.js'
 
 export interface FeatureFlag {
   name: string
@@ -19,9 +19,9 @@ export interface DeprecatedFeature extends Pick<FeatureFlag, 'name' | 'provided_
   state?: string
 }
 
-/** Lists the feature flags: `GET /api/feature-flags`. */
+/** Lists the feature flags: `GET /api/feature-flags`. There are none before 3.8. */
 export const listFlags = (client: HttpClient) =>
-  client.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'})
+  emptyIfUnsupported(client.list<FeatureFlag>('/feature-flags', {}, {name: 'string', state: 'string'}))
 
 /**
  * 3.13 also has a flag of this name, so 4.2.5 enables it in a mixed-version cluster. Some nodes then reject every
@@ -39,6 +39,7 @@ const khepriFlag = 'khepri_db'
  */
 export async function enableFlag(client: HttpClient, name: string, hasOptedIn: boolean): Promise<void> {
   const flag = (await listFlags(client)).find((candidate) => candidate.name === name)
+  if (!flag) await assertSupported(client, ['featureFlags'])
   if (!flag) throw new FeatureFlagUnsupported(name)
   if (flag.stability === 'experimental' && !hasOptedIn) {
     throw new ToolError(
@@ -96,7 +97,5 @@ async function enable(client: HttpClient, name: string): Promise<void> {
  * @throws ToolError (69) before 3.13
  */
 export async function listDeprecated(client: HttpClient, scope: 'all' | 'used'): Promise<DeprecatedFeature[]> {
-  return client
-    .list<DeprecatedFeature>(`/deprecated-features${scope === 'used' ? '/used' : ''}`, {}, {name: 'string'})
-    .catch(translateStatus({404: () => missingFeatureError(client, 'a list of deprecated features', '3.13')}))
+  return client.list<DeprecatedFeature>(`/deprecated-features${scope === 'used' ? '/used' : ''}`, {}, {name: 'string'})
 }

@@ -1,8 +1,6 @@
-import {HttpError} from '../../lib/errors.js'
+import {HttpError, ignoreError, UnsupportedFeature} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ignoreNotFound} from './broker_errors.js'
 import * as nodes from './nodes.js'
-import {isBrokerAtLeast, missingFeatureError} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 /** A resource alarm on one node. File descriptor alarms exist up to 4.2, and only the serving node reports them. */
@@ -60,7 +58,8 @@ export type HealthCheckResult = ({passed: true} | {passed: false}) & HealthCheck
  * Runs a health check on the serving node: `GET /api/health/checks{check}` (since 3.8.10).
  *
  * @param check the rest of the path, such as `/alarms`
- * @throws HttpError for any status but 200 and 503, such as 404 if the RabbitMQ version lacks the check
+ * @throws UnsupportedFeature (69) if the RabbitMQ version lacks the check
+ * @throws HttpError for any other status but 200 and 503
  * @see https://www.rabbitmq.com/docs/http-api-reference#get-apihealthchecksalarms
  */
 export async function runCheck(client: HttpClient, check: string): Promise<HealthCheckResult> {
@@ -73,24 +72,16 @@ export async function runCheck(client: HttpClient, check: string): Promise<Healt
   }
 }
 
-/**
- * Runs a check that has no fallback.
- *
- * @throws ToolError (69) if the RabbitMQ version lacks it
- */
-const runRequiredCheck = (client: HttpClient, check: string, subject: string, since: string) =>
-  runCheck(client, check).catch(async (error) => {
-    // 3.10.8 responds with 400 to an unknown path that contains anything but letters.
-    const isUnsupported = HttpError.is(error, 400, 404) && !(await isBrokerAtLeast(client, since))
-    throw isUnsupported ? await missingFeatureError(client, `a health check for ${subject}`, since) : error
-  })
+/** Like `runCheck`, but returns `undefined` if the RabbitMQ version lacks the check. */
+const runCheckIfSupported = (client: HttpClient, check: string) =>
+  runCheck(client, check).catch(ignoreError(UnsupportedFeature))
 
 /**
  * Lists the alarms in the cluster: `GET /api/health/checks/alarms`, or `GET /api/nodes` on 3.8.9, which has no health
  * checks.
  */
 export async function listAlarms(client: HttpClient): Promise<Alarm[]> {
-  const result = await ignoreNotFound(runCheck(client, '/alarms'))
+  const result = await runCheckIfSupported(client, '/alarms')
   return result ? readAlarms(result) : listNodeAlarms(client)
 }
 
@@ -100,8 +91,22 @@ export async function listAlarms(client: HttpClient): Promise<Alarm[]> {
  * @param node the name of the serving node, for the fallback
  */
 export async function listLocalAlarms(client: HttpClient, node: string | undefined): Promise<Alarm[]> {
-  const result = await ignoreNotFound(runCheck(client, '/local-alarms'))
+  const result = await runCheckIfSupported(client, '/local-alarms')
   return result ? readAlarms(result) : (await listNodeAlarms(client)).filter((alarm) => alarm.node === node)
+}
+
+/** Completes the alarms of running nodes that have no statistics: `GET /api/health/checks/alarms`, if there is one. */
+export async function withAlarms<T extends nodes.ClusterNode>(client: HttpClient, members: T[]): Promise<T[]> {
+  const isUnknown = ({running, mem_alarm}: T) => running && mem_alarm === undefined
+  if (!members.some(isUnknown)) return members
+  const alarms = await listAlarms(client)
+  const hasAlarm = (name: string, kind: Alarm['resource']) =>
+    alarms.some(({node, resource}) => node === name && resource === kind)
+  return members.map((node) =>
+    isUnknown(node)
+      ? {...node, mem_alarm: hasAlarm(node.name, 'memory'), disk_free_alarm: hasAlarm(node.name, 'disk')}
+      : node,
+  )
 }
 
 async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
@@ -116,7 +121,7 @@ async function listNodeAlarms(client: HttpClient): Promise<Alarm[]> {
  * @param node the name of the serving node, for the fallback
  */
 export async function listDownVhosts(client: HttpClient, node: string | undefined): Promise<string[]> {
-  const result = await ignoreNotFound(runCheck(client, '/virtual-hosts'))
+  const result = await runCheckIfSupported(client, '/virtual-hosts')
   if (!result) return vhosts.listDownOn(client, `${node}`)
   return result.passed ? [] : result['virtual-hosts']
 }
@@ -127,7 +132,7 @@ export async function listDownVhosts(client: HttpClient, node: string | undefine
  * @throws ToolError (69) before 3.8.10
  */
 export const checkCertificates = (client: HttpClient, within: number | bigint, unit: string) =>
-  runRequiredCheck(client, path`/certificate-expiration/${`${within}`}/${unit}`, 'certificates', '3.8.10')
+  runCheck(client, path`/certificate-expiration/${`${within}`}/${unit}`)
 
 /**
  * Checks whether stopping the serving node would cost a queue its quorum:
@@ -135,8 +140,7 @@ export const checkCertificates = (client: HttpClient, within: number | bigint, u
  *
  * @throws ToolError (69) before 3.8.10
  */
-export const checkQuorum = (client: HttpClient) =>
-  runRequiredCheck(client, '/node-is-quorum-critical', 'quorums', '3.8.10')
+export const checkQuorum = (client: HttpClient) => runCheck(client, '/node-is-quorum-critical')
 
 /**
  * Checks whether stopping the serving node would leave a mirrored queue without a synchronised replica:
@@ -144,16 +148,14 @@ export const checkQuorum = (client: HttpClient) =>
  *
  * @throws ToolError (69) before 3.8.10
  */
-export const checkMirrors = (client: HttpClient) =>
-  runRequiredCheck(client, '/node-is-mirror-sync-critical', 'queue mirrors', '3.8.10')
+export const checkMirrors = (client: HttpClient) => runCheck(client, '/node-is-mirror-sync-critical')
 
 /**
  * Checks that the metadata store is initialized: `GET /api/health/checks/metadata-store/initialized` (since 4.0.6).
  *
  * @throws ToolError (69) on earlier versions
  */
-export const checkMetadataStore = (client: HttpClient) =>
-  runRequiredCheck(client, '/metadata-store/initialized', 'the metadata store', '4.0.6')
+export const checkMetadataStore = (client: HttpClient) => runCheck(client, '/metadata-store/initialized')
 
 /**
  * Checks that the metadata store is initialized and has data:
@@ -162,7 +164,7 @@ export const checkMetadataStore = (client: HttpClient) =>
  * @throws ToolError (69) on earlier versions
  */
 export const checkMetadataStoreWithData = (client: HttpClient) =>
-  runRequiredCheck(client, '/metadata-store/initialized/with-data', 'the metadata store', '4.0.6')
+  runCheck(client, '/metadata-store/initialized/with-data')
 
 /**
  * Checks that the cluster has reached its target size: `GET /api/health/checks/reached-target-cluster-size` (since
@@ -170,8 +172,7 @@ export const checkMetadataStoreWithData = (client: HttpClient) =>
  *
  * @throws ToolError (69) on earlier versions
  */
-export const checkClusterSize = (client: HttpClient) =>
-  runRequiredCheck(client, '/reached-target-cluster-size', 'the cluster size', '4.2.4')
+export const checkClusterSize = (client: HttpClient) => runCheck(client, '/reached-target-cluster-size')
 
 /**
  * Checks for quorum queues without an elected leader (since 4.1.0):
@@ -184,7 +185,7 @@ export function checkLeaders(client: HttpClient, pattern: string, vhost?: string
   // A path segment cannot be empty, `.` or `..`, so such a pattern is wrapped in a non-capturing group.
   const segment = /^\.{0,2}$/.test(pattern) ? `(?:${pattern})` : pattern
   const suffix = vhost === undefined ? path`/all-vhosts/pattern/${segment}` : path`/vhost/${vhost}/pattern/${segment}`
-  return runRequiredCheck(client, `/quorum-queues-without-elected-leaders${suffix}`, 'queue leaders', '4.1.0')
+  return runCheck(client, `/quorum-queues-without-elected-leaders${suffix}`)
 }
 
 /**

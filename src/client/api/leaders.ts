@@ -3,8 +3,8 @@ import {MissingFromApi} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
-import * as overview from './overview.js'
 import type {Queue} from './queue.js'
+import {nodeSupports} from './versions.js'
 
 /** The number of leaders on a node, by queue type. */
 export interface LeaderCounts {
@@ -49,7 +49,7 @@ export async function rebalance(client: HttpClient, type: string): Promise<Leade
 
 /** Lists the queue types that the broker can rebalance, based on its version: `GET /api/overview`. */
 export const listTypes = async (client: HttpClient): Promise<string[]> =>
-  (await overview.getMajorVersion(client)) < 4 ? ['quorum', 'classic'] : ['quorum', 'stream']
+  (await nodeSupports(client, 'mirroring')) ? ['quorum', 'classic'] : ['quorum', 'stream']
 
 /** Lists the replicated queues that have a leader, in a stable order. */
 async function listReplicated(client: HttpClient, types: string[]): Promise<Queue[]> {

@@ -1,8 +1,8 @@
 import {compareBytes} from '../../lib/byte_order.js'
-import {HttpError, InvalidName, ignoreError, ToolError} from '../../lib/errors.js'
+import {HttpError, InvalidName, ignoreError, ToolError, UnsupportedFeature} from '../../lib/errors.js'
 import type {Json, JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from './broker_errors.js'
+import {emptyIfUnsupported, ParameterNotFound, rejectionError, UserNotFound, VhostNotFound} from './broker_errors.js'
 import * as parameters from './parameters.js'
 import * as users from './users.js'
 import * as vhosts from './vhosts.js'
@@ -41,7 +41,9 @@ export async function getForVhost(client: HttpClient, vhost: string): Promise<Li
 
 /** Lists the virtual hosts that have limits: `GET /api/vhost-limits`. */
 export async function listForVhosts(client: HttpClient): Promise<VhostLimits[]> {
-  const response = await client.list<LimitsResponse<'vhost'>>('/vhost-limits', {}, {vhost: 'string', value: 'object'})
+  const response = await emptyIfUnsupported(
+    client.list<LimitsResponse<'vhost'>>('/vhost-limits', {}, {vhost: 'string', value: 'object'}),
+  )
   return response.map(({vhost, value}) => ({vhost, limits: sortByName(value)}))
 }
 
@@ -82,7 +84,7 @@ export async function getForUser(client: HttpClient, username: string): Promise<
     return first ? sortByName(first.value) : {}
   } catch (error) {
     if (HttpError.is(error, 404)) throw new UserNotFound(username)
-    if (!(error instanceof InvalidName)) throw error
+    if (!(error instanceof InvalidName || error instanceof UnsupportedFeature)) throw error
     if (!(await users.exists(client, username))) throw new UserNotFound(username)
     return (await listForUsers(client)).find(({user}) => user === username)?.limits ?? {}
   }
@@ -90,7 +92,9 @@ export async function getForUser(client: HttpClient, username: string): Promise<
 
 /** Lists the users that have limits: `GET /api/user-limits`. */
 export async function listForUsers(client: HttpClient): Promise<UserLimits[]> {
-  const response = await client.list<LimitsResponse<'user'>>('/user-limits', {}, {user: 'string', value: 'object'})
+  const response = await emptyIfUnsupported(
+    client.list<LimitsResponse<'user'>>('/user-limits', {}, {user: 'string', value: 'object'}),
+  )
   return response.map(({user, value}) => ({user, limits: sortByName(value)}))
 }
 

@@ -5,7 +5,7 @@ import {listMatching} from './effective_policy.js'
 import * as overview from './overview.js'
 import * as policies from './policies.js'
 import * as queues from './queues.js'
-import * as versions from './versions.js'
+import {assertSupported} from './versions.js'
 
 type NamedPolicy = policies.NamedPolicy
 
@@ -18,8 +18,7 @@ type NamedPolicy = policies.NamedPolicy
  */
 export async function listForQueue(client: HttpClient, vhost: string, name: string): Promise<NamedPolicy[]> {
   const {rabbitmq_version: version} = await overview.get(client)
-  if (!versions.isAtLeast(version, '3.10'))
-    throw await versions.missingFeatureError(client, 'the present rules for matching policies', '3.10')
+  await assertSupported(client, ['policyMatching'])
   const {type, policy} = await queues.get(client, vhost, name, ['type', 'policy'])
   const vhostPolicies = await policies.listInVhost(client, 'policies', vhost)
   return sortEffectiveFirst(listMatching(vhostPolicies, {queue: name, type}, version), policy)

@@ -6,6 +6,7 @@ import {ExchangeNotFound} from './broker_errors.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
 import {assertAvailable} from './unavailable_queues.js'
+import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 /** The properties of a message by their AMQP names, including its headers. */
@@ -95,7 +96,10 @@ export async function get(
   {count, ackMode, truncate}: {count: number; ackMode: AckMode; truncate?: number | undefined},
 ): Promise<ReceivedMessage[]> {
   session.assertNoNewline(name)
-  const body = {count, ackmode: apiAckModes[ackMode], encoding: 'auto', ...(truncate !== undefined && {truncate})}
+  if (ackMode === 'reject') await assertSupported(client, ['messageRejection'])
+  // 3.6 reads `requeue`, and later versions `ackmode`.
+  const disposition = {ackmode: apiAckModes[ackMode], requeue: ackMode === 'keep'}
+  const body = {count, ...disposition, encoding: 'auto', ...(truncate !== undefined && {truncate})}
   const requestPath = path`/queues/${vhost}/${name}/get`
   try {
     const {value, source} = await (ackMode === 'keep'

@@ -1,9 +1,11 @@
 import {ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
+import {supports} from '../capabilities.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound, rejectionError} from './broker_errors.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
+import {assertStatistics} from './statistics.js'
 
 /** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues`. Requires statistics. */
 export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
@@ -56,7 +58,7 @@ export async function cancel(client: HttpClient, vhost: string, name: string): P
  */
 export async function assertMirroringSupported(client: HttpClient): Promise<void> {
   const {rabbitmq_version: version} = await overview.get(client)
-  if (Number.parseInt(version, 10) < 4) return
+  if (supports(version, 'mirroring')) return
   throw new ToolError(
     `RabbitMQ ${version} cannot mirror classic queues (3.13 was the last release that could): use quorum queues instead.`,
     'unavailable',
@@ -73,7 +75,8 @@ async function waitUntilSynchronised(client: HttpClient, vhost: string, name: st
     if (state === 'syncing') resetTimeout()
     return slave_nodes.every((node) => synchronised_slave_nodes.includes(node))
   }
-  if (await poll(isSynchronised, {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: idleTimeoutMs})) return
+  const wait = () => poll(isSynchronised, {until: Boolean, intervalMs: pollIntervalMs, timeoutMs: idleTimeoutMs})
+  if (await client.waitFor(`the mirrors of queue '${name}' to synchronise`, wait)) return
   throw new ToolError(
     `the broker stopped before the mirrors of queue '${name}' were synchronised: try again.`,
     'unavailable',
@@ -87,5 +90,6 @@ async function getClassicQueue(client: HttpClient, vhost: string, name: string):
   await assertMirroringSupported(client)
   if (!queue) throw rejectionError('not_found')
   if (queue.type !== 'classic') throw rejectionError(`${queue.type}_queue_not_supported`)
+  await assertStatistics(client, 'mirrors')
   return queue
 }

@@ -5,7 +5,8 @@ import {toPrefixPattern} from './byte_pattern.js'
 import type {Connection} from './connections.js'
 import type {ClusterNode} from './nodes.js'
 import type {Queue} from './queue.js'
-import {queueTotalsOnly} from './statistics.js'
+import {availabilityFields, isAvailable} from './queue_counts.js'
+import {noStatistics, queueTotalsOnly} from './statistics.js'
 import * as vhosts from './vhosts.js'
 
 /** The rate and history of a metric, from one of the API's `*_details` fields. */
@@ -119,6 +120,16 @@ export async function listQueues(
       throw vhost !== undefined && HttpError.is(error, 404) ? await vhosts.explainNotFound(client, vhost) : error
     })
   return {items, total}
+}
+
+/**
+ * Lists the queues of a selection that are down: `GET /api/queues[/{vhost}]`. `listQueues` omits those of a killed
+ * node. The request is not paginated, so send it only while a node is down.
+ */
+export async function listDownQueues(client: HttpClient, {vhost, filter}: QueueSelection): Promise<MonitoredQueue[]> {
+  const query = {columns: ['vhost', 'name', ...availabilityFields].join(), ...noStatistics}
+  const queues = await client.list<MonitoredQueue>(vhost === undefined ? '/queues' : path`/queues/${vhost}`, query)
+  return queues.filter((queue) => !isAvailable(queue) && queue.name.toLowerCase().includes(filter.toLowerCase()))
 }
 
 const queueColumns = `consumers,messages_ready,messages_unacknowledged,messages_details.samples,memory,state,node,leader,members,policy,${rateColumns}`

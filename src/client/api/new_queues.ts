@@ -2,6 +2,7 @@ import {ignoreError, TimedOut} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import type {Queue} from './queue.js'
+import {hasStatistics} from './statistics.js'
 
 /** Statistics are collected every 5 seconds, and quorum queues report at the same interval. */
 const statisticsTimeoutMs = 10_000
@@ -54,7 +55,9 @@ export async function fillMissingFields(
     return result
   }
   const until = (queues: Queue[]) => !queues.some(isPending)
-  const polling = poll(refill, {initial: result, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs})
+  const polling = client.waitFor('the statistics of new queues', () =>
+    poll(refill, {initial: result, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs}),
+  )
   // When --timeout expires, an incomplete list is better than none.
   return (await polling.catch(ignoreError(TimedOut))) ?? result
 }
@@ -62,10 +65,3 @@ export async function fillMissingFields(
 const getKey = ({vhost, name}: Queue) => JSON.stringify([vhost, name])
 
 const indexByName = (queues: Queue[]) => new Map(queues.map((queue) => [getKey(queue), queue]))
-
-/**
- * Whether management statistics are enabled: `GET /api/overview`. They are disabled in the plain Docker image, for
- * example.
- */
-export const hasStatistics = async (client: HttpClient) =>
-  !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats

@@ -1,6 +1,7 @@
 import {poll} from '../../lib/poll.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
+import {assertStatistics} from './statistics.js'
 
 export interface NodeVersion {
   name: string
@@ -34,7 +35,11 @@ export async function list(client: HttpClient): Promise<NodeVersion[]> {
  */
 export async function listWhenReported(client: HttpClient): Promise<NodeVersion[]> {
   const until = (members: NodeVersion[]) => !isAwaitingStatistics(members)
-  return poll(() => list(client), {until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs})
+  const initial = await list(client)
+  if (!until(initial)) await assertStatistics(client, 'the versions of other nodes')
+  return client.waitFor('all nodes to report their versions', () =>
+    poll(() => list(client), {initial, until, intervalMs: pollIntervalMs, timeoutMs: statisticsTimeoutMs}),
+  )
 }
 
 const isAwaitingStatistics = (members: readonly NodeVersion[]) =>

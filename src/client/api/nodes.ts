@@ -2,7 +2,7 @@ import {ignoreStatus, ToolError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {NodeNotRunning} from './broker_errors.js'
 import * as overview from './overview.js'
-import {noStatistics} from './statistics.js'
+import {assertStatistics, noStatistics} from './statistics.js'
 import * as vhosts from './vhosts.js'
 
 /** A node that is stopped or has just started has only a name, a type and `running`. */
@@ -10,7 +10,7 @@ export interface ClusterNode {
   name: string
   type: 'disc' | 'ram'
   running: boolean
-  /** Only on 4.x. */
+  /** From 3.11.19 and 3.12.1 on. */
   being_drained?: boolean
   /** The nodes from which this one is partitioned. */
   partitions?: string[]
@@ -92,9 +92,16 @@ export async function assertMember(client: HttpClient, name: string): Promise<vo
   throw new NodeNotRunning(name, client.url, (await overview.get(client)).node)
 }
 
-/** Lists the log destinations of a node, which are file paths or names such as `<stdout>`: `GET /api/nodes/{name}`. */
-export const listLogFiles = async (client: HttpClient, name: string): Promise<string[]> =>
-  (await client.get<Partial<ClusterNode>>(path`/nodes/${name}`, {columns: 'log_files'})).log_files ?? []
+/**
+ * Lists the log destinations of a node, which are file paths or names such as `<stdout>`: `GET /api/nodes/{name}`.
+ *
+ * @throws StatisticsDisabled (69)
+ */
+export async function listLogFiles(client: HttpClient, name: string): Promise<string[]> {
+  const node = await client.get<Partial<ClusterNode>>(path`/nodes/${name}`, {columns: 'log_files,log_file'})
+  if (!node.log_files) await assertStatistics(client, 'log files')
+  return node.log_files ?? []
+}
 
 /** Memory in bytes by category. Use the largest of the totals, not their sum. */
 export interface MemoryBreakdown {

@@ -1,29 +1,8 @@
-import type {HttpClient} from '../http/client.js'
+import type {HttpClient, ServingNode} from '../http/client.js'
 import {noStatistics} from './statistics.js'
 
-export interface Overview {
-  node: string
-  rabbitmq_version: string
-}
-
-const cache = new WeakMap<HttpClient, Promise<Overview>>()
-
-/**
- * Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached per client, unless the request
- * fails.
- */
-export function get(client: HttpClient): Promise<Overview> {
-  const cached = cache.get(client)
-  if (cached) return cached
-  const query = {columns: 'node,rabbitmq_version', ...noStatistics}
-  const response = client.get<Overview>('/overview', query, {rabbitmq_version: 'string'})
-  cache.set(client, response)
-  response.catch(() => cache.delete(client))
-  return response
-}
-
-/** Returns the major RabbitMQ version, such as 4 for 4.0.5: `GET /api/overview` (cached). */
-export const getMajorVersion = async (client: HttpClient) => Number.parseInt((await get(client)).rabbitmq_version, 10)
+/** Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached per client. */
+export const get = (client: HttpClient): Promise<ServingNode> => client.getServingNode()
 
 interface ErlangRuntime {
   erlang_version: string

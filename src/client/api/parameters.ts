@@ -3,6 +3,8 @@ import type {Json} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as policies from './policies.js'
+import {listItemFeatures} from './required_features.js'
+import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 /** A runtime parameter of a virtual host. The component `policy` has separate endpoints. */
@@ -41,6 +43,7 @@ export async function listInVhost(client: HttpClient, vhost: string): Promise<Pa
  * @throws ToolError (69) with the broker's message if it rejects the parameter
  */
 export async function set(client: HttpClient, {vhost, component, name, value}: Parameter): Promise<void> {
+  await assertSupported(client, listItemFeatures('parameters', {component, value}))
   await client
     .put(path`/parameters/${component}/${vhost}/${name}`, {value})
     .catch(

@@ -1,9 +1,18 @@
 import {compareBytes} from '../../lib/byte_order.js'
-import {type BrokerError, HttpError, InvalidName, onStatus, ToolError} from '../../lib/errors.js'
+import {
+  type BrokerError,
+  HttpError,
+  InvalidName,
+  ignoreError,
+  onStatus,
+  ToolError,
+  UnsupportedFeature,
+} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ExchangeNotFound, InvalidRegexp, UserNotFound, VhostNotFound} from './broker_errors.js'
-import * as overview from './overview.js'
+import {ExchangeNotFound, emptyIfUnsupported, InvalidRegexp, UserNotFound, VhostNotFound} from './broker_errors.js'
+import * as session from './session.js'
 import * as users from './users.js'
+import {nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 export interface Permissions {
@@ -48,6 +57,16 @@ export const listForUser = (client: HttpClient, username: string) =>
   listGrants<Grant>(client, 'permissions', 'user', username)
 
 /**
+ * Lists the permissions of the authenticated user, who must be an administrator: `GET /api/users/{user}/permissions`.
+ *
+ * @returns `undefined` if OAuth 2, LDAP or another backend authenticates the user, since the API does not know them
+ */
+export async function findOwn(client: HttpClient): Promise<Grant[] | undefined> {
+  const {name, is_internal_user: isInternal = true} = await session.whoami(client)
+  return isInternal ? listForUser(client, name).catch(ignoreError(UserNotFound)) : undefined
+}
+
+/**
  * Lists the topic permissions in a virtual host: `GET /api/vhosts/{vhost}/topic-permissions`.
  *
  * @throws VhostNotFound (65)
@@ -63,7 +82,7 @@ export const listTopicsInVhost = (client: HttpClient, vhost: string) =>
 export const listTopicsForUser = (client: HttpClient, username: string) =>
   listGrants<TopicGrant>(client, 'topic-permissions', 'user', username)
 
-/** If the name is not a valid path segment, filters the grants from `GET /api/{resource}`. */
+/** If the name is not a valid path segment, filters the grants from `GET /api/{resource}`. 3.6 has no topic permissions. */
 async function listGrants<G extends Grantee>(
   client: HttpClient,
   resource: Resource,
@@ -75,10 +94,10 @@ async function listGrants<G extends Grantee>(
     return await client.list<G>(path`/${isUser ? 'users' : 'vhosts'}/${name}/${resource}`)
   } catch (error) {
     if (HttpError.is(error, 404)) throw isUser ? new UserNotFound(name) : await vhosts.explainNotFound(client, name)
-    if (!(error instanceof InvalidName)) throw error
+    if (!(error instanceof InvalidName || error instanceof UnsupportedFeature)) throw error
     if (isUser && !(await users.exists(client, name))) throw new UserNotFound(name)
     if (!isUser && !(await vhosts.exists(client, name))) throw new VhostNotFound(name)
-    return (await client.list<G>(`/${resource}`)).filter((grant) => grant[owner] === name)
+    return (await emptyIfUnsupported(client.list<G>(`/${resource}`))).filter((grant) => grant[owner] === name)
   }
 }
 
@@ -135,7 +154,7 @@ async function toInvalidRegexp(
 ): Promise<InvalidRegexp | undefined> {
   const [kind, pattern, [problem, position] = []] = Array.isArray(reason) ? reason : []
   if (kind !== 'invalid_regexp') return undefined
-  const formatCharlist = (await overview.getMajorVersion(client)) < 4 ? formatLegacyCharlist : formatSigilCharlist
+  const formatCharlist = (await nodeSupports(client, 'cliSigils')) ? formatSigilCharlist : formatLegacyCharlist
   const formatPattern = quote ?? createPatternFormatter(formatCharlist)
   return new InvalidRegexp(formatPattern(pattern), formatCharlist(problem), position)
 }
@@ -202,7 +221,7 @@ const joinQuoted = (names: string[]) => names.map((name) => `'${name}'`).join(',
 /**
  * Clears the permissions of a user in a virtual host: `DELETE /api/permissions/{vhost}/{user}`.
  *
- * @throws UserNotFound (69) or VhostNotFound (65) up to 3.x; from 4.0 on, an unknown user or virtual host is not an
+ * @throws UserNotFound (69) or VhostNotFound (65) up to 3.12; from 3.13 on, an unknown user or virtual host is not an
  *   error
  */
 export const clear = (client: HttpClient, vhost: string, username: string) =>
@@ -212,7 +231,7 @@ export const clear = (client: HttpClient, vhost: string, username: string) =>
  * Clears the topic permissions of a user, for one exchange or for all:
  * `DELETE /api/topic-permissions/{vhost}/{user}[/{exchange}]`.
  *
- * @throws UserNotFound (69) or VhostNotFound (65) up to 3.x
+ * @throws UserNotFound (69) or VhostNotFound (65) up to 3.12
  * @throws InvalidName (65) for permissions on the default exchange, whose path would clear those of all exchanges
  */
 export async function clearTopics(client: HttpClient, vhost: string, user: string, exchange?: string): Promise<void> {
@@ -223,16 +242,16 @@ export async function clearTopics(client: HttpClient, vhost: string, user: strin
   const isDefaultExchangeGrant = (grant: TopicGrant) =>
     grant.user === user && grant.vhost === vhost && grant.exchange === ''
   if ((await client.list<TopicGrant>('/topic-permissions')).some(isDefaultExchangeGrant)) throw new InvalidName('')
-  await assertExistsBeforeV4(client, vhost, user)
+  await assertExistsIfRequired(client, vhost, user)
 }
 
 async function revoke(client: HttpClient, path: string, vhost: string, username: string): Promise<void> {
-  await client.delete(path).catch(onStatus([404], () => assertExistsBeforeV4(client, vhost, username)))
+  await client.delete(path).catch(onStatus([404], () => assertExistsIfRequired(client, vhost, username)))
 }
 
-/** Up to 3.x it is an error if the user or the virtual host does not exist. */
-async function assertExistsBeforeV4(client: HttpClient, vhost: string, username: string): Promise<void> {
-  if ((await overview.getMajorVersion(client)) >= 4) return
+/** Up to 3.12 it is an error if the user or the virtual host does not exist. */
+async function assertExistsIfRequired(client: HttpClient, vhost: string, username: string): Promise<void> {
+  if (await nodeSupports(client, 'cliIgnoresMissingUsers')) return
   const error = await findNotFoundError(client, vhost, username)
   if (error) throw error
 }

@@ -2,9 +2,11 @@ import {compareBytes} from '../../lib/byte_order.js'
 import {ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {type HttpClient, path} from '../http/client.js'
+import * as environment from './environment.js'
 import {isCoreApplication} from './erlang_applications.js'
 import type {ErlangApplication} from './nodes.js'
 import * as overview from './overview.js'
+import {assertStatistics} from './statistics.js'
 
 const pollIntervalMs = 500
 /** A node that has just started may take this long to report, because it emits statistics every 5 seconds. */
@@ -59,7 +61,10 @@ const nodeShape = {enabled_plugins: 'list?', applications: 'list?'} as const
 async function getStatistics(client: HttpClient, node: string): Promise<Required<NodeResponse>> {
   const columns = 'running,enabled_plugins,applications'
   const fetchNode = () => client.get<NodeResponse>(path`/nodes/${node}`, {columns}, nodeShape)
+  const initial = await fetchNode()
+  if (!initial.applications) await assertStatistics(client, 'plugins')
   const {running, enabled_plugins, applications} = await poll(fetchNode, {
+    initial,
     until: (response) => !response.running || Boolean(response.enabled_plugins && response.applications),
     intervalMs: pollIntervalMs,
     timeoutMs: statisticsTimeoutMs,
@@ -71,3 +76,25 @@ async function getStatistics(client: HttpClient, node: string): Promise<Required
 /** Whether an application is a plugin rather than a library that a plugin depends on. */
 export const isPlugin = ({name, isExplicit}: Plugin) =>
   isExplicit || (name.startsWith('rabbitmq_') && !libraries.has(name))
+
+/** The plugins that rmqctl's operations need. */
+export type RequiredPlugin = 'rabbitmq_shovel' | 'rabbitmq_shovel_management'
+
+/**
+ * Whether a plugin runs on the serving node: `GET /api/extensions`, which lists the management plugins for any user.
+ * If that does not decide, `GET /api/config/effective` or, a few seconds old, `GET /api/nodes/{name}`.
+ *
+ * @returns `undefined` if the user may see neither
+ */
+export async function isRunning(client: HttpClient, plugin: RequiredPlugin): Promise<boolean | undefined> {
+  const extensions = await client.list<{javascript?: string}>('/extensions')
+  // rabbitmq_shovel_management depends on rabbitmq_shovel.
+  if (extensions.some(({javascript}) => javascript === 'shovel.js')) return true
+  if (plugin === 'rabbitmq_shovel_management') return false
+  const settings = await environment.findText(client)
+  if (settings !== undefined) return settings.includes(`{${plugin},`)
+  const {node} = await overview.get(client)
+  if (!node) return undefined
+  const response = await client.get<NodeResponse>(path`/nodes/${node}`, {columns: 'applications.name'}, nodeShape)
+  return response.applications?.some(({name}) => name === plugin)
+}

@@ -1,8 +1,10 @@
 import {HttpError, ignoreError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
+import {emptyIfUnsupported, ParameterNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
+import {listPolicyFeatures} from './required_features.js'
 import * as session from './session.js'
+import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 /** Policies and operator policies have the same endpoints under different paths. */
@@ -24,7 +26,8 @@ export interface NamedPolicy extends Policy {
 const policyShape = {name: 'string', pattern: 'string', definition: 'object'} as const
 
 /** Lists the policies of all virtual hosts visible to the user: `GET /api/policies` or `GET /api/operator-policies`. */
-export const list = (client: HttpClient, kind: PolicyKind) => client.list<NamedPolicy>(`/${kind}`, {}, policyShape)
+export const list = (client: HttpClient, kind: PolicyKind) =>
+  emptyIfUnsupported(client.list<NamedPolicy>(`/${kind}`, {}, policyShape))
 
 /**
  * Lists the policies that mirror classic queues, in all virtual hosts: `GET /api/{kind}`. They exist only before 4.0.
@@ -88,6 +91,7 @@ export async function set(
   name: string,
   policy: Policy,
 ): Promise<void> {
+  await assertSupported(client, listPolicyFeatures(policy['apply-to'], policy.definition))
   try {
     await client.put(path`/${kind}/${vhost}/${name}`, policy)
   } catch (error) {

@@ -1,4 +1,5 @@
 import type {JsonObject} from '../../lib/json.js'
+import {countsFromStatistics} from '../old_responses.js'
 
 export interface Queue {
   name: string
@@ -6,6 +7,7 @@ export interface Queue {
   /** The node that hosts a classic queue's leader. Other queue types have `leader`. */
   node?: string
   type: string
+  [countsFromStatistics]?: true
   state: string
   durable: boolean
   auto_delete: boolean

@@ -1,5 +1,5 @@
 import type {JsonObject} from '../../lib/json.js'
-import {isAtLeast} from './versions.js'
+import {supports} from '../capabilities.js'
 
 /** Arguments that classic queues support and quorum queues reject (3.10.8 to 4.3.6). */
 export const classicArguments = ['x-max-priority', 'x-queue-mode', 'x-queue-version', 'x-queue-master-locator']
@@ -42,7 +42,7 @@ const rejectedSince43: Readonly<Record<string, readonly string[]>> = {
  * Lists the arguments of a queue that a RabbitMQ version would reject if the queue were redeclared. Empty before 4.3.
  */
 export function listRejectedArguments(type: string, args: JsonObject, version: string): string[] {
-  if (!isAtLeast(version, '4.3')) return []
+  if (!supports(version, 'strictQueueArguments')) return []
   const isClassicQueueV1 = (name: string) => name === 'x-queue-version' && Number(args[name]) === 1
   return Object.keys(args).filter((name) => rejectedSince43[type]?.includes(name) || isClassicQueueV1(name))
 }

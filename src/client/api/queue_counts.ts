@@ -50,13 +50,16 @@ export const describeMessages = (count: Count): string =>
   count === 'unknown' ? 'an unknown number of messages' : pluralize(count, 'message')
 
 /** Explains why a queue has no count, such as `queue 'orders' in vhost '/' is down on node rabbit@three`. */
-export function describeOutage(queue: Pick<Queue, 'vhost' | 'name'> & Availability): string {
-  const {vhost, name, state, node, members = [], online = []} = queue
-  const subject = `queue '${name}' in vhost '${vhost}'`
+export const describeOutage = (queue: Pick<Queue, 'vhost' | 'name'> & Availability): string =>
+  `queue '${queue.name}' in vhost '${queue.vhost}' ${describeState(queue)}`
+
+/** The predicate of `describeOutage`, such as `is down on node rabbit@three`. */
+export function describeState(queue: Availability): string {
+  const {state, node, members = [], online = []} = queue
   const location = node === undefined ? '' : ` on node ${node}`
-  if (isAvailable(queue)) return `${subject} reports no message count${location}`
-  if (state !== 'minority' && !hasLostQuorum(queue)) return `${subject} is ${state}${location}`
-  return `${subject} has lost quorum (offline: ${members.filter((member) => !online.includes(member)).join(', ')})`
+  if (isAvailable(queue)) return `reports no message count${location}`
+  if (state !== 'minority' && !hasLostQuorum(queue)) return `is ${state}${location}`
+  return `has lost quorum (offline: ${members.filter((member) => !online.includes(member)).join(', ')})`
 }
 
 /** An operation needs a queue that is unavailable, or a count that is unknown (exit code 69). */

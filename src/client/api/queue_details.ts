@@ -4,6 +4,7 @@ import type {Binding} from './bindings.js'
 import {ignoreNotFound} from './broker_errors.js'
 import type {Consumer} from './consumers.js'
 import {lastMinuteQuery, type QueueSnapshot, type RateStats} from './history.js'
+import {isAvailable} from './queue_counts.js'
 import * as queues from './queues.js'
 
 /** A queue with its replicas, consumers, bindings and last minute of statistics. */
@@ -14,7 +15,7 @@ export type QueueDetails = Omit<QueueSnapshot, 'message_stats'> & {
   bindings: Binding[]
 }
 
-const definitionFields = ['vhost', 'name', 'type', 'state', 'durable', 'exclusive', 'auto_delete', 'arguments']
+const definitionFields = ['vhost', 'name', 'type', 'state', 'node', 'durable', 'exclusive', 'auto_delete', 'arguments']
 const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged']
 const statisticsFields = [
   ...['node', 'leader', 'members', 'online', 'slave_nodes', 'synchronised_slave_nodes', 'consumers', 'memory'],
@@ -42,5 +43,9 @@ export async function getDetails(client: HttpClient, vhost: string, name: string
     client.get<Partial<QueueDetails>>(path`/queues/${vhost}/${name}`, query).catch(explainNotFound),
     client.list<Binding>(path`/queues/${vhost}/${name}/bindings`),
   ])
-  return {...statistics, ...live, bindings: bindings.filter(({source}) => source !== '')}
+  const details = {...statistics, ...live, bindings: bindings.filter(({source}) => source !== '')}
+  if (isAvailable(details)) return details
+  // The statistics keep the last values from before the outage.
+  const isKept = ([field]: [string, unknown]) => !/^(messages?_|messages$|consumer|memory)/.test(field)
+  return Object.fromEntries(Object.entries(details).filter(isKept)) as QueueDetails
 }

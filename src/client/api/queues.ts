@@ -2,12 +2,14 @@ import {HttpError, ignoreStatus, ToolError, translateStatus} from '../../lib/err
 import {formatList, selectPlural} from '../../lib/text.js'
 import {type HttpClient, path} from '../http/client.js'
 import type {ChangeOutcome} from '../http/unknown_outcomes.js'
+import {countsFromStatistics} from '../old_responses.js'
 import {AmqpError, ignoreNotFound, QueueNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
-import * as overview from './overview.js'
 import type {Queue} from './queue.js'
 import {availabilityFields, countOf, isAvailable, QueueUnavailable} from './queue_counts.js'
+import {listQueueFeatures} from './required_features.js'
 import * as session from './session.js'
-import {noStatistics, queueTotalsOnly} from './statistics.js'
+import {assertStatistics, noStatistics, queueTotalsOnly} from './statistics.js'
+import {assertSupported, nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 export type {Queue}
@@ -89,10 +91,17 @@ export const listAll = (client: HttpClient): Promise<Queue[]> =>
 export async function listWithTotals(client: HttpClient, path: string, columns: readonly string[]): Promise<Queue[]> {
   const [responding, declared] = await listWithAndWithoutTotals(client, path, columns)
   const respondingKeys = new Set(responding.map(keyOf))
+  const unavailable = new Map(declared.filter((queue) => !isAvailable(queue)).map((queue) => [keyOf(queue), queue]))
   // Clients create and delete temporary queues all the time, so the two responses often differ in those.
   const isOmitted = (queue: Queue) =>
     !respondingKeys.has(keyOf(queue)) && !(isAvailable(queue) && (queue.exclusive || queue.auto_delete))
-  return [...responding, ...declared.filter(isOmitted)]
+  const withOutage = (queue: Queue) => {
+    const outage = unavailable.get(keyOf(queue))
+    // A quorum queue that has lost quorum may still report `running` and its last count (3.10.8, 4.0.5).
+    return outage ? {...outage, state: outage.state === 'running' ? 'minority' : outage.state} : queue
+  }
+  const queues = [...responding, ...declared.filter(isOmitted)]
+  return unavailable.size === 0 ? queues : queues.map(withOutage)
 }
 
 /**
@@ -143,12 +152,20 @@ async function fetchQueues(
   const queues = await (isLiveOnly ? fetchLive() : fetchWithStatistics())
   const isComplete = (queue: Queue) => requiredFields.every((field) => queue[field] !== undefined)
   if (queues.every((queue) => isComplete(queue) || !isAvailable(queue))) return queues
+  await assertReported(client, queues, fields)
   const {fillMissingFields, lifetimeFields} = await import('./new_queues.js')
   const fetchStatistics = () => fetchWithStatistics(...lifetimeFields)
   const listings = isLiveOnly
     ? {live: queues, counted: await fetchStatistics()}
     : {live: await fetchLive(...lifetimeFields), counted: queues}
   return fillMissingFields(client, queues, listings, isComplete, fetchStatistics)
+}
+
+/** @throws StatisticsDisabled (69) if that is why no queue has one of the fields */
+async function assertReported(client: HttpClient, queues: readonly Queue[], fields: readonly string[]): Promise<void> {
+  const isAbsent = (field: string) => queues.every((queue) => !((field.split('.')[0] as string) in queue))
+  const absentField = fields.filter(isStatisticsField).find(isAbsent)
+  if (absentField) await assertStatistics(client, `the field ${absentField} of queues`)
 }
 
 /**
@@ -160,7 +177,7 @@ async function fetchQueues(
 export async function withLeaders(client: HttpClient, queues: Queue[], fields: readonly string[]): Promise<Queue[]> {
   const isClassic = ({type}: Queue) => type === 'classic'
   const isRequested = fields.includes('leader') || fields.includes('members')
-  if (!isRequested || !queues.some(isClassic) || (await overview.getMajorVersion(client)) < 4) return queues
+  if (!isRequested || !queues.some(isClassic) || !(await nodeSupports(client, 'cliClassicLeaders'))) return queues
   return queues.map((queue) =>
     isClassic(queue) && queue.node ? {...queue, leader: queue.node, members: [queue.node]} : queue,
   )
@@ -168,10 +185,11 @@ export async function withLeaders(client: HttpClient, queues: Queue[], fields: r
 
 /**
  * Whether a queue may have more messages or consumers than the broker reports: the counts of quorum queues and streams
- * are seconds old. The broker does not check these queues before deleting them either: it rejects if-empty and
- * if-unused for quorum queues, and ignores them for streams.
+ * are seconds old, and before 3.8 all counts are. The broker checks only classic queues before deleting them: it
+ * rejects if-empty and if-unused for quorum queues, and ignores them for streams.
  */
-export const hasStaleCounts = ({type}: Pick<Queue, 'type'>): boolean => type !== 'classic'
+export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStatistics>): boolean =>
+  queue.type !== 'classic' || queue[countsFromStatistics] === true
 
 /**
  * Purges the ready messages of a queue: `DELETE /api/queues/{vhost}/{name}/contents`. Unacknowledged messages remain.
@@ -274,6 +292,7 @@ export async function declare(
   queue: QueueDeclaration,
 ): Promise<number> {
   session.assertNoNewline(name)
+  await assertSupported(client, listQueueFeatures(queue.arguments))
   try {
     return await client.put(path`/queues/${vhost}/${name}`, queue)
   } catch (error) {
@@ -398,9 +417,10 @@ export async function find(
   name: string,
   fields = ['name', 'type', 'messages_ready'],
 ): Promise<Queue | undefined> {
-  return needsNoStatistics(fields)
-    ? findWithTotals(client, vhost, name, fields)
-    : findInListing(client, vhost, name, fields, {})
+  if (needsNoStatistics(fields)) return findWithTotals(client, vhost, name, fields)
+  const queue = await findInListing(client, vhost, name, fields, {})
+  if (queue) await assertReported(client, [queue], fields)
+  return queue
 }
 
 /**
@@ -422,7 +442,7 @@ async function findInListing(
   columns: string[],
   statisticsQuery: Record<string, string>,
 ): Promise<Queue | undefined> {
-  const pattern = `^${name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')}$`
+  const pattern = `^${escapePattern(name)}$`
   // The broker's name filter is case-insensitive.
   const filter = {name: pattern, use_regex: 'true', page: '1', page_size: '500'}
   const query = {columns: columns.join(), ...statisticsQuery, ...filter}
@@ -430,6 +450,21 @@ async function findInListing(
   if (page) return page.items.find((queue) => queue.name === name)
   const vhostError = await vhosts.explainNotFound(client, vhost)
   throw vhostError instanceof VhostNotFound ? new QueueNotFound(name) : vhostError
+}
+
+const escapePattern = (name: string) => name.replaceAll(/[^\w\x80-\u{10ffff}]/gu, '\\$&')
+
+/**
+ * Lists the names and states of up to 500 queues whose names start with a prefix, including those that are down:
+ * `GET /api/queues/{vhost}`.
+ */
+export async function listByPrefix(client: HttpClient, vhost: string, prefix: string): Promise<Queue[]> {
+  const filter = {name: `^${escapePattern(prefix)}`, use_regex: 'true', page: '1', page_size: '500'}
+  const query = {columns: 'name,state', ...noStatistics, ...filter}
+  const {items} = await client
+    .get<{items: Queue[]}>(path`/queues/${vhost}`, query, {items: 'list'})
+    .catch(translateStatus({404: () => vhosts.explainNotFound(client, vhost)}))
+  return items.filter(({name}) => name.startsWith(prefix))
 }
 
 function toAmqpError(error: unknown): AmqpError | undefined {

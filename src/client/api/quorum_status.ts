@@ -1,11 +1,11 @@
-import {HttpError, ignoreError, type ToolError} from '../../lib/errors.js'
+import {HttpError, ignoreError, type ToolError, UnsupportedFeature} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound, objectNotFoundError, QueueNotFound, rejectionError} from './broker_errors.js'
 import type {Queue} from './queue.js'
 import {find as findQueue} from './queues.js'
 import {describeWrongType, queueNotFoundError} from './replicas.js'
 import {queueTotalsOnly} from './statistics.js'
-import {isBrokerAtLeast} from './versions.js'
+import {assertSupported, nodeSupports} from './versions.js'
 
 /**
  * The state of one replica. The keys are the column headings of `rabbitmq-queues quorum_status`, which depend on the
@@ -33,8 +33,8 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed')
       throw await toWrongTypeError(client, vhost, queue, error.reason)
-    // Up to 3.13.6 the web server responds with 400 or 404, because it treats the path as a static file.
-    if (!HttpError.is(error, 400, 404, 405)) throw error
+    if (!(error instanceof UnsupportedFeature || HttpError.is(error, 404))) throw error
+    await assertSupported(client, ['quorumQueues'])
     return {replicas: await fetchPartialStatus(client, vhost, queue), isPartial: true}
   }
 }
@@ -68,8 +68,8 @@ async function fetchQueue(client: HttpClient, vhost: string, name: string): Prom
 
 /** The error of rabbitmq-queues depends on the version. */
 async function toNotFoundError(client: HttpClient, vhost: string, name: string): Promise<ToolError> {
-  if (!(await isBrokerAtLeast(client, '4'))) return rejectionError('not_found')
-  return (await isBrokerAtLeast(client, '4.3')) ? queueNotFoundError(vhost, name) : objectNotFoundError()
+  if (!(await nodeSupports(client, 'cliObjectNotFound'))) return rejectionError('not_found')
+  return (await nodeSupports(client, 'raftQueueTypes')) ? queueNotFoundError(vhost, name) : objectNotFoundError()
 }
 
 const toWrongTypeError = async (client: HttpClient, vhost: string, name: string, reason: string) =>

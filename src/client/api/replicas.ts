@@ -5,7 +5,7 @@ import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
 import * as session from './session.js'
 import {queueTotalsOnly} from './statistics.js'
-import {isBrokerAtLeast, missingFeatureError, missingFromApiError} from './versions.js'
+import {assertSupported, nodeSupports} from './versions.js'
 
 type QueueRef = Pick<Queue, 'vhost' | 'name'>
 
@@ -33,7 +33,7 @@ const electionDelayMs = 500
  * Whether rabbitmq-queues words its output for all Raft-based queue types, as it does from 4.3 on: `GET /api/overview`.
  * The API still changes only quorum queues, the only such type in open source RabbitMQ.
  */
-export const supportsAllRaftTypes = (client: HttpClient): Promise<boolean> => isBrokerAtLeast(client, '4.3')
+export const supportsAllRaftTypes = (client: HttpClient): Promise<boolean> => nodeSupports(client, 'raftQueueTypes')
 
 /**
  * Adds a replica to a quorum queue, unless it exists: `POST /api/queues/quorum/{vhost}/{name}/replicas/add` (since
@@ -215,7 +215,7 @@ async function sendChange(
   try {
     await request()
   } catch (error) {
-    if (HttpError.is(error, 405)) throw await explainMissingEndpoint(client, error)
+    if (HttpError.is(error, 405)) throw changesForbiddenError()
     const isNotFound = HttpError.is(error, 404) || (HttpError.is(error, 503) && error.reason === 'not_found')
     if (isNotFound) throw queueNotFoundError(queue.vhost, queue.name)
     if (HttpError.is(error, 503) && error.reason !== '') throw await toChangeError(client, queue, action, error.reason)
@@ -232,7 +232,9 @@ async function toChangeError(
   if (!['classic_queue_not_supported', 'not_quorum_queue'].includes(reason)) return new ReplicaChangeError(reason)
   // Before 4.0.8, `delete_member` prints the message of `add_member`.
   const verb =
-    action === 'delete' && (await isBrokerAtLeast(client, '4.0.8')) ? 'delete members from' : 'add members to'
+    action === 'delete' && (await nodeSupports(client, 'cliDeleteMemberMessage'))
+      ? 'delete members from'
+      : 'add members to'
   return new ReplicaChangeError(
     reason,
     await describeWrongType(client, queue, reason, `Cannot ${verb} a classic queue`),
@@ -255,17 +257,12 @@ export async function describeWrongType(client: HttpClient, queue: QueueRef, rea
 export const queueNotFoundError = (vhost: string, queue: string) =>
   ToolError.bare(`queue '${queue}' was not found in virtual host '${vhost}'`, 'dataError')
 
-/** A 405 has no reason if the version lacks these endpoints, and has one if the configuration disables them. */
-const explainMissingEndpoint = async (client: HttpClient, {reason}: HttpError): Promise<ToolError> =>
-  reason === ''
-    ? missingFromApiError(client, 'changes to replicas over HTTP', '3.11.19 and 3.12.1')
-    : new ToolError(
-        'the configuration of the broker forbids changes to replicas over the management API: see management.restrictions.quorum_queue_replica_operations.disabled.',
-        'unavailable',
-      )
+const changesForbiddenError = () =>
+  new ToolError(
+    'the configuration of the broker forbids changes to replicas over the management API: see management.restrictions.quorum_queue_replica_operations.disabled.',
+    'unavailable',
+  )
 
 /** Versions before 3.13 always add a voter. */
-async function assertMembershipSupported(client: HttpClient, membership: string | undefined): Promise<void> {
-  if (membership !== undefined && !(await isBrokerAtLeast(client, '3.13')))
-    throw await missingFeatureError(client, 'a choice of membership', '3.13')
-}
+const assertMembershipSupported = (client: HttpClient, membership: string | undefined): Promise<void> =>
+  assertSupported(client, membership === undefined ? [] : ['replicaMembership'])

@@ -1,8 +1,8 @@
 import type {Json} from '../../lib/json.js'
+import {supports} from '../capabilities.js'
 import type {EffectivePolicy} from './effective_policy.js'
 import type {Queue} from './queue.js'
 import {secondsPerAgeUnit} from './stream_arguments.js'
-import {isAtLeast} from './versions.js'
 
 /** The limits that apply to messages waiting in a queue. */
 export const backlogLimits = ['max-length', 'max-length-bytes', 'message-ttl', 'expires'] as const
@@ -36,13 +36,14 @@ export class Retention {
   /** Returns a limit as a number of messages, bytes, milliseconds or deliveries; `Infinity` if unlimited. */
   limit(name: RetentionLimit): number {
     const value = this.get(name)
-    const hasDefault = name === 'delivery-limit' && this.queue.type === 'quorum' && isAtLeast(this.version, '4.0')
+    const hasDefault =
+      name === 'delivery-limit' && this.queue.type === 'quorum' && supports(this.version, 'defaultDeliveryLimit')
     return value === undefined && hasDefault ? 20 : toNumber(value)
   }
 
   /** Whether a full queue drops its oldest messages instead of rejecting publishes. */
   get dropsOldest(): boolean {
-    const overflow = this.get('overflow')
+    const overflow = supports(this.version, 'rejectPublish') ? this.get('overflow') : undefined
     // A quorum queue accepts reject-publish-dlx, and ignores it.
     return overflow !== 'reject-publish' && (overflow !== 'reject-publish-dlx' || this.queue.type !== 'classic')
   }

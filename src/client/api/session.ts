@@ -6,6 +6,8 @@ export interface CurrentUser {
   name: string
   /** An array since 3.9, a comma-separated string before. */
   tags: string[] | string
+  /** Whether the internal database has authenticated the user. Absent on 3.x. */
+  is_internal_user?: boolean
 }
 
 const cache = new WeakMap<HttpClient, Promise<CurrentUser>>()
@@ -14,6 +16,7 @@ const cache = new WeakMap<HttpClient, Promise<CurrentUser>>()
 export function whoami(client: HttpClient): Promise<CurrentUser> {
   const response = cache.get(client) ?? client.get<CurrentUser>('/whoami', {}, {name: 'string'})
   cache.set(client, response)
+  response.catch(() => cache.delete(client))
   return response
 }
 

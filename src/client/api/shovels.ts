@@ -2,6 +2,7 @@ import {HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {ignoreNotFound, PluginDisabled, ShovelNotFound} from './broker_errors.js'
+import * as permissions from './permissions.js'
 import * as session from './session.js'
 import * as vhosts from './vhosts.js'
 
@@ -51,10 +52,12 @@ export async function list(client: HttpClient): Promise<Shovel[]> {
 /**
  * Lists the virtual hosts in which the user has no permissions: `GET /api/users/{user}/permissions` and
  * `GET /api/vhosts`. Their shovels are not listed, even for administrators.
+ *
+ * @returns `undefined` for a user of another backend, such as OAuth 2
  */
-export async function listInaccessibleVhosts(client: HttpClient): Promise<string[]> {
-  const {name} = await session.whoami(client)
-  const grants = await client.list<{vhost: string}>(path`/users/${name}/permissions`, {}, {vhost: 'string'})
+export async function listInaccessibleVhosts(client: HttpClient): Promise<string[] | undefined> {
+  const grants = await permissions.findOwn(client)
+  if (!grants) return undefined
   const allVhosts = await vhosts.list(client, ['name'])
   return allVhosts.map((vhost) => vhost.name).filter((vhost) => !grants.some((grant) => grant.vhost === vhost))
 }

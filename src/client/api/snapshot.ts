@@ -1,5 +1,5 @@
 import {countBy} from '../../lib/collections.js'
-import {HttpError} from '../../lib/errors.js'
+import {HttpError, StatisticsDisabled, UnsupportedFeature} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {type Binding, listDeclaredFrom} from './bindings.js'
 import {PluginDisabled} from './broker_errors.js'
@@ -11,12 +11,16 @@ import type * as federation from './federation.js'
 import * as health from './health.js'
 import * as history from './history.js'
 import {type ChannelSnapshot, type QueueSnapshot, type RateStats, recentRatesQuery} from './history.js'
+import {listUnsynchronised} from './mirrors.js'
 import type {MonitoredNode} from './monitor.js'
 import * as overview from './overview.js'
 import type {NamedPolicy} from './policies.js'
+import type {Queue} from './queue.js'
+import {isAvailable} from './queue_counts.js'
 import {listWithTotals} from './queues.js'
 import * as session from './session.js'
 import type * as shovels from './shovels.js'
+import {hasStatistics} from './statistics.js'
 
 /**
  * A point-in-time view of the parts of a cluster that are visible to the user. Rates cover the last 20 seconds and are
@@ -37,8 +41,12 @@ export interface Snapshot {
   operatorPolicies: NamedPolicy[]
   shovels: shovels.Shovel[]
   links: federation.FederationLink[]
+  /** The mirrored queues that have an unsynchronised mirror. */
+  unsynchronisedQueues?: Queue[]
   /** The resources that the user may not list, such as `nodes`. */
   hidden: string[]
+  /** Whether statistics are disabled, so that consumers, channels, rates and the details of nodes are unknown. */
+  lacksStatistics?: boolean
 }
 
 export type ConsumerSnapshot = Omit<Consumer, 'queue'> & {queue: {name: string; vhost: string}}
@@ -48,7 +56,7 @@ type BindingSnapshot = Binding & {vhost: string}
 export type ExchangeSnapshot = Exchange & {vhost: string; message_stats?: RateStats<'publish_in' | 'publish_out'>}
 
 const columns = {
-  queues: 'vhost,name,type,state,durable,exclusive,auto_delete,arguments,messages,messages_ready',
+  queues: 'vhost,name,type,state,node,members,online,durable,exclusive,auto_delete,arguments,messages,messages_ready',
   consumers: 'queue.vhost,queue.name,ack_required,prefetch_count,channel_details',
   exchanges:
     'vhost,name,type,arguments,policy,message_stats.publish_in_details.avg_rate,message_stats.publish_out_details.avg_rate',
@@ -56,18 +64,19 @@ const columns = {
   channels:
     'vhost,name,user,connection_details.name,messages_unacknowledged,prefetch_count,global_prefetch_count,message_stats.publish_details.avg_rate,message_stats.drop_unroutable_details.avg_rate,message_stats.ack_details.rate',
   connections: ['vhost', 'type', 'protocol', 'state', 'channels', 'frame_max', ...applicationFields].join(),
-  nodes: 'name,type,running,enabled_plugins,mem_used,mem_limit,disk_free,disk_free_limit,partitions,fd_used,fd_total',
+  nodes:
+    'name,type,running,being_drained,applications.name,applications.version,enabled_plugins,mem_used,mem_limit,disk_free,disk_free_limit,partitions,fd_used,fd_total',
 }
 
 /**
  * Awaits a request. If the user may not see the resource, appends its name to `hidden` and returns `undefined`. Also
- * returns `undefined` if the plugin that provides it is disabled.
+ * returns `undefined` if the version lacks the resource, or if its plugin or the statistics are disabled.
  */
 export async function findIfVisible<T>(name: string, request: Promise<T>, hidden: string[]): Promise<T | undefined> {
   try {
     return await request
   } catch (error) {
-    if (error instanceof PluginDisabled) return undefined
+    if ([PluginDisabled, StatisticsDisabled, UnsupportedFeature].some((kind) => error instanceof kind)) return undefined
     // 4.3 responds with 404 for a virtual host that the user has no access to.
     if (!HttpError.is(error, 401, 403, 404)) throw error
     hidden.push(name)
@@ -88,7 +97,7 @@ export const listIfVisible = async <T>(resource: string, request: Promise<T[]>, 
  * @param vhost defaults to all virtual hosts visible to the user
  */
 export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<Snapshot> {
-  const caller = await session.whoami(client)
+  const [caller, hasStats] = await Promise.all([session.whoami(client), hasStatistics(client)])
   const hidden: string[] = []
   const ifVisible = <T>(resource: string, request: Promise<T[]>) => listIfVisible(resource, request, hidden)
   const isInVhost = (item: {vhost?: string}) => vhost === undefined || (item.vhost ?? vhost) === vhost
@@ -105,7 +114,7 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
   ] = await Promise.all([
     overview.get(client),
     listInVhost<ConsumerSnapshot>('consumers', {columns: columns.consumers}),
-    ifVisible('queues', listQueues(client, toPath('queues'), caller)),
+    ifVisible('queues', listQueues(client, toPath('queues'), hasStats && !session.isAdministrator(caller))),
     listClusterWide<ChannelSnapshot>('channels'),
     listClusterWide<Connection>('connections'),
     listClusterWide<MonitoredNode>('nodes'),
@@ -119,10 +128,16 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
   const bindings = usesDeadLettering(queues, [...policies, ...operatorPolicies])
     ? await listDeclaredFrom(client, exchanges, columns.bindings.split(','), listAllBindings)
     : []
-  const queuesWithConsumers = session.isAdministrator(caller) ? withConsumerCounts(queues, consumers) : queues
+  const mayHaveMirrors =
+    nodes.length !== 1 && [...policies, ...operatorPolicies].some(({definition}) => 'ha-mode' in definition)
+  const unsynchronisedQueues = mayHaveMirrors ? (await listUnsynchronised(client)).filter(isInVhost) : []
+  const queuesWithConsumers =
+    hasStats && session.isAdministrator(caller) ? withConsumerCounts(queues, consumers) : queues
   return {
     ...{version, alarms, nodes, consumers, connections, exchanges, bindings, policies, operatorPolicies},
     hidden: hidden.sort(),
+    lacksStatistics: !hasStats,
+    unsynchronisedQueues,
     queues: await history.addQueueHistories(client, queuesWithConsumers),
     channels: await history.addChannelHistories(client, channels),
     // Filled in by `addLinks`.
@@ -135,8 +150,8 @@ export async function takeSnapshot(client: HttpClient, vhost?: string): Promise<
  * Only administrators are certain to see all consumers and policies. For other users they are read from the queue
  * statistics, which takes ten times as long.
  */
-const listQueues = (client: HttpClient, requestPath: string, caller: session.CurrentUser): Promise<QueueSnapshot[]> =>
-  session.isAdministrator(caller)
+const listQueues = (client: HttpClient, requestPath: string, usesStatistics: boolean): Promise<QueueSnapshot[]> =>
+  !usesStatistics
     ? listWithTotals(client, requestPath, columns.queues.split(','))
     : client.list<QueueSnapshot>(requestPath, {
         columns: `${columns.queues},consumers,effective_policy_definition`,
@@ -162,7 +177,7 @@ export async function hasInaccessibleVhosts(client: HttpClient, {exchanges}: Sna
 
 function withConsumerCounts(queues: readonly QueueSnapshot[], consumers: readonly ConsumerSnapshot[]): QueueSnapshot[] {
   const counts = countBy(consumers, ({queue}) => keyOf(queue))
-  return queues.map((queue) => ({...queue, consumers: counts.get(keyOf(queue)) ?? 0}))
+  return queues.map((queue) => (isAvailable(queue) ? {...queue, consumers: counts.get(keyOf(queue)) ?? 0} : queue))
 }
 
 /** Returns a map key that distinguishes objects of the same name in different virtual hosts. */

@@ -1,6 +1,6 @@
-import {isTransient, TimedOut, ToolError} from '../../lib/errors.js'
+import {ignoreError, ignoreStatus, isTransient, TimedOut, ToolError, UnsupportedFeature} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
-import {ignoreNotFound, NodeNotRunning} from './broker_errors.js'
+import {NodeNotRunning} from './broker_errors.js'
 import type {ClusterStatus} from './cluster.js'
 import * as health from './health.js'
 import * as nodes from './nodes.js'
@@ -39,7 +39,9 @@ async function isRunning(client: HttpClient, node: string, servingNode: string |
 }
 
 async function isReady(client: HttpClient, {node, listeners}: Overview): Promise<boolean> {
-  const result = await ignoreNotFound(health.runCheck(client, '/ready-to-serve-clients'))
+  // On 4.1.3 the check crashes if the AMQP listener is bound to one address.
+  const check = health.runCheck(client, '/ready-to-serve-clients').catch(ignoreStatus(500))
+  const result = await check.catch(ignoreError(UnsupportedFeature))
   if (result) return result.passed
   if (!listeners) return true
   return listeners.some((listener) => listener.node === node && !/^(clustering|https?)$/.test(listener.protocol))

@@ -1,4 +1,4 @@
-import {ignoreStatus} from '../../lib/errors.js'
+import {ignoreStatus, StatisticsDisabled} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 
 /** Resets the management statistics database of a node: `DELETE /api/reset/{node}`. */
@@ -24,3 +24,21 @@ export const queueTotalsOnly = {...noStatistics, enable_queue_totals: 'true'} as
  */
 export const areCollected = async (client: HttpClient): Promise<boolean> =>
   (await client.get('/overview', {columns: 'queue_totals'}).catch(ignoreStatus(500))) !== undefined
+
+/**
+ * Whether management statistics are enabled: `GET /api/overview`. They are disabled in the plain Docker image, for
+ * example.
+ */
+export const hasStatistics = async (client: HttpClient) =>
+  !(await client.get<{disable_stats?: boolean}>('/overview', {columns: 'disable_stats'})).disable_stats
+
+/**
+ * Checks that management statistics are enabled: `GET /api/overview`. Without them, most endpoints omit fields or whole
+ * objects instead of failing, so call it before reporting that something is absent.
+ *
+ * @param subject a noun phrase for the message, such as `connections`
+ * @throws StatisticsDisabled (69)
+ */
+export async function assertStatistics(client: HttpClient, subject: string): Promise<void> {
+  if (!(await hasStatistics(client))) throw new StatisticsDisabled(subject)
+}

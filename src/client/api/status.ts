@@ -2,6 +2,7 @@ import {type HttpClient, path} from '../http/client.js'
 import type {Listener} from './cluster.js'
 import * as connections from './connections.js'
 import * as environment from './environment.js'
+import * as health from './health.js'
 import type * as nodes from './nodes.js'
 import * as vhosts from './vhosts.js'
 
@@ -20,6 +21,7 @@ interface StatusOverview {
   node_tags?: Record<string, string>
   object_totals?: {queues?: number}
   listeners?: Listener[]
+  disable_stats?: boolean
 }
 
 /** A node that has just started has no statistics for a few seconds. */
@@ -45,8 +47,8 @@ export interface NodeDetails extends nodes.ClusterNode {
 export interface NodeStatus {
   overview: StatusOverview
   node: NodeDetails
-  /** The number of client connections to the node. */
-  connections: number
+  /** The number of client connections to the node; `undefined` if statistics are disabled. */
+  connections: number | undefined
   vhosts: number
   /**
    * The application environment as printed Erlang terms. Only for the serving node, and only if the user and the
@@ -64,6 +66,7 @@ const overviewFields = [
   'crypto_lib_version',
   'release_series_support_status',
   'node_tags',
+  'disable_stats',
   'object_totals.queues',
   ...['node', 'protocol', 'ip_address', 'port'].map((field) => `listeners.${field}`),
 ]
@@ -81,6 +84,7 @@ const nodeFields = [
   'net_ticktime',
   'config_files',
   'log_files',
+  'log_file',
   'db_dir',
   'disk_free',
   'disk_free_limit',
@@ -104,10 +108,13 @@ const nodeFields = [
 export async function get(client: HttpClient, name: string): Promise<NodeStatus> {
   const overview = await client.get<StatusOverview>('/overview', {columns: overviewFields.join()})
   const node = await client.get<NodeDetails>(path`/nodes/${name}`, {memory: 'true', columns: nodeFields.join()})
+  const [nodeWithAlarms = node] = await health.withAlarms(client, [node])
   return {
     overview,
-    node,
-    connections: await connections.countOnNode(client, name, overview.rabbitmq_version),
+    node: nodeWithAlarms,
+    connections: overview.disable_stats
+      ? undefined
+      : await connections.countOnNode(client, name, overview.rabbitmq_version),
     vhosts: (await vhosts.list(client, ['name'])).length,
     environment: overview.node === name ? await environment.findText(client) : undefined,
   }

@@ -6,8 +6,8 @@ import type {ResponseShape} from '../http/validate.js'
 import {ignoreNotFound, PluginDisabled, StreamUnavailable} from './broker_errors.js'
 import {type Connection, markDuplicateNames} from './connections.js'
 import * as queues from './queues.js'
+import {assertStatistics} from './statistics.js'
 import {parseMaxAgeMs} from './stream_arguments.js'
-import * as versions from './versions.js'
 
 /** The fields that stream consumers and publishers share. */
 export interface StreamClient {
@@ -92,9 +92,11 @@ async function listInVhost<T extends StreamClient>(
 
 async function list<T extends Partial<StreamClient>>(client: HttpClient, path: string, fields: string[]): Promise<T[]> {
   const shape: ResponseShape<Partial<StreamClient>> = {queue: 'object', connection_details: 'object'}
-  return client
+  const items = await client
     .list<T>(path, {columns: [...new Set(fields)].join()}, shape as ResponseShape<T>)
     .catch(translateStatus({404: () => new PluginDisabled('stream clients', 'rabbitmq_stream_management')}))
+  if (items.length === 0) await assertStatistics(client, 'stream clients')
+  return items
 }
 
 /**
@@ -108,10 +110,7 @@ export async function getTracking(client: HttpClient, vhost: string, name: strin
     const trackingPath = path`/stream/${vhost}/${name}/tracking`
     return await client.get<StreamTracking>(trackingPath, {type}, {offsets: 'object?', writers: 'object?'})
   } catch (error) {
-    if (!HttpError.is(error, 400, 404, 503)) throw error
-    if (!(await versions.isBrokerAtLeast(client, '3.13')))
-      throw await versions.missingFeatureError(client, 'a list of the offsets that streams track', '3.13')
-    if (error.status === 400) throw error
+    if (!HttpError.is(error, 404, 503)) throw error
     const queue = await ignoreNotFound(client.get<{type: string}>(path`/queues/${vhost}/${name}`, {columns: 'type'}))
     throw new StreamUnavailable(name, queue?.type === 'stream')
   }

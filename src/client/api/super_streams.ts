@@ -6,7 +6,7 @@ import type {Exchange} from './exchanges.js'
 import {checkDeletionOutcome} from './queues.js'
 import {assertNoNewline} from './session.js'
 import {type StreamOptions, toStreamArguments} from './stream_arguments.js'
-import * as versions from './versions.js'
+import {assertSupported, nodeSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 export interface Partition {
@@ -45,13 +45,15 @@ export async function create(
   options: StreamOptions,
 ): Promise<void> {
   for (const objectName of [name, ...partitions.map((partition) => partition.name)]) assertNoNewline(objectName)
-  const isDecimal = await versions.isBrokerAtLeast(client, '3.13')
-  const isBalanced = await versions.isBrokerAtLeast(client, '3.12')
+  await assertSupported(client, ['streams'])
+  const isDecimal = await nodeSupports(client, 'decimalSizeUnits')
+  const isBalanced = await nodeSupports(client, 'balancedStreamLeaders')
+  const useLegacyQuotes = !(await nodeSupports(client, 'cliSuperStreamSigils'))
   const args = toStreamArguments(options, {isDecimal, isBalanced})
   const exchangePath = path`/exchanges/${vhost}/${name}`
   const streamPaths = partitions.map((partition) => path`/queues/${vhost}/${partition.name}`)
   const alreadyExistsError = (description: string) =>
-    new SuperStreamRefused('reference_already_exists', `there is already ${description}`, !isDecimal)
+    new SuperStreamRefused('reference_already_exists', `there is already ${description}`, useLegacyQuotes)
   if (await objectExists(client, exchangePath)) throw alreadyExistsError(`an exchange named ${name}`)
   // That check passes for an unknown virtual host, because the exchange does not exist either.
   await vhosts.assertExists(client, vhost)

@@ -1,6 +1,6 @@
 import {ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
-import * as overview from './overview.js'
+import {nodeSupports} from './versions.js'
 
 /** The characters that Erlang's string:trim/1 removes. */
 const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`
@@ -19,13 +19,10 @@ export async function assertStorableTags(
   tags: string[] | string,
 ): Promise<void> {
   const throwTagError = (tag: string, effect: string) => {
-    throw new ToolError(
-      `the management API ${effect} the tag '${tag}', so nothing was changed: use another tag.`,
-      'dataError',
-    )
+    throw new ToolError(`the management API ${effect} the tag '${tag}': use another tag.`, 'dataError')
   }
   for (const tag of [tags].flat()) {
-    if (/[^\0-\x7f]/.test(tag) && (await overview.getMajorVersion(client)) < 4)
+    if (/[^\0-\x7f]/.test(tag) && !(await nodeSupports(client, 'unicodeTags')))
       throwTagError(tag, 'of this release would garble')
     if (outerWhitespacePatterns[owner].test(tag)) throwTagError(tag, 'would trim')
   }

@@ -1,10 +1,10 @@
-import {ignoreStatus} from '../../lib/errors.js'
+import {ignoreStatus, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
-import {availabilityFields, isAvailable, QueueUnavailable} from './queue_counts.js'
+import {availabilityFields, describeOutage, isAvailable, QueueUnavailable} from './queue_counts.js'
 import {listWithAndWithoutTotals} from './queues.js'
-import {isBrokerAtLeast} from './versions.js'
+import {clusterSupports} from './versions.js'
 import * as vhosts from './vhosts.js'
 
 /**
@@ -34,7 +34,7 @@ export async function listUnavailable(client: HttpClient, vhost: string): Promis
  * bindings route nothing and are absent from listings and exports.
  */
 export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boolean> =>
-  !(await isBrokerAtLeast(client, '3.13'))
+  !(await clusterSupports(client, 'bindingsOfDownQueues'))
 
 /**
  * Lists the unavailable classic queues whose bindings the API omits: `GET /api/queues/{vhost}`. Empty from 3.13 on; see
@@ -43,6 +43,26 @@ export const treatsDownQueuesAsMissing = async (client: HttpClient): Promise<boo
 export async function listWithUnknownBindings(client: HttpClient, vhost: string): Promise<Queue[]> {
   if (!(await treatsDownQueuesAsMissing(client))) return []
   return (await listUnavailable(client, vhost)).filter(({type}) => type === 'classic')
+}
+
+/**
+ * Checks that a listing or an export of virtual hosts has all their bindings: `GET /api/queues/{vhost}` for each, before
+ * 3.13 and unless `GET /api/nodes` shows that all nodes are running.
+ *
+ * @throws ToolError (69) that names a queue whose bindings the API omits
+ */
+export async function assertAllBindingsListed(client: HttpClient, vhostNames: readonly string[]): Promise<void> {
+  if (!(await treatsDownQueuesAsMissing(client))) return
+  const members = await nodes.list(client, ['name', 'running']).catch(ignoreStatus(401, 403))
+  if (members?.every(({running}) => running)) return
+  for (const vhost of vhostNames) {
+    const [queue] = await listWithUnknownBindings(client, vhost)
+    if (queue)
+      throw new ToolError(
+        `${describeOutage(queue)}, and before 3.13 RabbitMQ omits the bindings of such a queue: try again when it is running.`,
+        'unavailable',
+      )
+  }
 }
 
 /** Lists the nodes in maintenance mode. Only users with the monitoring tag see them, and 3.10.8 does not report it. */

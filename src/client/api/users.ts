@@ -1,7 +1,7 @@
-import {type HttpError, InvalidName, MissingFromApi, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
+import {HttpError, InvalidName, MissingFromApi, onStatus, ToolError, translateStatus} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
-import {UserExists, UserNotFound} from './broker_errors.js'
+import {rejectionError, UserExists, UserNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
 import {type CurrentUser, parseTags} from './session.js'
 import {assertStorableTags} from './tags.js'
@@ -104,7 +104,7 @@ export async function create(client: HttpClient, name: string, password: Passwor
     if (!(await exists(client, name))) return 'undone'
     return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
   }
-  const status = await client.put(userPath, {...password, tags: ''}, {outcomeIfLost})
+  const status = await client.put(userPath, {...password, tags: ''}, {outcomeIfLost}).catch(explainRejectedPassword)
   if (status !== 201) {
     throw new ToolError(
       `somebody else created user '${name}' at the same time: the user now has the password given here and no tags.`,
@@ -122,7 +122,13 @@ export async function create(client: HttpClient, name: string, password: Passwor
  */
 export async function put(client: HttpClient, name: string, password: Password, tags: string): Promise<void> {
   await assertStorableTags(client, 'user', parseTags(tags))
-  await client.put(path`/users/${name}`, {...password, tags})
+  await client.put(path`/users/${name}`, {...password, tags}).catch(explainRejectedPassword)
+}
+
+/** @see https://www.rabbitmq.com/docs/passwords#credential-validation */
+function explainRejectedPassword(error: unknown): never {
+  if (HttpError.is(error, 400) && /password|credential/i.test(error.reason)) throw rejectionError(error.reason)
+  throw error
 }
 
 const hasSamePassword = async (client: HttpClient, name: string, password: Password) =>
@@ -163,7 +169,7 @@ export async function setTags(client: HttpClient, name: string, tags: string[]):
 }
 
 async function update(client: HttpClient, name: string, buildBody: () => Promise<JsonObject>): Promise<void> {
-  if ((await readModifyWrite(client, path`/users/${name}`, buildBody)) !== 201) return
+  if ((await readModifyWrite(client, path`/users/${name}`, buildBody).catch(explainRejectedPassword)) !== 201) return
   throw new ToolError(
     `somebody else deleted user '${name}' at the same time: the user exists again, but has no permissions.`,
     'software',

@@ -1,32 +1,56 @@
-import {toNaturalSortKey} from '../../lib/byte_order.js'
-import {MissingFromApi, ToolError} from '../../lib/errors.js'
+import {ignoreStatus} from '../../lib/errors.js'
+import {type Capability, type FeatureName, findUnsupportedError, sortVersions, supports} from '../capabilities.js'
 import type {HttpClient} from '../http/client.js'
 import * as overview from './overview.js'
 
-/**
- * Creates the error (69) for a feature that the broker's version lacks. The version comes from `GET /api/overview`.
- *
- * @param feature a noun phrase with its article, such as `a list of deprecated features`
- * @param since the first version that has it, such as `3.13`
- */
-export const missingFeatureError = async (client: HttpClient, feature: string, since: string): Promise<ToolError> =>
-  new ToolError(`${await describeAbsence(client, feature, since)}.`, 'unavailable')
-
-/** Like `missingFeatureError`, for a feature that the version has but does not expose in its management API. */
-export const missingFromApiError = async (client: HttpClient, feature: string, since: string): Promise<ToolError> =>
-  new MissingFromApi(await describeAbsence(client, feature, since))
-
-async function describeAbsence(client: HttpClient, feature: string, since: string): Promise<string> {
-  const {rabbitmq_version: version} = await overview.get(client)
-  return `RabbitMQ ${version} does not have ${feature}, which came with ${since}`
+interface ClusterNode {
+  running: boolean
+  applications?: {name: string; version: string}[]
 }
 
-/** Whether the serving node runs at least a version, such as `3.11.17`: `GET /api/overview` (cached). */
-export const isBrokerAtLeast = async (client: HttpClient, minVersion: string) =>
-  isAtLeast((await overview.get(client)).rabbitmq_version, minVersion)
+const cache = new WeakMap<HttpClient, Promise<string[]>>()
 
-/** Whether a version is at least another: `isAtLeast('4.0.5', '3.12')` is true. */
-export const isAtLeast = (version: string, minVersion: string): boolean => toSortKey(version) >= toSortKey(minVersion)
+/**
+ * Lists the distinct RabbitMQ versions of the running nodes, the oldest first: `GET /api/overview` and `GET /api/nodes`.
+ * Without statistics or the monitoring tag, only that of the serving node is known. Cached per client.
+ */
+export function list(client: HttpClient): Promise<string[]> {
+  const versions = cache.get(client) ?? fetchVersions(client)
+  cache.set(client, versions)
+  versions.catch(() => cache.delete(client))
+  return versions
+}
 
-/** Ignores pre-release suffixes: `4.3.0-rc.1` counts as 4.3.0. */
-const toSortKey = (version: string) => toNaturalSortKey(/^[\d.]*/.exec(version)?.[0] ?? '')
+async function fetchVersions(client: HttpClient): Promise<string[]> {
+  const query = {columns: 'running,applications.name,applications.version'}
+  const [{rabbitmq_version: servingVersion}, nodes = []] = await Promise.all([
+    overview.get(client),
+    // The API responds with 500 if the statistics database of a node has stopped.
+    client.list<ClusterNode>('/nodes', query, {applications: 'list?'}).catch(ignoreStatus(401, 403, 500)),
+  ])
+  const applications = nodes.flatMap(({running, applications = []}) => (running ? applications : []))
+  const versions = applications.filter(({name}) => name === 'rabbit').map(({version}) => version)
+  return sortVersions(new Set([servingVersion, ...versions]))
+}
+
+/** Whether all running nodes have a capability: `GET /api/overview` and `GET /api/nodes` (cached). */
+export const clusterSupports = async (client: HttpClient, capability: Capability): Promise<boolean> =>
+  supports(await list(client), capability)
+
+/**
+ * Whether the serving node has a capability: `GET /api/overview` (cached). For what that node alone decides, such as
+ * how it reads a request or what its CLI tools print.
+ */
+export const nodeSupports = async (client: HttpClient, capability: Capability): Promise<boolean> =>
+  supports((await overview.get(client)).rabbitmq_version, capability)
+
+/**
+ * Checks that all running nodes have the features: `GET /api/overview` and `GET /api/nodes` (cached), unless the list is
+ * empty. Call it before a change that an older broker would accept and ignore.
+ *
+ * @throws UnsupportedFeature or MissingFromApi (69), which names the version that has the feature
+ */
+export async function assertSupported(client: HttpClient, names: readonly FeatureName[]): Promise<void> {
+  const error = names.length > 0 && findUnsupportedError(await list(client), names)
+  if (error) throw error
+}

@@ -1,11 +1,20 @@
-import {HttpError, InvalidName, ignoreError, MissingFromApi, ToolError, translateStatus} from '../../lib/errors.js'
+import {
+  HttpError,
+  InvalidName,
+  ignoreError,
+  MissingFromApi,
+  ToolError,
+  translateStatus,
+  UnsupportedFeature,
+} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
-import {VhostNotFound} from './broker_errors.js'
+import {emptyIfUnsupported, VhostNotFound} from './broker_errors.js'
 import {readModifyWrite} from './read_modify_write.js'
+import {listVhostFeatures} from './required_features.js'
 import * as session from './session.js'
 import {noStatistics} from './statistics.js'
 import {assertStorableTags} from './tags.js'
-import * as versions from './versions.js'
+import {assertSupported, nodeSupports} from './versions.js'
 
 export interface Vhost {
   name: string
@@ -39,7 +48,8 @@ export const list = (client: HttpClient, fields: string[]) =>
 /** Lists the names of the virtual hosts that are not running on a node: `GET /api/vhosts`. */
 export async function listDownOn(client: HttpClient, node: string): Promise<string[]> {
   const vhosts = await list(client, ['name', 'cluster_state'])
-  return vhosts.filter(({cluster_state}) => cluster_state?.[node] !== 'running').map(({name}) => name)
+  const names = vhosts.filter(({cluster_state}) => cluster_state?.[node] !== 'running').map(({name}) => name)
+  return names.length === 0 || (await nodeSupports(client, 'vhostStates')) ? names : []
 }
 
 /**
@@ -79,7 +89,8 @@ const isListed = async (client: HttpClient, name: string) =>
  * killed. An interrupted `PUT /api/vhosts/{name}` would leave a virtual host that is not running and never gets its
  * built-in exchanges (3.10.8 to 4.3.6).
  *
- * @throws ToolError (65) if the API would alter a tag or the broker rejects the virtual host
+ * @throws ToolError (65) if the API would alter a tag or the broker rejects the virtual host, (64) at `vhost_max`
+ * @throws UnsupportedFeature (69) for metadata that the RabbitMQ version would ignore
  * @throws PermissionCleanupError (3)
  */
 export async function create(client: HttpClient, name: string, metadata: VhostMetadata): Promise<void> {
@@ -87,11 +98,16 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
   if (await exists(client, name)) return
   const {description = '', tags = [], default_queue_type: type} = metadata
   await assertStorableTags(client, 'vhost', tags)
+  await assertSupported(client, listVhostFeatures(metadata, 'create'))
   // 4.2.5 stores tags inside `metadata` unparsed, and all versions read the queue type only from there.
   const definition = {name, description, tags, metadata: {default_queue_type: type}}
   // Most commands load this module, and few need the parser for Erlang terms.
   const {withoutCreatorPermissions} = await import('./creator_permissions.js')
+  const body = {description, tags, default_queue_type: type, defaultqueuetype: type}
+  // An import into 3.8.19 would set the description to `undefined`.
+  const isImportable = await nodeSupports(client, 'vhostMetadataUpdate')
   await withoutCreatorPermissions(client, [name], async (outcomeIfLost) => {
+    if (!isImportable) return client.put(vhostPath, body, {outcomeIfLost})
     const importError = await client.post('/definitions', {vhosts: [definition]}, {outcomeIfLost}).then(
       () => undefined,
       (error: unknown) => {
@@ -103,9 +119,14 @@ export async function create(client: HttpClient, name: string, metadata: VhostMe
     const isCreated = client.isRecording || (await exists(client, name).catch(() => !importError))
     if (isCreated && importError) throw importError
     // At `vhost_max`, the import of 3.13.7 responds with 204 and that of 4.2.5 with an Erlang term. A PUT gets the reason.
-    const body = {description, tags, default_queue_type: type, defaultqueuetype: type}
-    if (!isCreated) await client.put(vhostPath, body, {outcomeIfLost})
+    return isCreated || client.put(vhostPath, body, {outcomeIfLost}).catch(explainVhostLimit)
   })
+}
+
+function explainVhostLimit(error: unknown): never {
+  if (HttpError.is(error, 400) && /vhost limit of \d+ is reached/.test(error.reason))
+    throw ToolError.block(error.reason, 'usage')
+  throw error
 }
 
 export interface VhostChange extends VhostMetadata {
@@ -124,9 +145,7 @@ export interface VhostChange extends VhostMetadata {
 export async function update(client: HttpClient, name: string, change: VhostChange): Promise<void> {
   const vhostPath = path`/vhosts/${name}`
   await assertStorableTags(client, 'vhost', change.tags ?? [])
-  if (change.default_queue_type !== undefined && !(await versions.isBrokerAtLeast(client, '3.11.17'))) {
-    throw await versions.missingFeatureError(client, 'a default queue type that can be changed', '3.11.17')
-  }
+  await assertSupported(client, listVhostFeatures(change, 'update'))
   const status = await readModifyWrite(client, vhostPath, async () => {
     const body = {...(await getMetadata(client, name)), ...change}
     await assertStorableTags(client, 'vhost', body.tags)
@@ -144,7 +163,7 @@ export async function update(client: HttpClient, name: string, change: VhostChan
 async function getMetadata(client: HttpClient, name: string) {
   const {metadata, ...topLevelFields} = await get(client, name, ['metadata', 'description', 'tags'])
   const isIncomplete = topLevelFields.description === undefined || topLevelFields.tags === undefined
-  if (!metadata && isIncomplete && (await versions.isBrokerAtLeast(client, '3.8')))
+  if (!metadata && isIncomplete && (await nodeSupports(client, 'vhostMetadata')))
     throw new MissingFromApi(`the management API does not return the metadata of virtual host '${name}'`)
   const {description = '', tags = [], default_queue_type: type} = metadata ?? topLevelFields
   return {description, tags: session.parseTags(tags), ...(type && type !== 'undefined' && {default_queue_type: type})}
@@ -152,7 +171,7 @@ async function getMetadata(client: HttpClient, name: string) {
 
 /**
  * Updates deletion protection (`POST` or `DELETE /api/vhosts/{name}/deletion/protection`) and then metadata
- * (`PUT /api/vhosts/{name}`). The protection goes first, because some versions do not support it.
+ * (`PUT /api/vhosts/{name}`).
  *
  * @throws ToolError (3) if only the protection was changed; the errors of `update` and `setDeletionProtection`
  */
@@ -162,6 +181,7 @@ export async function updateMetadata(
   change: VhostChange,
   isProtected?: boolean,
 ): Promise<void> {
+  await assertSupported(client, listVhostFeatures(change, 'update'))
   if (isProtected !== undefined) await setDeletionProtection(client, name, isProtected)
   if (Object.keys(change).length === 0) return
   try {
@@ -184,11 +204,11 @@ export async function updateMetadata(
  */
 export async function setDeletionProtection(client: HttpClient, name: string, isProtected: boolean): Promise<void> {
   const protectionPath = path`/vhosts/${name}/deletion/protection`
+  await assertSupported(client, ['deletionProtection'])
   const request = isProtected
     ? client.post(protectionPath, {}, {outcomeIfLost: 'undone'})
     : client.delete(protectionPath)
-  const unsupportedError = () => versions.missingFeatureError(client, 'deletion protection of virtual hosts', '4.0.6')
-  await request.catch(translateStatus({404: () => explainNotFound(client, name), 405: unsupportedError}))
+  await request.catch(translateStatus({404: () => explainNotFound(client, name)}))
 }
 
 /**
@@ -226,7 +246,7 @@ export async function remove(client: HttpClient, name: string): Promise<void> {
 
 /**
  * Lists the objects of one resource in a virtual host: `GET /api/{resource}/{vhost}`. If the name is not a valid path
- * segment, filters them from `GET /api/{resource}`.
+ * segment, filters them from `GET /api/{resource}`. There are none if the RabbitMQ version lacks the resource.
  *
  * @param fetchItems requests the items at a path, with any additional fields
  * @throws VhostNotFound (65)
@@ -243,8 +263,9 @@ export async function listContents<T>(
     return await fetchItems(path`/${resource}/${name}`)
   } catch (error) {
     if (HttpError.is(error, 404)) throw await explainNotFound(client, name)
-    if (!(error instanceof InvalidName)) throw error
-    const items = (await fetchItems(`/${resource}`, 'vhost')).filter((item) => vhostOf(item) === name)
+    if (!(error instanceof InvalidName || error instanceof UnsupportedFeature)) throw error
+    const allItems = error instanceof InvalidName ? await emptyIfUnsupported(fetchItems(`/${resource}`, 'vhost')) : []
+    const items = allItems.filter((item) => vhostOf(item) === name)
     if (items.length === 0) await assertExists(client, name)
     return items
   }

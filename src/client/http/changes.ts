@@ -1,3 +1,4 @@
+import {HttpError, UnknownOutcome} from '../../lib/errors.js'
 import type {HttpRequest} from './endpoint.js'
 
 /** Tracks the mutating requests of a command, so that its progress can be reported if it is interrupted. */
@@ -5,6 +6,8 @@ export class ChangeTracker {
   completedCount = 0
   /** The total number of changes, if the command knows it in advance. */
   expectedCount: number | undefined
+  /** The writes that have succeeded or whose outcome is unknown, less those that an operation has rolled back. */
+  effectiveCount = 0
   readonly inFlight = new Set<HttpRequest>()
   /** Awaited once, before the first change is sent. */
   beforeFirstChange = async () => {}
@@ -27,7 +30,12 @@ export class ChangeTracker {
     try {
       const result = await send()
       this.completedCount++
+      this.effectiveCount++
       return result
+    } catch (error) {
+      // The broker may have crashed halfway through the request.
+      if (UnknownOutcome.findInCauses(error) || HttpError.is(error, 500)) this.effectiveCount++
+      throw error
     } finally {
       this.inFlight.delete(request)
     }

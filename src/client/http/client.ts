@@ -1,5 +1,7 @@
 import {HttpError, InvalidName, ToolError, UnknownOutcome} from '../../lib/errors.js'
 import {parse, smallJsonLength, stringify} from '../../lib/json.js'
+import {findUnsupportedError, listFeaturesOfPath, supports} from '../capabilities.js'
+import {normalizeResponse} from '../old_responses.js'
 import type {ChangeTracker} from './changes.js'
 import type {HttpRequest} from './endpoint.js'
 import {type ClientOptions, Failover, type SharedClientOptions} from './failover.js'
@@ -39,6 +41,12 @@ function encodeSegment(segment: string): string {
 /** A path that every management user may read. */
 const overviewPath = '/api/overview?columns=node'
 
+/** The node that serves the requests. Users without the monitoring tag do not see its name. */
+export interface ServingNode {
+  node: string
+  rabbitmq_version: string
+}
+
 interface ChangeOptions {
   /** Additional request headers. Values are sent as Latin-1, one byte per character. */
   headers?: Record<string, string>
@@ -67,6 +75,7 @@ interface ClientOverrides {
 export class HttpClient {
   readonly #failover: Failover
   readonly #overrides: ClientOverrides
+  #servingNode: Promise<ServingNode> | undefined
 
   constructor(failover: Failover, overrides: ClientOverrides = {}) {
     this.#failover = failover
@@ -98,6 +107,29 @@ export class HttpClient {
   /** The URL of the current endpoint, without userinfo, for messages. */
   get url(): string {
     return this.#failover.current.url
+  }
+
+  /** Fetches the name and RabbitMQ version of the serving node: `GET /api/overview`. Cached, unless the request fails. */
+  getServingNode(): Promise<ServingNode> {
+    const query = {columns: 'node,rabbitmq_version', disable_stats: 'true'}
+    this.#servingNode ??= this.get<ServingNode>('/overview', query, {rabbitmq_version: 'string'}).catch((error) => {
+      this.#servingNode = undefined
+      throw error
+    })
+    return this.#servingNode
+  }
+
+  /**
+   * Runs `wait`, and tells the user what it waits for if that takes long.
+   *
+   * @param subject completes "Waiting for …". A function may return '' while there is progress.
+   */
+  waitFor<T>(subject: string | (() => string), wait: () => Promise<T>): Promise<T> {
+    const describe = () => {
+      const text = typeof subject === 'string' ? subject : subject()
+      return text && `Waiting for ${text}`
+    }
+    return this.#failover.hooks.onWait?.(describe, wait) ?? wait()
   }
 
   /** Passes a warning to the `onWarning` hook. */
@@ -143,7 +175,7 @@ export class HttpClient {
     try {
       const value = await parse(response.text)
       this.#failover.checkDeadline()
-      return {value, source}
+      return {value: normalizeResponse(path, query?.columns, value), source}
     } catch (error) {
       // Excessively nested JSON causes a RangeError.
       if (!(error instanceof SyntaxError || error instanceof RangeError)) throw error
@@ -269,10 +301,12 @@ export class HttpClient {
     const {credentials, guard} = this.#overrides
     if (guard && request.method !== 'GET') await guard()
     const response = await this.#failover.send(request, credentials)
-    if (response.status < 300 && !isHtml(response)) {
+    // 3.6 labels an empty response as HTML.
+    if (response.status < 300 && (!isHtml(response) || (response.status === 204 && hasBrokerHeaders(response)))) {
       this.#failover.recordSuccess(request)
       return response
     }
+    if ([400, 404, 405].includes(response.status)) await this.#assertEndpointExists(request)
     const error = toResponseError(request, response)
     const mayHaveWrongPrefix = this.#failover.current.hasPrefix && this.#failover.recentRequests.length === 0
     // A 404 may also mean that the path prefix is wrong or that the node is shutting down. In both cases the overview
@@ -282,13 +316,29 @@ export class HttpClient {
       const overviewResponse = await this.#send({method: 'GET', path: overviewPath}).catch((overviewError) => {
         throw error instanceof HttpError ? overviewError : error
       })
-      if (!hasBrokerHeaders(response) && hasBrokerHeaders(overviewResponse)) throw proxyBlockedError(request, response)
+      const isUnmarked = !hasBrokerHeaders(response) && hasBrokerHeaders(overviewResponse)
+      if (isUnmarked && supports(await this.#findVersion(), 'markedUnknownPaths'))
+        throw proxyBlockedError(request, response)
     }
     const isOutcomeUnknown = request.method !== 'GET' && isGatewayError(response)
     throw isOutcomeUnknown
       ? (await import('./unknown_outcomes.js')).toUnknownOutcome(error, request, response.status !== 504)
       : error
   }
+
+  /** @throws UnsupportedFeature or MissingFromApi (69) if the version of the serving node lacks the endpoint */
+  async #assertEndpointExists({path}: HttpRequest): Promise<void> {
+    const names = listFeaturesOfPath(path)
+    const error = names.length > 0 && findUnsupportedError(await this.#findVersion(), names)
+    if (error) throw error
+  }
+
+  /** For explaining an error, which must not be replaced by another. @returns no version if the request fails */
+  #findVersion = (): Promise<string[]> =>
+    this.getServingNode().then(
+      ({rabbitmq_version: version}) => [version],
+      () => [],
+    )
 }
 
 /** Removes the fields that the `columns` query parameter does not request. */

@@ -85,6 +85,12 @@ export interface ClientHooks {
    * @param trace the method, URL, status or error code, and duration
    */
   onResponse?(trace: string): void
+  /**
+   * Wraps a wait for the broker that may take several seconds.
+   *
+   * @param describe returns a sentence such as `Waiting for the statistics`, or '' while there is progress
+   */
+  onWait?<T>(describe: () => string, wait: () => Promise<T>): Promise<T>
   /** Called once, before credentials are first sent to a remote host without TLS. */
   onUnencrypted?(warning: string): void
   /** Called when a change succeeded but has a side effect that the user should know about. */

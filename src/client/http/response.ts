@@ -1,4 +1,4 @@
-import {HttpError, ToolError} from '../../lib/errors.js'
+import {HttpError, StatisticsDisabled, ToolError} from '../../lib/errors.js'
 import {isTooDeep, smallJsonLength} from '../../lib/json.js'
 import type {CredentialsDescription} from './auth.js'
 import {decodeReason, formatReason} from './reason_text.js'
@@ -46,6 +46,8 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
     return notManagementApiError(label, `answered 404 to ${method} ${path}`)
   }
   const reason = body ? formatReason(body.reason ?? body.error) : ''
+  if (status === 400 && reason.startsWith('Stats in management UI are disabled'))
+    return new StatisticsDisabled(/^\/api\/((?:stream\/)?[\w-]*)/.exec(path)?.[1]?.replace('/', ' ') ?? path)
   return new HttpError(status, reason, describeError(request, response, reason), body)
 }
 

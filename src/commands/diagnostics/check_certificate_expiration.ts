@@ -3,7 +3,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {integer} from '../../cli/parser/flags.js'
 import {formatCertificates, toCertificateMap} from '../../cli/views/certificates.js'
 import * as health from '../../client/api/health.js'
-import {isBrokerAtLeast} from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 import {UsageError} from '../../lib/errors.js'
 
 const units = ['days', 'weeks', 'months', 'years']
@@ -32,7 +32,7 @@ export default class CheckCertificateExpiration extends CheckCommand<typeof Chec
 
   protected override async prepare() {
     await super.prepare()
-    if (await isBrokerAtLeast(this.client, '4.1')) this.scope = ' for all certificates'
+    if (await nodeSupports(this.client, 'cliAllCertificates')) this.scope = ' for all certificates'
   }
 
   protected override banner() {

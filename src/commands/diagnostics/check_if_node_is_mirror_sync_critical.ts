@@ -2,7 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
-import {isBrokerAtLeast} from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 
 export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof CheckIfNodeIsMirrorSyncCritical> {
   static override summary = 'Fail if the node has the only synchronised copy of a mirrored queue'
@@ -19,7 +19,7 @@ export default class CheckIfNodeIsMirrorSyncCritical extends CheckCommand<typeof
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await isBrokerAtLeast(this.client, '4.0')
+    this.isNoOp = !(await nodeSupports(this.client, 'mirroring'))
   }
 
   protected override banner() {

@@ -2,7 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {createSingleNodeResult, toCriticalQueuesObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
-import {isBrokerAtLeast} from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 
 export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof CheckIfNodeIsQuorumCritical> {
   static override summary = 'Fail if queues or streams would lose their quorum without the node'
@@ -17,7 +17,7 @@ export default class CheckIfNodeIsQuorumCritical extends CheckCommand<typeof Che
 
   protected override async prepare() {
     await super.prepare()
-    this.hasStreams = await isBrokerAtLeast(this.client, '3.12')
+    this.hasStreams = await nodeSupports(this.client, 'cliChecksStreams')
   }
 
   protected override banner() {

@@ -2,7 +2,7 @@ import {CheckCommand} from '../../cli/base/check.js'
 import {timeout} from '../../cli/parser/flags.js'
 import {formatAlarms, toAlarmsObject} from '../../cli/views/checks.js'
 import * as health from '../../client/api/health.js'
-import {isBrokerAtLeast} from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 
 export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlarms> {
   static override summary = 'Fail if a resource alarm is in effect on the node'
@@ -18,7 +18,7 @@ export default class CheckLocalAlarms extends CheckCommand<typeof CheckLocalAlar
 
   protected override async prepare() {
     await super.prepare()
-    this.isNoOp = await isBrokerAtLeast(this.client, '4.3')
+    this.isNoOp = await nodeSupports(this.client, 'cliNoLocalAlarms')
   }
 
   protected override banner() {

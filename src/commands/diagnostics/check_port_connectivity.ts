@@ -4,7 +4,7 @@ import {timeout} from '../../cli/parser/flags.js'
 import {createReachableResult, createUnreachableResult} from '../../cli/views/checks.js'
 import {sortListeners} from '../../cli/views/listeners.js'
 import * as cluster from '../../client/api/cluster.js'
-import {isBrokerAtLeast} from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 import {findUnreachableListeners} from '../../operations/diagnostics/connectivity/ports.js'
 import {machineReadableFormatters} from '../../output/formatters/index.js'
 
@@ -30,7 +30,7 @@ export default class CheckPortConnectivity extends CheckCommand<typeof CheckPort
 
   protected override async prepare() {
     await super.prepare()
-    this.isTerse = !this.flags.address && !(await isBrokerAtLeast(this.client, '3.12'))
+    this.isTerse = !this.flags.address && !(await nodeSupports(this.client, 'cliNamesAddress'))
   }
 
   protected override banner() {

@@ -3,7 +3,7 @@ import {countOf, describeOutage} from '../../client/api/queue_counts.js'
 import {ToolError} from '../../lib/errors.js'
 import {pluralize} from '../../lib/text.js'
 import {formatApplication} from '../../operations/diagnostics/text.js'
-import {assertMarkerMatches, clearMigrationMarker} from '../../operations/migrate/clusters.js'
+import {clearMigrationMarker} from '../../operations/migrate/clusters.js'
 import {listLinks, removeLinks} from '../../operations/migrate/links.js'
 import {findNonEmptyQueue, listConnectedApplications} from '../../operations/migrate/progress.js'
 
@@ -25,7 +25,6 @@ export default class Finish extends MigrationCommand<typeof Finish> {
   }
 
   protected override async work() {
-    await assertMarkerMatches(this.old, this.client)
     const {old, client, explicitVhost} = this
     const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
     const clients = {old: old.client, new: client}

@@ -3,6 +3,7 @@ import {groupValues} from '../../lib/collections.js'
 import {formatList} from '../../lib/text.js'
 import {formatApplication, formatSubjects} from '../../operations/diagnostics/text.js'
 import {listQueueUsage} from '../../operations/migrate/progress.js'
+import type {MigrationStep} from '../../operations/migrate/requirements.js'
 
 export default class Plan extends MigrationCommand<typeof Plan> {
   static override summary = 'Show what a new cluster would get from an old one'
@@ -11,6 +12,11 @@ export default class Plan extends MigrationCommand<typeof Plan> {
   static override examples = ['<%= config.bin %> <%= command.id %> --from blue --to green']
   static override flags = {...clusterFlags, ...queueTypeFlag}
   static override effect = 'read' as const
+
+  /** The same as for `migrate start`. */
+  protected override get step(): MigrationStep {
+    return {destinations: ['old']}
+  }
 
   protected override banner() {
     return 'Comparing both clusters ...'

@@ -4,7 +4,7 @@ import {planFlags} from '../../cli/base/plan_runner.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {isPartialFailure, ToolError} from '../../lib/errors.js'
-import {assertDistinctClusters, assertMarkerMatches, writeMigrationMarker} from '../../operations/migrate/clusters.js'
+import {hasShovelUser, writeMigrationMarker} from '../../operations/migrate/clusters.js'
 import {createLinks, ensureShovelUser, listLinks, waitForLinks} from '../../operations/migrate/links.js'
 import {
   findFloodReason,
@@ -12,6 +12,7 @@ import {
   listQueuePairs,
   type QueuePair,
 } from '../../operations/migrate/queue_pairs.js'
+import type {MigrationStep} from '../../operations/migrate/requirements.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Prepare a new cluster, and connect its queues with those of an old one'
@@ -38,14 +39,23 @@ export default class Start extends MigrationCommand<typeof Start> {
     return this.flags
   }
 
+  protected override get step(): MigrationStep {
+    return {destinations: ['old']}
+  }
+
+  protected override async preflight() {
+    await super.preflight()
+    const {old, client, flags} = this
+    if (!flags['make-user'] && !(await hasShovelUser(old, client))) await old.getCredentials()
+    if (flags['from-amqp'] === undefined) await old.fetchAmqpAddress()
+  }
+
   protected override banner() {
     return 'Preparing the new cluster ...'
   }
 
   /** Definitions that the new cluster rejects do not prevent the other queues from being connected. */
   protected override async work() {
-    await assertDistinctClusters(this.old, this.client)
-    await assertMarkerMatches(this.old, this.client)
     const failure: unknown = await this.planRunner.apply().catch((error) => error)
     if (failure && !isPartialFailure(failure)) throw failure
     await this.connectQueues()

@@ -3,7 +3,6 @@ import {formatCount} from '../../lib/numbers.js'
 import {pluralize} from '../../lib/text.js'
 import {binding} from '../../operations/definitions/kinds/index.js'
 import {formatApplication} from '../../operations/diagnostics/text.js'
-import {assertMarkerMatches} from '../../operations/migrate/clusters.js'
 import {listLinks} from '../../operations/migrate/links.js'
 import {fetchLinkProgress, listConnectedApplications} from '../../operations/migrate/progress.js'
 
@@ -20,7 +19,6 @@ export default class Status extends MigrationCommand<typeof Status> {
   static override effect = 'read' as const
 
   protected override async work() {
-    await assertMarkerMatches(this.old, this.client)
     const {old, client, explicitVhost} = this
     const links = (await listLinks(client)).filter(({vhost}) => explicitVhost === undefined || vhost === explicitVhost)
     const all = await fetchLinkProgress({old: old.client, new: client}, links)

@@ -5,7 +5,6 @@ import {planFlags} from '../../cli/base/plan_runner.js'
 import {parseMatchFlag} from '../../cli/views/conditions.js'
 import {ToolError, UsageError} from '../../lib/errors.js'
 import {awaitAll} from '../../lib/parallel.js'
-import {assertMarkerMatches} from '../../operations/migrate/clusters.js'
 import {disableDefaultDeliveryLimit} from '../../operations/migrate/delivery_limit.js'
 import {
   fetchStartedPredicate,
@@ -15,6 +14,7 @@ import {
   waitForLinks,
 } from '../../operations/migrate/links.js'
 import {findSwitchBlocker, listQueuePairs} from '../../operations/migrate/queue_pairs.js'
+import type {MigrationStep} from '../../operations/migrate/requirements.js'
 
 export default class Switch extends MigrationCommand<typeof Switch> {
   static override summary = 'Let queues have their consumers on the new cluster'
@@ -48,12 +48,15 @@ export default class Switch extends MigrationCommand<typeof Switch> {
     parseMatchFlag(match)
   }
 
+  protected override get step(): MigrationStep {
+    return {destinations: [this.flags.back ? 'old' : 'new'], isGentle: this.flags.gently}
+  }
+
   protected override banner() {
     return 'Switching queues ...'
   }
 
   protected override async work() {
-    await assertMarkerMatches(this.old, this.client)
     const {client, flags} = this
     const home = flags.back ? 'old' : 'new'
     const selected = this.selectLinks((await listLinks(client)).filter(({vhost}) => vhost === flags.vhost))

@@ -9,7 +9,7 @@ import {
   getBindingKeys,
 } from '../../client/api/stream_arguments.js'
 import * as superStreams from '../../client/api/super_streams.js'
-import * as versions from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 
 const stringFlag = (helpValue: string, summary: string) => Flags.string({helpValue, summary})
 const integerFlag = (helpValue: string, summary: string) => Flags.integer({helpValue, summary})
@@ -50,7 +50,7 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
 
   protected override async prepare() {
     await super.prepare()
-    this.isExperimental = !(await versions.isBrokerAtLeast(this.client, '3.11'))
+    this.isExperimental = !(await nodeSupports(this.client, 'cliStableSuperStreams'))
   }
 
   protected override banner() {
@@ -60,7 +60,7 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
   protected override async perform() {
     const {name} = this.args
     const bindingKeys = getBindingKeys(this.flags)
-    const useLegacyQuotes = !(await versions.isBrokerAtLeast(this.client, '3.13'))
+    const useLegacyQuotes = !(await nodeSupports(this.client, 'cliSuperStreamSigils'))
     const partitions = superStreams.buildPartitions(name, bindingKeys, useLegacyQuotes)
     await superStreams.create(this.client, this.flags.vhost, name, partitions, this.flags)
     return `Super stream ${name} has been created`

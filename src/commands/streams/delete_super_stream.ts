@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import {ActionCommand} from '../../cli/base/action.js'
 import {vhost} from '../../cli/parser/flags.js'
 import * as superStreams from '../../client/api/super_streams.js'
-import * as versions from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 import {ToolError} from '../../lib/errors.js'
 
 export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperStream> {
@@ -21,7 +21,7 @@ export default class DeleteSuperStream extends ActionCommand<typeof DeleteSuperS
 
   protected override async prepare() {
     await super.prepare()
-    this.isExperimental = !(await versions.isBrokerAtLeast(this.client, '3.11'))
+    this.isExperimental = !(await nodeSupports(this.client, 'cliStableSuperStreams'))
   }
 
   protected override banner() {

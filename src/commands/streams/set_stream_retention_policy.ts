@@ -3,9 +3,9 @@ import {ActionCommand} from '../../cli/base/action.js'
 import {vhost} from '../../cli/parser/flags.js'
 import {formatRetentionAdvice} from '../../cli/views/retention.js'
 import {objectNotFoundError, QueueNotFound} from '../../client/api/broker_errors.js'
-import * as overview from '../../client/api/overview.js'
 import {parseMaxAgeMs} from '../../client/api/stream_arguments.js'
 import * as streams from '../../client/api/streams.js'
+import {nodeSupports} from '../../client/api/versions.js'
 import {ToolError} from '../../lib/errors.js'
 
 export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetStreamRetentionPolicy> {
@@ -47,7 +47,7 @@ export default class SetStreamRetentionPolicy extends ActionCommand<typeof SetSt
     try {
       return await streams.getRetention(this.client, this.flags.vhost, this.args.name)
     } catch (error) {
-      if (!(error instanceof QueueNotFound) || (await overview.getMajorVersion(this.client)) < 4) throw error
+      if (!(error instanceof QueueNotFound) || !(await nodeSupports(this.client, 'cliObjectNotFound'))) throw error
       throw objectNotFoundError()
     }
   }

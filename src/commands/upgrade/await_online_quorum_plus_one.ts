@@ -1,7 +1,7 @@
 import {WaitCommand} from '../../cli/base/wait.js'
 import * as health from '../../client/api/health.js'
 import * as nodes from '../../client/api/nodes.js'
-import {isBrokerAtLeast} from '../../client/api/versions.js'
+import {nodeSupports} from '../../client/api/versions.js'
 
 export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOnlineQuorumPlusOne> {
   static override summary = 'Wait until no quorum queue or stream would lose its majority without the node'
@@ -17,7 +17,7 @@ export default class AwaitOnlineQuorumPlusOne extends WaitCommand<typeof AwaitOn
 
   protected override async prepare() {
     await super.prepare()
-    this.isQuorumOnly = !(await isBrokerAtLeast(this.client, '3.11'))
+    this.isQuorumOnly = !(await nodeSupports(this.client, 'cliWaitsForStreams'))
   }
 
   protected override banner() {

@@ -29,6 +29,14 @@ export class ClusterView {
     this.#consumers = groupBy(snapshot.consumers, ({queue}) => keyOf(queue))
   }
 
+  /** The running nodes whose RabbitMQ version is known. */
+  get nodeVersions(): {name: string; version: string}[] {
+    return this.snapshot.nodes.flatMap(({name, running, applications}) => {
+      const version = running && applications?.find((application) => application.name === 'rabbit')?.version
+      return version ? [{name, version}] : []
+    })
+  }
+
   /** Groups connections into applications. Connections that the user cannot see are skipped. */
   findApplications(connectionNames: Iterable<string | undefined>): ClientApplication[] {
     return groupByApplication([...new Set(connectionNames)].flatMap((name) => this.findConnection(name) ?? []))

@@ -2,6 +2,7 @@ import type {ClientApplication} from '../../client/api/clients.js'
 import type {Consumer} from '../../client/api/consumers.js'
 import {findPolicyBlocker} from '../../client/api/effective_policy.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
+import {isAvailable} from '../../client/api/queue_counts.js'
 import type {QueueDetails} from '../../client/api/queue_details.js'
 import type {Retention} from '../../client/api/retention.js'
 import type {Snapshot} from '../../client/api/snapshot.js'
@@ -15,6 +16,8 @@ import {computeGrowthRate} from './health/queues.js'
 /** The data that `describe_queue` prints. */
 export interface QueueDescription {
   queue: QueueDetails
+  /** Whether its consumers and rates are known, which takes a running queue and statistics. */
+  hasKnownActivity: boolean
   retention: Retention
   /**
    * The change in queue length over the last minute, in messages per second. Negative if the queue is shrinking;
@@ -45,7 +48,11 @@ export interface ConsumerDescription {
 /** Describes a queue, including the findings of `queueRules`. Sends no requests. */
 export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueDescription {
   const {vhost, name, type} = details
-  const queue: QueueSnapshot = {...details, consumers: details.consumers ?? 0}
+  const hasKnownActivity = isAvailable(details) && !snapshot.lacksStatistics
+  // A new queue has no statistics, and so no count, until its first consumer would be listed too.
+  const queue: QueueSnapshot = hasKnownActivity
+    ? {consumers: details.consumer_details?.length ?? 0, ...details}
+    : details
   const cluster = new ClusterView(snapshot, [queue])
   const rules = cluster.policyRules(vhost)
   const {policy, operatorPolicy, definition} = cluster.resolvePolicy(queue)
@@ -53,6 +60,7 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
   const growth = computeGrowthRate(details)
   return {
     queue: details,
+    hasKnownActivity,
     retention,
     ...(growth !== undefined && {growth}),
     ...(policy && {policy: policy.name}),
@@ -67,7 +75,12 @@ export function describeQueue(snapshot: Snapshot, details: QueueDetails): QueueD
       const {name: channel, connection_name: connection} = consumer.channel_details
       const [client] = cluster.findApplications([connection])
       const unackedCount = snapshot.channels.find((candidate) => candidate.name === channel)?.messages_unacknowledged
-      return {consumer, ...(client && {client}), ...(unackedCount !== undefined && {held: unackedCount})}
+      // 3.6 does not report `active`.
+      return {
+        consumer: {...consumer, active: consumer.active ?? true},
+        ...(client && {client}),
+        ...(unackedCount !== undefined && {held: unackedCount}),
+      }
     }),
     findings: runRules(queueRules, cluster)
       .filter(({rule, objects}) => rule !== 'stuck-consumer' || objects.some((candidate) => candidate.name === name))

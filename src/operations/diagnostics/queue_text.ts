@@ -21,7 +21,7 @@ export function formatQueueDescription(
       'Bindings',
       formatItems(queue.bindings.map(({source, routing_key: key}) => [source, key === '' ? '(no routing key)' : key])),
     ],
-    ['Consumers', formatItems(consumers.map(toConsumerEntry))],
+    ['Consumers', description.hasKnownActivity ? formatItems(consumers.map(toConsumerEntry)) : '  unknown'],
     ['Problems', problems.trimEnd().replace(/^(?=.)/gm, '  ')],
   ]
   return sections.map(([heading, text]) => `${style.bold(heading)}\n${text || '  none'}\n`).join('\n')
@@ -54,7 +54,9 @@ function toSummaryEntries(description: QueueDescription): DescriptionListItem[] 
     growth === undefined ? undefined : ['growth', formatGrowth(growth)],
     [
       'per second',
-      `${formatPerSecond(publish)} arrive, ${formatPerSecond(deliver)} are delivered, ${formatPerSecond(ack)} are acknowledged`,
+      description.hasKnownActivity
+        ? `${formatPerSecond(publish)} arrive, ${formatPerSecond(deliver)} are delivered, ${formatPerSecond(ack)} are acknowledged`
+        : 'unknown',
     ],
     ['keeps', formatRetention(description)],
     ['policy', [policy, operatorPolicy && `operator policy ${operatorPolicy}`].filter(Boolean).join(', ') || 'none'],
@@ -136,21 +138,23 @@ export function queueDescriptionToJson(description: QueueDescription): JsonObjec
   const {consumer_details: _consumers, messages_details: _lengths, message_stats: _stats, ...queueFields} = queue
   return {
     ...(queueFields as unknown as JsonObject),
-    rates: {...getRates(queue), messages: growth ?? null},
+    rates: description.hasKnownActivity ? {...getRates(queue), messages: growth ?? null} : null,
     policy: policy ?? null,
     operator_policy: operatorPolicy ?? null,
     effective_policy_definition: description.policyDefinition,
     policies_without_effect: description.ineffectivePolicies,
     bindings: queue.bindings.map(({source, routing_key, arguments: args}) => ({source, routing_key, arguments: args})),
     dead_letters: deadLetters ?? null,
-    consumers: consumers.map(({consumer, client, held: unackedCount}) => ({
-      consumer_tag: consumer.consumer_tag,
-      ack_required: consumer.ack_required,
-      prefetch_count: consumer.prefetch_count,
-      active: consumer.active,
-      messages_unacknowledged: unackedCount ?? null,
-      client: client ? {...client} : null,
-    })),
+    consumers: !description.hasKnownActivity
+      ? null
+      : consumers.map(({consumer, client, held: unackedCount}) => ({
+          consumer_tag: consumer.consumer_tag,
+          ack_required: consumer.ack_required,
+          prefetch_count: consumer.prefetch_count,
+          active: consumer.active,
+          messages_unacknowledged: unackedCount ?? null,
+          client: client ? {...client} : null,
+        })),
     findings: findings.map(findingToJson),
   }
 }

@@ -18,7 +18,7 @@ export interface FindingStyle {
   isVerbose: boolean
 }
 
-const warningLevels = new Set(['grows', 'many', 'idle', 'unused', 'changes', 'unknown'])
+const warningLevels = new Set(['grows', 'many', 'idle', 'unused', 'behind', 'mixed', 'changes', 'unknown'])
 
 /** Returns the style for an output stream, based on its width and color support. */
 export const createFindingStyle = (stream: Output, isVerbose: boolean): FindingStyle => ({

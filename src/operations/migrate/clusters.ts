@@ -6,8 +6,8 @@ import * as nodes from '../../client/api/nodes.js'
 import * as overview from '../../client/api/overview.js'
 import * as parameters from '../../client/api/parameters.js'
 import * as users from '../../client/api/users.js'
-import {isAtLeast} from '../../client/api/versions.js'
 import * as vhosts from '../../client/api/vhosts.js'
+import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
 import type {Credentials} from '../../client/http/options.js'
 import type {Recorder} from '../../client/http/recorder.js'
@@ -26,6 +26,8 @@ import type {MigrationTarget} from './definitions.js'
  * shovel already has, if any.
  */
 export type AmqpUriBuilder = (vhost: string, previousUri?: string) => string
+
+export type PasswordCredentials = Extract<Credentials, {password: string}>
 
 /** The cluster that is being migrated from, and how the new cluster reaches it. */
 export class OldCluster {
@@ -59,14 +61,8 @@ export class OldCluster {
    * @param shovelCredentials defaults to the credentials of this command
    * @throws ToolError (78) if the credentials are a token, (69) if the broker reports no AMQP listener
    */
-  async createUriBuilder(amqpUrl?: string, shovelCredentials?: Credentials): Promise<AmqpUriBuilder> {
-    const [target] = this.settings.targets
-    const credentials = shovelCredentials ?? ((await target?.getCredentials()) as Credentials)
-    if ('token' in credentials)
-      throw new ToolError(
-        `shovels need a user with a password on ${this.name}, and this command has a token: add --make-user.`,
-        'config',
-      )
+  async createUriBuilder(amqpUrl?: string, shovelCredentials?: PasswordCredentials): Promise<AmqpUriBuilder> {
+    const credentials = shovelCredentials ?? (await this.getCredentials())
     const defaultUrl = amqpUrl ?? (await this.fetchAmqpAddress())
     const userInfo = `${encodeURIComponent(credentials.username)}:${encodeURIComponent(credentials.password)}`
     return (vhost, previousUri) => {
@@ -75,7 +71,18 @@ export class OldCluster {
     }
   }
 
-  private async fetchAmqpAddress(): Promise<string> {
+  /** Returns the credentials of this command, for the shovels. @throws ToolError (78) if they are a token */
+  async getCredentials(): Promise<PasswordCredentials> {
+    const credentials = (await this.settings.targets[0]?.getCredentials()) as Credentials
+    if (!('token' in credentials)) return credentials
+    throw new ToolError(
+      `shovels need a user with a password on ${this.name}, and this command has a token: add --make-user.`,
+      'config',
+    )
+  }
+
+  /** Returns the API host with the AMQP port of the broker. @throws ToolError (69) if it reports no AMQP listener */
+  async fetchAmqpAddress(): Promise<string> {
     const listeners = (await findListeners(this.client)) ?? []
     const {protocol, hostname} = new URL(this.client.url)
     const preferredProtocols = protocol === 'https:' ? ['amqp/ssl', 'amqp'] : ['amqp', 'amqp/ssl']
@@ -142,6 +149,14 @@ async function fetchShovelUsername(newClient: HttpClient): Promise<string | unde
 }
 
 /**
+ * Whether an earlier run has requested a dedicated shovel user. The marker alone is not enough: a policymaker could
+ * delete it, and the next `migrate start` would put an administrator's password into the shovels.
+ */
+export const hasShovelUser = async (oldCluster: OldCluster, newClient: HttpClient): Promise<boolean> =>
+  (await fetchShovelUsername(newClient)) !== undefined ||
+  (await users.list(oldCluster.client, ['name'])).some(({name}) => name.startsWith(migrationPrefix))
+
+/**
  * Records on the new cluster which cluster it is migrating from. Without this marker, a command that named a third
  * cluster would find no messages there and remove the links.
  *
@@ -153,12 +168,8 @@ export async function writeMigrationMarker(
   isUserRequested: boolean,
 ): Promise<string | undefined> {
   const {id, nodes} = await fetchClusterIdentity(oldCluster.client)
-  // Otherwise a policymaker could delete the marker, and the next `migrate start` would put an administrator's password
-  // into the shovels.
-  const hadUser = (await users.list(oldCluster.client, ['name'])).some(({name}) => name.startsWith(migrationPrefix))
-  const user =
-    (await fetchShovelUsername(newClient)) ??
-    (isUserRequested || hadUser ? generateTemporaryName('migrate') : undefined)
+  const needsUser = isUserRequested || (await hasShovelUser(oldCluster, newClient))
+  const user = needsUser ? ((await fetchShovelUsername(newClient)) ?? generateTemporaryName('migrate')) : undefined
   await parameters.setGlobal(newClient, {
     name: markerParameter,
     value: {id, nodes: nodes.map(({name}) => name), ...(user && {user})},
@@ -200,7 +211,7 @@ export async function fetchMigrationTarget(client: HttpClient, queueType?: strin
     exchanges.listTypes(client),
     users.listWithHashes(client),
     vhosts.list(client, ['name', 'default_queue_type']),
-    isAtLeast(version, '4.1') ? features.listDeprecated(client, 'all') : [],
+    supports(version, 'deprecatedFeatureStates') ? features.listDeprecated(client, 'all') : [],
   ])
   return {
     version,

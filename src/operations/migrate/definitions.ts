@@ -2,7 +2,8 @@ import {resolveEffectivePolicy} from '../../client/api/effective_policy.js'
 import type {Queue} from '../../client/api/queue.js'
 import {listRejectedArguments} from '../../client/api/queue_arguments.js'
 import {Retention} from '../../client/api/retention.js'
-import {isAtLeast} from '../../client/api/versions.js'
+import {assertAllBindingsListed} from '../../client/api/unavailable_queues.js'
+import {supports} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {groupValues} from '../../lib/collections.js'
 import type {JsonObject} from '../../lib/json.js'
@@ -56,6 +57,10 @@ export async function translateDefinitions(
 ): Promise<TranslatedDefinitions> {
   const notes: string[] = []
   const allItems = await fetchUserDefinedItems(oldClient, selectedVhost)
+  await assertAllBindingsListed(
+    oldClient,
+    allItems.flatMap(({kind, item}) => (kind === vhost ? [String(item.name)] : [])),
+  )
   const usersWithPermissions = new Set(allItems.map(({item}) => item.user))
   const isNeeded = ({kind, item}: DefinitionItem) =>
     kind !== user || selectedVhost === undefined || usersWithPermissions.has(item.name)
@@ -169,8 +174,8 @@ function translateQueue(item: JsonObject, target: MigrationTarget): ItemTranslat
 
 function translatePolicy(item: JsonObject, {version}: MigrationTarget): ItemTranslation {
   const isRejected = (setting: string) =>
-    (setting.startsWith('ha-') && isAtLeast(version, '4.0')) ||
-    (setting === 'queue-master-locator' && isAtLeast(version, '4.3'))
+    (setting.startsWith('ha-') && !supports(version, 'mirroring')) ||
+    (setting === 'queue-master-locator' && !supports(version, 'queueMasterLocator'))
   const entries = Object.entries(item.definition as JsonObject)
   const acceptedEntries = entries.filter(([setting]) => !isRejected(setting))
   if (acceptedEntries.length === entries.length) return {item}

@@ -1,6 +1,5 @@
-import * as overview from '../../client/api/overview.js'
 import * as policies from '../../client/api/policies.js'
-import {isAtLeast} from '../../client/api/versions.js'
+import {clusterSupports} from '../../client/api/versions.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {isRmqctlObject, migrationPrefix} from '../messages/move/temporary.js'
 
@@ -15,8 +14,7 @@ const priorityOffset = 1_000_000
  * @see https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling
  */
 export async function disableDefaultDeliveryLimit(client: HttpClient, vhosts: Iterable<string>): Promise<void> {
-  const {rabbitmq_version: version} = await overview.get(client)
-  if (!isAtLeast(version, '4.0')) return
+  if (!(await clusterSupports(client, 'defaultDeliveryLimit'))) return
   for (const vhost of vhosts) {
     const operatorPolicies = await policies.listInVhost(client, 'operator-policies', vhost)
     // Only one operator policy applies to a queue, so each of them needs a copy.

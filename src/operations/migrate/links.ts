@@ -9,14 +9,13 @@ import * as shovels from '../../client/api/shovels.js'
 import {keyOf} from '../../client/api/snapshot.js'
 import * as users from '../../client/api/users.js'
 import type {HttpClient} from '../../client/http/client.js'
-import type {Credentials} from '../../client/http/options.js'
 import {isObject, type JsonObject, toCanonicalJson} from '../../lib/json.js'
 import {awaitAll} from '../../lib/parallel.js'
 import {poll} from '../../lib/poll.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {removeShovel} from '../messages/move/shovel.js'
 import {migrationPrefix} from '../messages/move/temporary.js'
-import type {AmqpUriBuilder} from './clusters.js'
+import type {AmqpUriBuilder, PasswordCredentials} from './clusters.js'
 import {disableDefaultDeliveryLimit, restoreDefaultDeliveryLimit} from './delivery_limit.js'
 
 /** The cluster on which a queue has its consumers, and to which its messages are moved. */
@@ -182,7 +181,9 @@ export async function waitForLinks(
       return ['running', 'blocked', 'flow'].includes(state) ? [] : [{link, reason: reason || state}]
     })
   }
-  return poll(listFailures, {until: ({length}) => length === 0, intervalMs: 500, timeoutMs: startTimeoutMs})
+  return client.waitFor('the shovels to start', () =>
+    poll(listFailures, {until: ({length}) => length === 0, intervalMs: 500, timeoutMs: startTimeoutMs}),
+  )
 }
 
 const startTimeoutMs = 10_000
@@ -217,7 +218,7 @@ export async function ensureShovelUser(
   username: string,
   vhosts: Iterable<string>,
   links: readonly MigrationLink[],
-): Promise<Credentials> {
+): Promise<PasswordCredentials> {
   const existingUri = links.map((link) => new URL(getOldClusterUri(link))).find((uri) => uri.username === username)
   const password = existingUri?.password ?? randomBytes(24).toString('hex')
   // Without the `impersonator` tag, the broker rejects messages whose `user_id` names another user.

@@ -93,6 +93,6 @@ export async function findNonEmptyQueue(client: HttpClient, vhost?: string): Pro
     )
     const nonEmpty = candidates.find((queue) => countOf(queue) !== 0)
     if (nonEmpty || isLastAttempt || !candidates.some(queues.hasStaleCounts)) return nonEmpty
-    await clock.sleep(maxCountAgeMs)
+    await client.waitFor('the message counts to refresh', () => clock.sleep(maxCountAgeMs))
   }
 }

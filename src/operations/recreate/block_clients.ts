@@ -17,28 +17,48 @@ import type {Journal} from './journal.js'
 const connectionLimitName = 'max-connections'
 
 /**
- * Checks that the current user could restart the shovels that must be stopped to replace the items.
+ * Lists the shovels that must be stopped to replace the items.
  *
- * @throws ToolError (77) if there is such a shovel and the user is not an administrator
+ * @throws ToolError (77) if there is one and the user is not an administrator, who alone can be sure to restart it
  */
-export async function assertCanRestartShovels(client: HttpClient, items: readonly ReplacementItem[]): Promise<void> {
+export async function listShovelsToStop(
+  client: HttpClient,
+  items: readonly ReplacementItem[],
+): Promise<parameters.Parameter[]> {
   const caller = await session.whoami(client)
-  if (session.isAdministrator(caller)) return
-  const userShovel = (await listShovelsUsingItems(client, items)).find(isUserShovel)
-  if (userShovel)
+  const userShovels = (await listShovelsUsingItems(client, items)).filter(isUserShovel)
+  if (userShovels[0] && !session.isAdministrator(caller))
     throw new ToolError(
-      `the shovel '${userShovel.name}' uses a replaced queue, and only an administrator can be sure to start it again: '${caller.name}' is none.`,
+      `the shovel '${userShovels[0].name}' uses a replaced queue, and only an administrator can be sure to start it again: '${caller.name}' is none.`,
       'noPermission',
     )
+  return userShovels
 }
 
-async function listShovelsUsingItems(client: HttpClient, items: readonly ReplacementItem[]) {
-  const queueItems = items.filter(({kind}) => kind === 'queue')
-  if (queueItems.length === 0) return []
-  const queueRefs = queueItems.flatMap((item) => [item, {vhost: item.vhost, name: temporaryObjectName(item)}])
-  return (await listShovels(client)).filter(
-    ({value}) => isObject(value) && queueRefs.some((queueRef) => usesQueue(value, queueRef)),
+/** Whether two runs would get in each other's way: they share an object, a blocked user or a stopped shovel. */
+export function areConflicting(a: Journal, b: Journal): boolean {
+  // The bindings of a replaced exchange are moved away from all queues of the virtual host.
+  const sharesObject = (item: ReplacementItem) =>
+    b.items.some((other) => item.kind === 'exchange' || other.kind === 'exchange' || item.name === other.name)
+  const stopsShovelOf = (one: Journal, other: Journal) =>
+    one.shovels.some((shovel) => other.items.some((item) => usesItem(shovel, item)))
+  return (
+    (a.vhost === b.vhost && a.items.some(sharesObject)) ||
+    a.keptOut.some(({user}) => b.keptOut.some((other) => other.user === user)) ||
+    stopsShovelOf(a, b) ||
+    stopsShovelOf(b, a)
   )
+}
+
+/** Whether a replaced queue, or its temporary queue, is the source or the destination of a shovel. */
+export const usesItem = ({value}: parameters.Parameter, item: ReplacementItem): boolean =>
+  item.kind === 'queue' &&
+  isObject(value) &&
+  [item.name, temporaryObjectName(item)].some((name) => usesQueue(value, {vhost: item.vhost, name}))
+
+async function listShovelsUsingItems(client: HttpClient, items: readonly ReplacementItem[]) {
+  if (!items.some(({kind}) => kind === 'queue')) return []
+  return (await listShovels(client)).filter((shovel) => items.some((item) => usesItem(shovel, item)))
 }
 
 const listShovels = async (client: HttpClient) =>
@@ -81,9 +101,9 @@ export async function blockClients(
  * Restores the connection limits and shovels that `blockClients` recorded. Changes that others made in the meantime are
  * preserved.
  */
-export async function unblockClients(client: HttpClient, journal: Journal): Promise<void> {
+export async function unblockClients(client: HttpClient, journal: Pick<Journal, 'keptOut' | 'shovels'>): Promise<void> {
   const getLimit = await fetchConnectionLimits(client, journal)
-  const blockedUsers = journal.keptOut.filter(({user}) => isBlockingLimit(getLimit(user)))
+  const blockedUsers = journal.keptOut.filter(({user, limit}) => limit !== undefined && isBlockingLimit(getLimit(user)))
   for (const {user, limit: previousLimit = null} of blockedUsers)
     await ignoreNotFound(
       previousLimit === null
@@ -100,7 +120,10 @@ export async function unblockClients(client: HttpClient, journal: Journal): Prom
 const isBlockingLimit = (value: Json): boolean => value !== null && Number(value) === 0
 
 /** Returns a function that looks up the connection limit of a user; `null` if there is none. */
-async function fetchConnectionLimits(client: HttpClient, {keptOut}: Journal): Promise<(user: string) => Json> {
+async function fetchConnectionLimits(
+  client: HttpClient,
+  {keptOut}: Pick<Journal, 'keptOut'>,
+): Promise<(user: string) => Json> {
   const allLimits = keptOut.length > 0 ? await limits.listForUsers(client) : []
   const limitsByUser = new Map(allLimits.map((entry) => [entry.user, entry.limits[connectionLimitName]]))
   return (user) => limitsByUser.get(user) ?? null

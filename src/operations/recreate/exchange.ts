@@ -34,6 +34,17 @@ export async function replaceExchange(client: HttpClient, item: ReplacementItem)
   })
 }
 
+/**
+ * Ends an interrupted replacement, like `abortQueue`.
+ *
+ * @returns whether the exchange is the new one
+ */
+export async function abortExchange(client: HttpClient, item: ReplacementItem): Promise<boolean> {
+  await recreateAndRestore(client, item, item.from)
+  const exchange = await exchanges.find(client, item.vhost, item.name)
+  return exchange !== undefined && matchesDefinition(exchange, item.to)
+}
+
 const matchesDefinition = (
   {type, durable, auto_delete, internal, arguments: args}: exchanges.Exchange,
   definition: ResourceDefinition,

@@ -2,14 +2,14 @@ import * as deletionMarks from '../../client/api/deletion_marks.js'
 import {assertNoNewline} from '../../client/api/session.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
-import {InvalidName, ToolError} from '../../lib/errors.js'
+import {InvalidName, isPartialFailure, ToolError} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
 import type {Io} from '../../output/io.js'
 import {isTemporary} from '../messages/move/temporary.js'
-import {assertCanRestartShovels, blockClients, unblockClients} from './block_clients.js'
+import {areConflicting, blockClients, listShovelsToStop, unblockClients} from './block_clients.js'
 import {replaceExchange} from './exchange.js'
 import type {ReplacementItem} from './item.js'
-import {ReplacementRun} from './journal.js'
+import {type JournalFilter, ReplacementRun} from './journal.js'
 import {replaceQueue} from './queue.js'
 import {IncompleteReplacementError, LeaseLostError, LeftoverMessagesError} from './rollback.js'
 
@@ -26,14 +26,14 @@ export interface ReplaceOptions {
 
 /**
  * Replaces queues and exchanges of one virtual host and preserves their messages, bindings and topic permissions. An
- * interruption loses nothing: progress is stored on the broker, and the next call, from any machine, finishes the run
- * first. The errors of individual items are passed to `onItemDone`.
+ * interruption loses nothing: progress is stored on the broker, and the next call for one of its objects, from any machine,
+ * finishes the run first. The errors of individual items are passed to `onItemDone`.
  *
  * @returns whether all items were replaced
  * @throws IncompleteReplacementError (3) if an item could not be rolled back, for example because the broker is
  *   unreachable
  * @throws LeaseLostError (3) if another run has taken over
- * @throws ToolError (75) if another run is still active after a timeout, (77) if the user could not restart a shovel
+ * @throws ToolError (75) if a run that concerns the same objects is still active after a timeout, (77) if the user could not restart a shovel
  */
 export async function replaceAll(
   client: HttpClient,
@@ -44,12 +44,41 @@ export async function replaceAll(
   const items = requestedItems.filter((item) => isAddressable(item, options))
   const [firstItem] = items
   if (!firstItem) return false
-  await assertCanRestartShovels(client, items)
+  const shovels = await listShovelsToStop(client, items)
   const keptOut = (options.blockedUsers ?? []).map((user) => ({user}))
   const {defaultType} = items.length === requestedItems.length ? options : {}
-  const journal = {vhost: firstItem.vhost, items, shovels: [], keptOut, defaultType}
-  const run = await ReplacementRun.start(client, io, journal, (run) => recoverRun(io, run))
-  return run.execute(() => executeReplacements(run, options))
+  const journal = {vhost: firstItem.vhost, items, shovels, keptOut, defaultType}
+  const effectiveCount = client.changes.effectiveCount
+  let isRolledBack = true
+  const recover = (interruptedRun: ReplacementRun) => {
+    isRolledBack = false
+    return recoverRun(io, interruptedRun)
+  }
+  const onItemDone = (item: ReplacementItem, error?: ToolError) => {
+    isRolledBack &&= error !== undefined && !isPartialFailure(error)
+    options.onItemDone?.(item, error)
+  }
+  const run = await ReplacementRun.start(client, journal, (other) => areConflicting(journal, other), recover)
+  const isComplete = await run.execute(async () => {
+    const error = await blockOrRollBack(run)
+    if (!error) return replaceItems(run, {...options, onItemDone})
+    for (const item of items) onItemDone(item, error)
+    return false
+  })
+  if (isRolledBack) client.changes.effectiveCount = effectiveCount
+  return isComplete && items.length === requestedItems.length
+}
+
+/** Blocks the clients of a new run. If that fails, unblocks them and returns the error, so that no journal remains. */
+async function blockOrRollBack({client, journal, saveJournal}: ReplacementRun): Promise<ToolError | undefined> {
+  try {
+    await blockClients(client, journal, saveJournal)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof ToolError)) throw error
+    await unblockClients(client, journal).catch(() => Promise.reject(error))
+    return error
+  }
 }
 
 /** Whether a request for the item would reach that item and no other object. */
@@ -65,17 +94,18 @@ function isAddressable(item: ReplacementItem, {onItemDone = () => {}}: ReplaceOp
 }
 
 /**
- * Finishes all interrupted runs.
+ * Finishes the selected runs, if they were interrupted.
  *
  * @returns whether there were any
  * @throws LeftoverMessagesError (3) after all runs are finished, if a new queue could not accept all messages
  * @throws IncompleteReplacementError (3) if a run still cannot be finished
  * @throws ToolError (75) if a run is still active after a timeout
  */
-export async function recoverInterruptedRuns(client: HttpClient, io: Io): Promise<boolean> {
+export async function recoverInterruptedRuns(client: HttpClient, io: Io, isSelected: JournalFilter): Promise<boolean> {
   let leftoverError: LeftoverMessagesError | undefined
-  const hasRecovered = await ReplacementRun.recoverInterrupted(client, io, async (run) => {
-    leftoverError ??= await recoverRun(io, run)
+  const hasRecovered = await ReplacementRun.recoverInterrupted(client, isSelected, async (run) => {
+    const error = await recoverRun(io, run)
+    leftoverError ??= error
   })
   if (leftoverError) throw leftoverError
   return hasRecovered
@@ -91,14 +121,15 @@ async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessages
     else if (error && !(error instanceof IncompleteReplacementError))
       io.warn(`Warning: '${name}' stays as it was: ${error.message}`)
   }
-  await executeReplacements(run, {onItemDone})
+  await blockClients(run.client, run.journal, run.saveJournal)
+  await replaceItems(run, {onItemDone})
   await deletionMarks.clear(run.client, ({vhost, name}) => vhost === run.journal.vhost && isTemporary(name))
   return leftoverError
 }
 
-async function executeReplacements(run: ReplacementRun, {signal, onItemDone = () => {}}: ReplaceOptions) {
+/** Replaces the items while their clients are blocked, and then unblocks them. */
+async function replaceItems(run: ReplacementRun, {signal, onItemDone = () => {}}: ReplaceOptions) {
   const {client} = run
-  await blockClients(client, run.journal, run.saveJournal)
   // Exchanges may be bound to each other, so they are replaced sequentially.
   const exchangeItems = run.journal.items.filter(({kind}) => kind === 'exchange')
   const queueItems = run.journal.items.filter(({kind}) => kind === 'queue')

@@ -1,3 +1,4 @@
+import {VhostNotFound} from '../../client/api/broker_errors.js'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import type {QueueSnapshot} from '../../client/api/history.js'
 import {countOf, describeMessages} from '../../client/api/queue_counts.js'
@@ -12,6 +13,7 @@ import {type DiagnosticRule, type Finding, runRules, vhostSubject} from '../diag
 import {isRmqctlObject, isTemporary} from '../messages/move/temporary.js'
 import {temporaryObjectName} from './item.js'
 import {type Journal, listJournals} from './journal.js'
+import {isLeaseHeld} from './lease.js'
 
 const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
   name: 'interrupted-replacement',
@@ -23,7 +25,8 @@ const interruptedReplacementRule: DiagnosticRule<readonly Journal[]> = {
       const blockedClause = users.length > 0 ? `, and ${formatList(users, 3)} cannot connect` : ''
       return {
         objects: [vhostSubject(vhost)],
-        message: `is half changed, since apply or convert_queues was interrupted while it replaced ${formatList(names, 3)}. Until you run that command again, messages may wait in temporary queues${blockedClause}`,
+        message: `is half changed, since apply or convert_queues was interrupted while it replaced ${formatList(names, 3)}. Until you run that command again or abort it, messages may wait in temporary queues${blockedClause}`,
+        command: ['apply', '--abort', '-p', vhost],
       }
     }),
 }
@@ -103,7 +106,8 @@ async function listStaleDeletionMarks(client: HttpClient, vhost?: string): Promi
 
 /** The user may lack access to the lease of a run. */
 const mayBeActive = (client: HttpClient, vhost: string, name: string): Promise<boolean> =>
-  queues.exists(client, vhost, name).catch((error) => {
+  isLeaseHeld(client, {vhost, name}).catch((error) => {
+    if (error instanceof VhostNotFound) return false
     if (isAccessDenied(error)) return true
     throw error
   })

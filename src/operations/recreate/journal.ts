@@ -5,10 +5,11 @@ import {compareBytes} from '../../lib/byte_order.js'
 import {clock} from '../../lib/clock.js'
 import {HttpError} from '../../lib/errors.js'
 import type {Json} from '../../lib/json.js'
-import type {Io} from '../../output/io.js'
+import {formatList} from '../../lib/text.js'
 import {generateTemporaryName} from '../messages/move/temporary.js'
 import type {ReplacementItem} from './item.js'
 import {Lease, waitForLeaseRelease} from './lease.js'
+import {LeaseLostError} from './rollback.js'
 
 /**
  * The state that another run needs to finish this one. It is stored on the broker as a global parameter before the
@@ -37,7 +38,9 @@ interface StoredJournal {
   journal: Journal
 }
 
-/** Finishes an interrupted run. */
+export type JournalFilter = (journal: Journal) => boolean
+
+/** Finishes or aborts an interrupted run. */
 type Recover = (interruptedRun: ReplacementRun) => Promise<unknown>
 
 const purpose = 'replacing'
@@ -47,6 +50,8 @@ const journalPrefix = `rmqctl-${purpose}-`
 export class ReplacementRun {
   /** The client for all requests of the run. Its writes fail with LeaseLostError once another run has taken over. */
   readonly client: HttpClient
+  /** Set if something is left for a later run, although this one succeeds. */
+  keepsJournal = false
   #lastWrite: Promise<unknown> = Promise.resolve()
   #isWriteQueued = false
 
@@ -60,26 +65,34 @@ export class ReplacementRun {
   }
 
   /**
-   * Starts a run as soon as no other run is active.
+   * Starts a run as soon as no other run concerns its objects.
    *
-   * @param recover called first, for each interrupted run
-   * @throws ToolError (75) if another run is still active after a timeout
+   * @param isConflicting whether another run does
+   * @param recover called first, for each such run that was interrupted
+   * @throws ToolError (75) if such a run is still active after a timeout
    */
-  static async start(client: HttpClient, io: Io, journal: Journal, recover: Recover): Promise<ReplacementRun> {
-    await ReplacementRun.recoverInterrupted(client, io, recover)
+  static async start(
+    client: HttpClient,
+    journal: Journal,
+    isConflicting: JournalFilter,
+    recover: Recover,
+  ): Promise<ReplacementRun> {
+    await ReplacementRun.recoverInterrupted(client, isConflicting, recover)
     const name = generateTemporaryName(purpose)
-    const run = new ReplacementRun(client, name, await acquireLease(client, journal.vhost, name), journal)
-    if (await run.#isOnlyRun()) return run
+    const lease = await acquireLease(client, journal.vhost, name)
+    if (!lease) throw new LeaseLostError()
+    const run = new ReplacementRun(client, name, lease, journal)
+    if (await run.#isOnlyRun(isConflicting)) return run
     await run.execute(async () => {})
     await clock.sleep(1000 * Math.random())
-    return ReplacementRun.start(client, io, journal, recover)
+    return ReplacementRun.start(client, journal, isConflicting, recover)
   }
 
-  /** If two runs start at the same time, at least one of them sees the other and must retry. */
-  async #isOnlyRun(): Promise<boolean> {
+  /** If two conflicting runs start at the same time, at least one of them sees the other and must retry. */
+  async #isOnlyRun(isConflicting: JournalFilter): Promise<boolean> {
     try {
       await this.saveJournal()
-      return (await listJournals(this.client)).every(({name}) => name === this.name)
+      return (await listJournals(this.client)).every(({name, journal}) => name === this.name || !isConflicting(journal))
     } catch (error) {
       await this.lease.release()
       throw error
@@ -87,26 +100,23 @@ export class ReplacementRun {
   }
 
   /**
-   * Calls `recover` for each interrupted run, after its lease has expired.
+   * Calls `recover` for each of the selected runs, after its lease has expired. Other runs are not touched.
    *
-   * @returns whether any journal was found
-   * @throws ToolError (75) if a run is still active after a timeout
+   * @returns whether any run was selected
+   * @throws ToolError (75) if a selected run is still active after a timeout
    */
-  static async recoverInterrupted(client: HttpClient, io: Io, recover: Recover): Promise<boolean> {
-    const storedJournals = await listJournals(client)
+  static async recoverInterrupted(client: HttpClient, isSelected: JournalFilter, recover: Recover): Promise<boolean> {
+    const storedJournals = (await listJournals(client)).filter(({journal}) => isSelected(journal))
     for (const storedJournal of storedJournals)
-      while (!(await ReplacementRun.#recoverOne(client, io, storedJournal, recover)));
+      while (!(await ReplacementRun.#recoverOne(client, storedJournal, recover)));
     return storedJournals.length > 0
   }
 
   /** @returns true if the run is finished, false if another process is recovering it */
-  static async #recoverOne(client: HttpClient, io: Io, {name, journal}: StoredJournal, recover: Recover) {
+  static async #recoverOne(client: HttpClient, {name, journal}: StoredJournal, recover: Recover) {
     const {vhost} = await withoutMissingVhosts(client, journal)
-    await waitForLeaseRelease(client, io, {vhost, name})
-    const lease = await acquireLease(client, vhost, name).catch((error) => {
-      if (HttpError.is(error, 400)) return undefined
-      throw error
-    })
+    await waitForLeaseRelease(client, {vhost, name})
+    const lease = await acquireLease(client, vhost, name)
     if (!lease) return false
     try {
       // The run may have resumed in the meantime and completed normally.
@@ -139,7 +149,7 @@ export class ReplacementRun {
   async execute<T>(work: () => Promise<T>): Promise<T> {
     try {
       const result = await work()
-      await parameters.clearGlobal(this.client, this.name)
+      if (!this.keepsJournal) await parameters.clearGlobal(this.client, this.name)
       return result
     } finally {
       await this.lease.release()
@@ -147,7 +157,7 @@ export class ReplacementRun {
   }
 }
 
-const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<Lease> =>
+const acquireLease = (client: HttpClient, vhost: string, name: string): Promise<Lease | undefined> =>
   Lease.acquire(client, {vhost, name}, async () => (await findJournal(client, name))?.owner)
 
 const findJournal = async (client: HttpClient, name: string) =>
@@ -176,6 +186,11 @@ export async function listJournals(client: HttpClient): Promise<StoredJournal[]>
     .map(({name, value}) => ({name, journal: value as unknown as Journal}))
 }
 
-/** Lists the items of all active and interrupted runs. */
-export const listUnfinishedItems = async (client: HttpClient): Promise<ReplacementItem[]> =>
-  (await listJournals(client)).flatMap(({journal}) => journal.items)
+/** Describes a run, such as `the replacement of 'orders' and 'invoices' in vhost '/'`. */
+export const describeJournal = ({vhost, items}: Journal): string =>
+  `the replacement of ${
+    formatList(
+      items.map(({name}) => `'${name}'`),
+      3,
+    ) || 'objects'
+  } in vhost '${vhost}'`

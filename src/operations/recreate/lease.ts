@@ -1,10 +1,11 @@
 import {randomInt} from 'node:crypto'
-
+import {ignoreNotFound} from '../../client/api/broker_errors.js'
+import {isAvailable} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {clock} from '../../lib/clock.js'
 import {HttpError, ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
-import type {Io} from '../../output/io.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 import {LeaseLostError} from './rollback.js'
 
@@ -15,8 +16,11 @@ const leaseTtlMs = 5000
 type FindOwner = () => Promise<number | undefined>
 
 /**
- * A lock that shows that a run is alive and excludes other runs. It is a queue with a TTL (`x-expires`), which the run
- * redeclares periodically and the broker deletes soon after the run has died.
+ * A lock that shows that a run is alive and excludes other runs. It is a classic queue with a TTL (`x-expires`), which
+ * the run redeclares periodically and the broker deletes soon after the run has died.
+ *
+ * A queue does not expire while its node is down. The lease then moves to a queue with the next suffix (`-1`, `-2` …)
+ * on a running node: its holder moves it at the next renewal, and another run may take it after the TTL.
  */
 export class Lease {
   /**
@@ -24,6 +28,7 @@ export class Lease {
    * run.
    */
   readonly owner = randomInt(1, 2 ** 31)
+  #queueName: string
   /** When the last successful renewal request was sent. Its response may have been read much later. */
   #renewedAt = Date.now()
   #isLost = false
@@ -32,14 +37,20 @@ export class Lease {
 
   private constructor(
     private readonly client: HttpClient,
-    private readonly queue: ResourceRef,
+    private readonly ref: ResourceRef,
     private readonly findOwner: FindOwner,
-  ) {}
+  ) {
+    this.#queueName = ref.name
+  }
 
-  /** @throws HttpError (400) if another run holds the lease */
-  static async acquire(client: HttpClient, queue: ResourceRef, findOwner: FindOwner): Promise<Lease> {
-    const lease = new Lease(client, queue, findOwner)
-    await lease.#declare()
+  /**
+   * Takes a lease that is new, or for which `waitForLeaseRelease` has returned.
+   *
+   * @returns `undefined` if another run holds it
+   */
+  static async acquire(client: HttpClient, ref: ResourceRef, findOwner: FindOwner): Promise<Lease | undefined> {
+    const lease = new Lease(client, ref, findOwner)
+    if (!(await lease.#claim(await listQueues(client, ref)))) return undefined
     lease.#timer = setInterval(() => void lease.#renew().catch(() => {}), leaseTtlMs / 4)
     return lease
   }
@@ -65,23 +76,43 @@ export class Lease {
   async #redeclare(): Promise<void> {
     if (this.#isLost) return
     const sentAt = Date.now()
+    const isHeld = await this.#declare().catch(async (error) => {
+      const leaseQueues = await listQueues(this.client, this.ref)
+      if (!leaseQueues.some((queue) => queue.name === this.#queueName && !isAvailable(queue))) throw error
+      return this.#claim(leaseQueues)
+    })
+    const mayHaveExpired = Date.now() - this.#renewedAt > leaseTtlMs
+    this.#isLost = !isHeld || (mayHaveExpired && ((await this.findOwner()) !== this.owner || (await this.#hasRival())))
+    this.#renewedAt = sentAt
+  }
+
+  /** Declares the first queue that is not down. Two runs that see different nodes down notice each other afterwards. */
+  async #claim(leaseQueues: readonly queues.Queue[]): Promise<boolean> {
+    const isDown = (name: string) => leaseQueues.some((queue) => queue.name === name && !isAvailable(queue))
+    for (let suffix = 1; isDown(this.#queueName); suffix++) this.#queueName = `${this.ref.name}-${suffix}`
+    if (!(await this.#declare())) return false
+    if (!(await this.#hasRival())) return true
+    await this.#removeQueue()
+    return false
+  }
+
+  #hasRival = async (): Promise<boolean> =>
+    (await listQueues(this.client, this.ref)).some((queue) => queue.name !== this.#queueName && isAvailable(queue))
+
+  /** @returns false if the queue belongs to another run */
+  async #declare(): Promise<boolean> {
+    const queueArguments = {'x-queue-type': 'classic', 'x-expires': leaseTtlMs, 'x-max-length': this.owner}
+    const declaration = {durable: true, auto_delete: false, arguments: queueArguments}
     try {
-      await this.#declare()
-      const mayHaveExpired = Date.now() - this.#renewedAt > leaseTtlMs
-      this.#isLost = mayHaveExpired && (await this.findOwner()) !== this.owner
-      this.#renewedAt = sentAt
+      await queues.declare(this.client, this.ref.vhost, this.#queueName, declaration)
+      return true
     } catch (error) {
-      if (!HttpError.is(error, 400)) throw error
-      this.#isLost = true
+      if (HttpError.is(error, 400) && error.reason.includes('inequivalent')) return false
+      throw error
     }
   }
 
-  #declare = (): Promise<number> =>
-    queues.declare(this.client, this.queue.vhost, this.queue.name, {
-      durable: true,
-      auto_delete: false,
-      arguments: {'x-queue-type': 'classic', 'x-expires': leaseTtlMs, 'x-max-length': this.owner},
-    })
+  #removeQueue = () => ignoreNotFound(queues.remove(this.client, this.ref.vhost, this.#queueName, []))
 
   /** Idempotent: a second call does nothing, because it could delete another run's lease. */
   async release(): Promise<void> {
@@ -91,23 +122,33 @@ export class Lease {
     try {
       await this.#renewal
       await this.assertHeld()
-      await queues.remove(this.client, this.queue.vhost, this.queue.name, [])
+      await this.#removeQueue()
     } catch {
       // The queue belongs to another run, or it will expire soon.
     }
   }
 }
 
+const listQueues = (client: HttpClient, {vhost, name}: ResourceRef) => queues.listByPrefix(client, vhost, name)
+
+/** Whether a run has renewed a lease within its TTL, on a node that is running. */
+export const isLeaseHeld = async (client: HttpClient, ref: ResourceRef): Promise<boolean> =>
+  (await listQueues(client, ref)).some(isAvailable)
+
 /**
- * Waits until a lease is released or has expired.
+ * Waits until a lease is released or has expired. If its node is down, waits for the whole TTL, during which a holder
+ * that is alive moves the lease or stops writing.
  *
  * @throws ToolError (75) if it is still held after 1.5 times the lease TTL
  */
-export async function waitForLeaseRelease(client: HttpClient, io: Io, {vhost, name}: ResourceRef): Promise<void> {
-  const describe = () => 'Waiting for another rmqctl that replaces queues'
-  const options = {until: (exists: boolean) => !exists, intervalMs: 500, timeoutMs: 1.5 * leaseTtlMs}
-  const waitWhileHeld = () => poll(() => queues.exists(client, vhost, name), options)
-  const isHeld = await io.withProgress({kind: 'work', describe}, waitWhileHeld)
-  if (isHeld)
+export async function waitForLeaseRelease(client: HttpClient, ref: ResourceRef): Promise<void> {
+  let lastHeldAt = clock.now()
+  const isReleased = async () => {
+    const leaseQueues = await listQueues(client, ref)
+    if (leaseQueues.some(isAvailable)) lastHeldAt = clock.now()
+    return leaseQueues.length === 0 || clock.now() - lastHeldAt > leaseTtlMs
+  }
+  const wait = () => poll(isReleased, {until: Boolean, intervalMs: 500, timeoutMs: 1.5 * leaseTtlMs})
+  if (!(await client.waitFor('another rmqctl that replaces queues', wait)))
     throw new ToolError('another rmqctl is replacing queues or exchanges: wait until it has finished.', 'temporary')
 }

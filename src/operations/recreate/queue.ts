@@ -51,24 +51,15 @@ const newQueueDelayMs = 1300
  * @throws LeftoverMessagesError (3) if the new queue does not accept all messages
  * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
  */
-export async function replaceQueue(
-  client: HttpClient,
-  item: ReplacementItem,
-  options: Pick<QueueReplacement, 'signal' | 'saveJournal'>,
-): Promise<void> {
-  const replacement = {client, item, tempQueue: {vhost: item.vhost, name: temporaryObjectName(item)}, ...options}
+export async function replaceQueue(client: HttpClient, item: ReplacementItem, options: QueueOptions): Promise<void> {
+  const replacement = toReplacement(client, item, options)
   const isReplaced = async () => {
     const queue = await findDefinition(client, item)
     return queue !== undefined && matchesDefinition(queue, item.to)
   }
   await replaceOrRollBack(item, {
     isReplaced,
-    async rollBack() {
-      // A shovel that is still running could move messages into the temporary queue after it was found empty.
-      await finishPendingMoves(client, [item])
-      await recoverPendingRequest(replacement)
-      await recreateAndRestore(replacement, item.from)
-    },
+    rollBack: () => rollBack(replacement),
     async replace() {
       await recoverPendingRequest(replacement)
       const queue = await findDefinition(client, item)
@@ -78,6 +69,35 @@ export async function replaceQueue(
       await recreateAndRestore(replacement, item.to)
     },
   })
+}
+
+/**
+ * Ends an interrupted replacement, and moves the messages and bindings back to the queue. A missing queue is recreated
+ * as it was. If the new queue exists already, it stays.
+ *
+ * @returns whether the queue is the new one
+ * @throws ToolError if a queue is unavailable or does not accept the messages; they stay where they are
+ */
+export async function abortQueue(client: HttpClient, item: ReplacementItem, options: QueueOptions): Promise<boolean> {
+  await rollBack(toReplacement(client, item, options))
+  const queue = await findDefinition(client, item)
+  return queue !== undefined && matchesDefinition(queue, item.to)
+}
+
+type QueueOptions = Pick<QueueReplacement, 'signal' | 'saveJournal'>
+
+const toReplacement = (client: HttpClient, item: ReplacementItem, options: QueueOptions): QueueReplacement => ({
+  client,
+  item,
+  tempQueue: {vhost: item.vhost, name: temporaryObjectName(item)},
+  ...options,
+})
+
+async function rollBack(replacement: QueueReplacement): Promise<void> {
+  // A shovel that is still running could move messages into the temporary queue after it was found empty.
+  await finishPendingMoves(replacement.client, [replacement.item])
+  await recoverPendingRequest(replacement)
+  await recreateAndRestore(replacement, replacement.item.from)
 }
 
 const findDefinition = (client: HttpClient, queue: ResourceRef): Promise<Queue | undefined> =>
@@ -121,7 +141,9 @@ async function drainAndDelete(replacement: QueueReplacement, queue: Queue): Prom
       if (await moveMessages(replacement, queue, route)) resetTimeout()
       return deleteIfUnused(replacement, queue.type)
     }
-    const isDeleted = await poll(tryToDelete, {until: Boolean, intervalMs: 250, timeoutMs: drainTimeoutMs})
+    const isDeleted = await client.waitFor(`queue '${item.name}' to become empty and unused`, () =>
+      poll(tryToDelete, {until: Boolean, intervalMs: 250, timeoutMs: drainTimeoutMs}),
+    )
     if (!isDeleted) throw await createInUseError(client, item)
   })
 }

@@ -48,7 +48,7 @@ export async function replaceOrRollBack(
     if (isRolledBack) throw error
     if (isRolledBack === undefined)
       throw new IncompleteReplacementError(
-        `${error.message} The ${kind} '${name}' is half replaced. Nothing is lost: the next run finishes it.`,
+        `${error.message} The ${kind} '${name}' is half replaced. Nothing is lost: run the command again to finish it, or with --abort to roll it back and unblock its users.`,
         'partial',
         {cause: error},
       )

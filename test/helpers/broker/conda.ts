@@ -6,14 +6,14 @@ import {installOnce} from './cache.js'
 import {assertPrograms, type Logger, type Machine, runProgram} from './machine.js'
 import {createNativeInstallation} from './native.js'
 import type {Installation} from './plan.js'
-import type {BrokerVersion} from './versions.js'
+import {type BrokerVersion, matchesVersion} from './versions.js'
 
 /**
  * Installs a conda-forge package, such as `nodejs=24`, in the subdirectory `env` of a directory.
  *
  * @throws SourceUnavailable if micromamba fails
  */
-export function createCondaEnvironment(machine: Machine, directory: string, spec: string) {
+export function createCondaEnvironment(machine: Machine, directory: string, ...specs: string[]) {
   const root = join(directory, 'root')
   const prefixArgs = ['--root-prefix', root, '--prefix', join(directory, 'env')]
   // micromamba writes to ~/.conda and ~/.mamba, so it gets a different HOME. It still reads the user's settings, such
@@ -23,7 +23,7 @@ export function createCondaEnvironment(machine: Machine, directory: string, spec
   const env = {HOME: root, ...Object.fromEntries(configVariables)}
   runProgram(
     machine,
-    ['micromamba', 'create', '--yes', ...prefixArgs, '--override-channels', '-c', 'conda-forge', spec],
+    ['micromamba', 'create', '--yes', ...prefixArgs, '--override-channels', '-c', 'conda-forge', ...specs],
     {env},
   )
   rmSync(root, {recursive: true, force: true})
@@ -39,7 +39,9 @@ export function installFromCondaForge(version: BrokerVersion, log: Logger, machi
   installOnce(entry, (directory) => {
     assertPrograms(machine, 'micromamba')
     log(`Downloading RabbitMQ ${version} from conda-forge to ${entry} …`)
-    createCondaEnvironment(machine, directory, `rabbitmq-server=${version}`)
+    // The package of 3.6 does not limit the Erlang version, although it cannot run on 21.
+    const erlang = matchesVersion('3.6', version) ? 'erlang<21' : 'erlang'
+    createCondaEnvironment(machine, directory, `rabbitmq-server=${version}`, erlang)
   })
   return createNativeInstallation(
     join(entry, 'env/lib/rabbitmq/sbin'),

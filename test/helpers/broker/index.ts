@@ -2,7 +2,7 @@ import {type ChildProcessByStdio, spawn} from 'node:child_process'
 import {randomBytes} from 'node:crypto'
 import {once} from 'node:events'
 import {mkdirSync, mkdtempSync, readFileSync, writeFileSync} from 'node:fs'
-import type {Socket} from 'node:net'
+import {connect, type Socket} from 'node:net'
 import {tmpdir} from 'node:os'
 import {basename, join} from 'node:path'
 import type {Readable, Writable} from 'node:stream'
@@ -13,7 +13,7 @@ import {InstallationNotFound, locateInstallation} from './locate.js'
 import type {Logger} from './machine.js'
 import type {CliTools, ClusterSettings, Installation, NodePorts, NodeSettings, ProcessSpec} from './plan.js'
 import {findFreePorts} from './ports.js'
-import type {BrokerVersion} from './versions.js'
+import {type BrokerVersion, matchesVersion} from './versions.js'
 
 /** Describes a running node. It is serializable, so it can be passed to another process. */
 export interface BrokerInfo {
@@ -123,6 +123,13 @@ export const buildNodeConfig = (address: string, ports: NodePorts, hasDefaultInt
   'disk_free_limit.absolute = 1MB',
 ]
 
+/** Builds the configuration of a node of 3.6, which keeps the default statistics interval. */
+const buildClassicConfig = (address: string, ports: NodePorts) => `[
+  {rabbit, [{tcp_listeners, [{"${address}", ${ports.amqp}}]}, {loopback_users, []}, {disk_free_limit, 1000000}]},
+  {rabbitmq_management, [{listener, [{ip, "${address}"}, {port, ${ports.management}}]}]}
+].
+`
+
 /** Builds the rabbitmq.conf lines that make the nodes form a cluster at boot. */
 const buildClusterConfig = (nodes: ClusterSettings) => [
   'cluster_formation.peer_discovery_backend = classic_config',
@@ -134,7 +141,7 @@ const buildClusterConfig = (nodes: ClusterSettings) => [
  * leak the directory.
  */
 function launch(
-  {listenAddress, plugins: availablePlugins, launch}: Installation,
+  {listenAddress, plugins: availablePlugins, version = '', launch}: Installation,
   ports: NodePorts[],
   options: StartOptions,
 ) {
@@ -156,7 +163,10 @@ function launch(
     ]
     const name = basename(directory)
     mkdirSync(directory)
-    write(`${name}/rabbitmq.conf`, `${configLines.join('\n')}\n`)
+    const isKnownSetting = (line: string) => !line.startsWith('stream.') || !matchesVersion('3.8', version)
+    write(`${name}/rabbitmq.conf`, `${configLines.filter(isKnownSetting).join('\n')}\n`)
+    // 3.6 reads only Erlang terms, and appends the extension to RABBITMQ_CONFIG_FILE.
+    if (matchesVersion('3.6', version)) write(`${name}/rabbitmq.conf.config`, buildClassicConfig(listenAddress, ports))
     write(`${name}/advanced.config`, hasDefaultIntervals ? '[].\n' : fastTicksConfig)
     const enabledPlugins = [...defaultPlugins, ...extraPlugins].filter(
       (plugin) => availablePlugins?.includes(plugin) ?? true,
@@ -202,13 +212,20 @@ export function attachSupervisor(supervisor: ChildProcessByStdio<Writable, Reada
 
 type Endpoint = Pick<BrokerInfo, 'url' | 'username' | 'password' | 'amqpPort'>
 
+/** For a node without statistics, whose API does not list the listeners. */
+async function isOpen(port: number): Promise<boolean> {
+  const socket = connect(port, '127.0.0.1')
+  await once(socket, 'connect').finally(() => socket.destroy())
+  return true
+}
+
 /** Returns the version of a node that accepts clients and sees all its peers; otherwise `undefined`. */
 async function probeNode({amqpPort, ...endpoint}: Endpoint, size: number): Promise<string | undefined> {
   const get = async (path: string) => (await callApi(endpoint, 'GET', path)).body
   try {
     const [{listeners, rabbitmq_version: version}, nodes] = [await get('/overview'), await get('/nodes')]
     // The API responds before the node accepts clients.
-    const acceptsClients = listeners.some(({port}: {port: number}) => port === amqpPort)
+    const acceptsClients = listeners?.some(({port}: {port: number}) => port === amqpPort) ?? (await isOpen(amqpPort))
     const areAllNodesRunning = nodes.filter(({running}: {running: boolean}) => running).length === size
     return acceptsClients && areAllNodesRunning ? version : undefined
   } catch {

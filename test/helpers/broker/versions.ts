@@ -11,7 +11,7 @@ export const minSupportedVersion = '3.10'
 export const defaultVersion = '4.2.5'
 
 /** The versions whose CLI tools are compared with rmqctl in test/parity/. */
-export const comparedReleases = matrixVersions.filter((version) => version !== '3.13.7')
+export const comparedReleases = matrixVersions
 
 /**
  * The Debian suite that packages each version. Debian unstable will stop providing 4.3 when it moves to a newer
@@ -24,7 +24,7 @@ export const debianSuites: Partial<Record<BrokerVersion, string>> = {
 }
 
 /** The versions that are installed from conda-forge. */
-export const condaVersions: readonly BrokerVersion[] = ['3.13.7', '4.2.5']
+export const condaVersions: readonly BrokerVersion[] = ['3.6.15', '3.8.19', '3.12.13', '3.13.7', '4.1.3', '4.2.5']
 
 /** Whether a version, such as `4.3.6`, equals the given version or belongs to the given series, such as `4.3`. */
 export const matchesVersion = (versionOrSeries: BrokerVersion, version: string) =>

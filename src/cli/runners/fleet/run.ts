@@ -2,7 +2,7 @@ import {isUtf8} from 'node:buffer'
 import {Readable} from 'node:stream'
 import {buffer} from 'node:stream/consumers'
 import {omitClusterVariables} from '../../../config/clusters.js'
-import {exitCodes, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
+import {exitCodes, NothingChanged, ToolError, toExitName, UsageError} from '../../../lib/errors.js'
 import {type Json, parse, stringify} from '../../../lib/json.js'
 import {consumeConcurrently} from '../../../lib/parallel.js'
 import {Capture} from '../../../output/capture.js'
@@ -93,7 +93,7 @@ export async function runFleet(Class: CommandClass, {invocation, context}: Comma
   const isPreview = options.get('dry-run') === true || selectsObjects(Class, options)
   const isChange = Class.effect === 'write' && !isPreview
   if (isChange && options.get('yes') !== true)
-    throw new ToolError(`nothing was changed: this is for ${profiles.join(', ')}. Add --yes to do it.`, 'differs')
+    throw new NothingChanged(`this is for ${profiles.join(', ')}. Add --yes to do it.`)
   // A variable must not send the credentials of one cluster to the others.
   const isolated = omitClusterVariables(context)
   const openStdin = shareStdin(io)

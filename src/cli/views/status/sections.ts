@@ -1,3 +1,4 @@
+import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {orNone, type Section, section} from '../../../output/sections.js'
 import {formatAlarm} from '../checks.js'
 import {formatListenerLine} from '../listeners.js'
@@ -7,23 +8,24 @@ import type {StatusValues} from './values.js'
 
 /** The human-readable output of `status`. */
 export function toStatusSections(values: StatusValues, unit: string): Section[] {
-  const {config_files = [], log_files = [], db_dir, disk_free, disk_free_limit} = values.node
+  const {config_files, log_files, db_dir, disk_free, disk_free_limit} = values.node
+  const unknown = [values.overview.disable_stats ? `(unknown: ${statisticsDisabledReason})` : '(unknown)']
   return [
     section('Runtime', formatRuntime(values)),
     section('Plugins', [
       `Enabled plugin file: ${orEmpty(values.pluginsFile)}`,
       'Enabled plugins:',
       '',
-      ...values.plugins.map(formatListItem),
+      ...(values.plugins?.map(formatListItem) ?? unknown),
     ]),
     section('Data directory', [
       `Node data directory: ${orEmpty(db_dir)}`,
       `Raft data directory: ${orEmpty(values.raftDirectory)}`,
     ]),
-    section('Config files', config_files.map(formatListItem)),
-    section('Log file(s)', log_files.map(formatListItem)),
+    section('Config files', config_files?.map(formatListItem) ?? unknown),
+    section('Log file(s)', log_files?.map(formatListItem) ?? unknown),
     section('Alarms', orNone(values.alarms.map(formatAlarm))),
-    ...(values.isAtLeast4 ? [section('Tags', orNone(formatTags(values)))] : []),
+    ...(values.hasNodeTags ? [section('Tags', orNone(formatTags(values)))] : []),
     section('Memory', formatMemory(values, unit)),
     ...(values.showsFileDescriptors ? [section('File Descriptors', formatFileDescriptors(values))] : []),
     section('Free Disk Space', [
@@ -31,7 +33,7 @@ export function toStatusSections(values: StatusValues, unit: string): Section[] 
       `Free disk space: ${formatBytes(disk_free, unit)}`,
     ]),
     section('Totals', formatTotals(values)),
-    section('Listeners', orNone(values.listeners.map(formatListenerLine))),
+    section('Listeners', values.listeners ? orNone(values.listeners.map(formatListenerLine)) : unknown),
   ]
 }
 
@@ -40,7 +42,7 @@ const formatListItem = (text: string) => ` * ${text}`
 
 function formatRuntime(values: StatusValues): string[] {
   const {os_pid, run_queue, net_ticktime, proc_used, proc_total} = values.node
-  const supportStatus = values.isAtLeast4
+  const supportStatus = values.hasNodeTags
     ? 'see https://www.rabbitmq.com/release-information'
     : orEmpty(values.overview.release_series_support_status)
   return [
@@ -73,16 +75,16 @@ function formatMemory({node}: StatusValues, unit: string): string[] {
   ]
 }
 
-function formatFileDescriptors({isAtLeast4, fileDescriptors}: StatusValues): string[] {
+function formatFileDescriptors({hasNodeTags, fileDescriptors}: StatusValues): string[] {
   const {total_used, total_limit, sockets_used, sockets_limit} = fileDescriptors
   return [
     `Total: ${orEmpty(total_used)}, limit: ${orEmpty(total_limit)}`,
-    ...(isAtLeast4 ? [] : [`Sockets: ${orEmpty(sockets_used)}, limit: ${orEmpty(sockets_limit)}`]),
+    ...(hasNodeTags ? [] : [`Sockets: ${orEmpty(sockets_used)}, limit: ${orEmpty(sockets_limit)}`]),
   ]
 }
 
 const formatTotals = ({totals}: StatusValues) => [
-  `Connection count: ${totals.connection_count}`,
+  `Connection count: ${orEmpty(totals.connection_count)}`,
   `Queue count: ${orEmpty(totals.queue_count)}`,
   `Virtual host count: ${totals.virtual_host_count}`,
 ]

@@ -8,11 +8,11 @@ import type {StatusValues} from './values.js'
 
 /** For JSON and YAML, with the keys of 3.10.8 and of later versions. */
 export function toStatusObject(values: StatusValues): Term {
-  const {os_pid, config_files = [], log_files = [], db_dir, run_queue, net_ticktime, proc_total} = values.node
+  const {os_pid, config_files = null, log_files = null, db_dir, run_queue, net_ticktime, proc_total} = values.node
   const {proc_used, mem_limit, mem_calculation_strategy, disk_free, disk_free_limit, memory} = values.node
   const {name = '', version = ''} = values.product ?? {}
   return termMap({
-    active_plugins: values.plugins,
+    active_plugins: values.plugins ?? null,
     alarms: values.alarms.map(toAlarmMap),
     config_files,
     crypto_lib_version: fromJson(values.cryptoLibrary),
@@ -23,7 +23,7 @@ export function toStatusObject(values: StatusValues): Term {
     erlang_version: fromJson(values.erlangVersion),
     file_descriptors: fromJson(values.fileDescriptors),
     is_under_maintenance: fromJson(values.isUnderMaintenance),
-    listeners: values.listeners.map(toListenerMap),
+    listeners: values.listeners?.map(toListenerMap) ?? null,
     log_files,
     memory: memory ? toMemoryMap(memory) : null,
     net_ticktime: fromJson(net_ticktime),
@@ -36,7 +36,7 @@ export function toStatusObject(values: StatusValues): Term {
     raft_data_directory: fromJson(values.raftDirectory),
     release_series_support_status: fromJson(values.overview.release_series_support_status),
     run_queue: fromJson(run_queue),
-    ...(values.isAtLeast4 && {tags: toTagTuples(values)}),
+    ...(values.hasNodeTags && {tags: toTagTuples(values)}),
     totals: fromJson(values.totals),
     uptime: fromJson(values.uptime),
     vm_memory_calculation_strategy: fromJson(mem_calculation_strategy),
@@ -59,9 +59,9 @@ export function toStatusTerm(values: StatusValues): Term {
     release_series_support_status: values.overview.release_series_support_status,
     memory: memory && toMemoryProplist(memory),
     alarms: values.alarms.map(toAlarmTuple),
-    tags: values.isAtLeast4 ? toTagTuples(values) : undefined,
+    tags: values.hasNodeTags ? toTagTuples(values) : undefined,
     is_under_maintenance: values.isUnderMaintenance,
-    listeners: values.listeners.map(toListenerTuple),
+    listeners: values.listeners?.map(toListenerTuple),
     vm_memory_calculation_strategy: mem_calculation_strategy && atom(mem_calculation_strategy),
     vm_memory_limit: mem_limit,
     disk_free_limit,
@@ -71,7 +71,7 @@ export function toStatusTerm(values: StatusValues): Term {
     run_queue,
     uptime: values.uptime,
     kernel: net_ticktime === undefined ? undefined : new Tuple([atom('net_ticktime'), net_ticktime]),
-    active_plugins: atoms(values.plugins),
+    active_plugins: values.plugins && atoms(values.plugins),
     enabled_plugin_file: toOptionalCharlist(values.pluginsFile),
     config_files: config_files?.map(toCharlist),
     log_files: log_files?.map(toCharlist),

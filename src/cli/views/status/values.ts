@@ -1,9 +1,10 @@
 import {isCoreApplication} from '../../../client/api/erlang_applications.js'
 import {toAlarms} from '../../../client/api/nodes.js'
 import type {NodeDetails, NodeStatus} from '../../../client/api/status.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import {supports} from '../../../client/capabilities.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {getProplistValue, parseTerm, termToString} from '../../../lib/erlang/parse.js'
+import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {sortListeners} from '../listeners.js'
 
 /** RabbitMQ uses fewer file descriptors than the system allows: 19903 of 20000. */
@@ -19,7 +20,7 @@ export function toStatusValues({node, overview, environment, connections, vhosts
   const ownOverview = overview.node === node.name ? overview : undefined
   const version = ownOverview ? rabbitmq_version : (applications.find(({name}) => name === 'rabbit')?.version ?? '')
   const isDistribution = product_name !== 'RabbitMQ' || product_version !== rabbitmq_version
-  const isAtLeast4 = isAtLeast(rabbitmq_version, '4')
+  const hasNodeTags = supports(rabbitmq_version, 'cliNodeTags')
   const settings = environment === undefined ? [] : parseTerm(environment)
   const raftDirectory = termToString(getProplistValue(settings, 'ra', 'data_dir'))
   const applicationNames = applications.map(({name}) => name)
@@ -27,7 +28,7 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     node,
     overview,
     version,
-    isAtLeast4,
+    hasNodeTags,
     erlangVersion: ownOverview?.erlang_full_version,
     cryptoLibrary: ownOverview?.crypto_lib_version,
     tags: ownOverview?.node_tags,
@@ -41,21 +42,23 @@ export function toStatusValues({node, overview, environment, connections, vhosts
      * listener.
      */
     isUnderMaintenance: node.being_drained ?? (ownOverview ? false : undefined),
-    plugins: applicationNames.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),
+    plugins:
+      node.applications && applicationNames.filter((name) => !isCoreApplication(name, version)).sort(compareBytes),
     alarms: toAlarms(node),
-    listeners: sortListeners((overview.listeners ?? []).filter((listener) => listener.node === node.name)),
+    listeners:
+      overview.listeners && sortListeners(overview.listeners.filter((listener) => listener.node === node.name)),
     totals: {virtual_host_count: vhosts, connection_count: connections, queue_count: overview.object_totals?.queues},
-    fileDescriptors: getFileDescriptors(node, isAtLeast4),
+    fileDescriptors: getFileDescriptors(node, hasNodeTags),
     /** `status` shows file descriptors up to 4.2. */
-    showsFileDescriptors: !isAtLeast(rabbitmq_version, '4.3'),
+    showsFileDescriptors: supports(rabbitmq_version, 'cliFileDescriptors'),
   }
 }
 
 /** The API reports the operating system's count of open files, not RabbitMQ's. */
-function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails, isAtLeast4: boolean) {
+function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails, hasNodeTags: boolean) {
   const limit = fd_total === undefined ? undefined : fd_total - reservedFileDescriptors
   const matchesSocketLimit = limit !== undefined && Math.trunc(limit * 0.9) - 2 === sockets_total
-  const total_limit = matchesSocketLimit || isAtLeast4 ? limit : undefined
+  const total_limit = matchesSocketLimit || hasNodeTags ? limit : undefined
   return {sockets_limit: sockets_total, sockets_used, total_limit, total_used: undefined}
 }
 
@@ -63,13 +66,16 @@ function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails
 export function listUnreported(values: StatusValues): string[] {
   const {fd_used, fd_total, uptime} = values.node
   const openFiles = `how many files RabbitMQ itself counts as open (the system: ${fd_used ?? ''} of ${fd_total ?? ''})`
+  const statistics = values.overview.disable_stats
+    ? `its statistics, plugins and listeners (${statisticsDisabledReason})`
+    : 'its statistics, which a node that has just started does not have yet'
   const valuesByDescription = Object.entries({
-    'its statistics, which a node that has just started does not have yet': uptime,
+    [statistics]: uptime,
     'the operating system': undefined,
     'its Erlang configuration': values.erlangVersion,
     'its crypto library': values.cryptoLibrary,
     'whether it is under maintenance': values.isUnderMaintenance,
-    'its tags': values.isAtLeast4 ? values.tags : [],
+    'its tags': values.hasNodeTags ? values.tags : [],
     'the file of its enabled plugins': values.pluginsFile,
     'its Raft data directory': values.raftDirectory,
     'the memory high watermark as it was set': undefined,

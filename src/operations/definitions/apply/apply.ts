@@ -111,7 +111,6 @@ async function raiseLimits(client: HttpClient, changes: readonly Change[]): Prom
   for (const [change, limits] of increases) {
     if (change.result !== undefined || !(await tryChange(change, () => vhostLimits.create(client, limits), false)))
       continue
-    change.hasStarted = true
     change.live = limits
   }
 }
@@ -137,7 +136,6 @@ async function applyPolicyChanges(client: HttpClient, changes: Change[], options
   for (const {change, creation, removal} of temporaryPolicies) {
     const isLeftBehind = creation.result === 'done' && removal.result !== 'done'
     if (creation.result === 'failed') Object.assign(change, {result: 'failed', error: creation.error})
-    if (isLeftBehind) change.hasStarted = true
     if (isLeftBehind && change.result === 'done')
       Object.assign(change, {result: 'failed', error: `its former version is still there as ${creation.item.name}`})
   }

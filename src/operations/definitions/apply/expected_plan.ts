@@ -1,4 +1,4 @@
-import {ToolError} from '../../../lib/errors.js'
+import {NothingChanged, ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, parseUserJson, toCanonicalJson} from '../../../lib/json.js'
 import {omitFields} from '../kinds/values.js'
 import type {Comparison} from '../plan/comparison.js'
@@ -24,7 +24,7 @@ export async function assertExpectedPlan(reviewedJson: string, {cluster, plan}: 
   // `outage` is compared, so that a plan that was reviewed as preserving a queue's messages cannot discard them.
   const isSamePlan = toCanonicalJson(toComparablePlan(expected)) === toCanonicalJson(toComparablePlan(actual))
   if (isSamePlan && (actual.losses as JsonObject[]).every((loss) => expectedLossKeys.has(toQueueKey(loss)))) return
-  throw new ToolError('nothing was changed: the plan differs from the one of --expect. Run diff to see it.', 'differs')
+  throw new NothingChanged('the plan differs from the one of --expect. Run diff to see it.')
 }
 
 const toQueueKey = ({vhost, name}: JsonObject) => toCanonicalJson([vhost, name] as Json)

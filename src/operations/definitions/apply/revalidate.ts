@@ -1,6 +1,6 @@
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
-import {HttpError, isPartialFailure, ToolError, UnknownOutcome} from '../../../lib/errors.js'
+import {HttpError, ToolError} from '../../../lib/errors.js'
 import {type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {queue, vhost} from '../kinds/index.js'
 import {keyOf} from '../kinds/kind.js'
@@ -100,5 +100,4 @@ export function recordFailure(change: Change, error: unknown): void {
   change.result = 'failed'
   // The broker's reason is more specific than the request, which may have included other objects.
   change.error = error instanceof HttpError && error.reason !== '' ? error.reason : error.message
-  change.hasStarted ||= isPartialFailure(error) || UnknownOutcome.findInCauses(error) !== undefined
 }

@@ -1,3 +1,4 @@
+import {assertAllBindingsListed} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 import {redactSecrets, userinfoSecretName} from '../../../lib/redact.js'
@@ -23,6 +24,7 @@ export interface DumpResult {
 export async function dump(client: HttpClient, onlyVhost?: string): Promise<DumpResult> {
   const vhosts = onlyVhost === undefined ? await listVhostNames(client) : [onlyVhost]
   const live = await fetchLiveState(client, kinds, vhosts)
+  await assertAllBindingsListed(client, vhosts)
   const references = new ReferenceFactory()
   const liveItems = live
     .list()

@@ -1,5 +1,7 @@
+import type {FeatureName} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
+import type {AccessLevel} from '../../preflight.js'
 import {isEmpty} from './values.js'
 
 /** The top-level lists of a definitions file, in the order in which RabbitMQ exports them. */
@@ -17,9 +19,6 @@ export const categories = [
 ] as const
 
 export type Category = (typeof categories)[number]
-
-/** The user tag that is required to change objects of a kind. */
-export type AccessLevel = 'administrator' | 'policymaker' | 'management'
 
 /**
  * A kind of broker object, such as a queue: its identity, its representation in files and on the broker, and the
@@ -75,6 +74,8 @@ export interface Kind {
    * @param version the RabbitMQ version, such as `4.0.5`
    */
   findObjection?: (item: JsonObject, live: JsonObject | undefined, version: string) => string | undefined
+  /** The features that creating or updating an item needs. Default: those of `listItemFeatures`. */
+  listFeatures?: (item: JsonObject, live: JsonObject | undefined) => FeatureName[]
   /** Converts an item to RabbitMQ's definitions format. Default: the normal form. */
   toDefinition?: (item: JsonObject) => JsonObject
   /** Whether an administrator creates and updates these objects in bulk, through a definitions import. */

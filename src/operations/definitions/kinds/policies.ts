@@ -1,6 +1,6 @@
 import type {PolicyRules} from '../../../client/api/effective_policy.js'
 import * as policies from '../../../client/api/policies.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {itemSchema, type Kind, listAcrossVhosts} from './kind.js'
@@ -26,7 +26,7 @@ function createPolicyOperations(kind: policies.PolicyKind) {
     },
     findObjection({definition}: JsonObject, _live: unknown, version: string) {
       const mirroringKeys = Object.keys(toMap(definition)).filter((key) => key.startsWith('ha-'))
-      if (mirroringKeys.length === 0 || !isAtLeast(version, '4.0')) return undefined
+      if (mirroringKeys.length === 0 || supports(version, 'mirroring')) return undefined
       return `RabbitMQ ${version} has no mirrored queues and refuses ${mirroringKeys.join(', ')}`
     },
     isLeftover: ({name}: JsonObject) => String(name).startsWith(temporaryPolicyPrefix),

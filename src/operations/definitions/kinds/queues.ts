@@ -68,11 +68,11 @@ export const queue: FindableKind = {
   list: (client, vhosts) =>
     listAcrossVhosts(vhosts, async (vhost) => {
       const liveQueues = await queues.list(client, vhost, queueFields)
-      return liveQueues.map((liveQueue) => queue.normalize({...(liveQueue as unknown as JsonObject), vhost}))
+      return liveQueues.map((liveQueue) => toLiveItem(liveQueue, vhost))
     }),
   async find(client, {vhost, name}) {
     const liveQueue = await findQueue(client, {vhost: String(vhost), name: String(name)}, queueFields)
-    return liveQueue && queue.normalize({...(liveQueue as unknown as JsonObject), vhost: vhost ?? ''})
+    return liveQueue && toLiveItem(liveQueue, String(vhost))
   },
   isBuiltIn: ({name}) => String(name).startsWith('amq.'),
   isExemptFromPrune: ({name, exclusive, auto_delete, arguments: args}) =>
@@ -96,3 +96,9 @@ export const queue: FindableKind = {
   remove: (client, {vhost, name}, isLossAllowed) =>
     queues.remove(client, String(vhost), String(name), isLossAllowed ? [] : ['if-empty', 'if-unused']),
 }
+
+/** The reported type counts: 3.6 stores the argument `x-queue-type` and ignores it. */
+const toLiveItem = (liveQueue: queues.Queue, vhost: string): JsonObject => ({
+  ...queue.normalize({...(liveQueue as unknown as JsonObject), vhost}),
+  type: liveQueue.type,
+})

@@ -1,9 +1,9 @@
 import {createHash, timingSafeEqual} from 'node:crypto'
-
 import * as limits from '../../../client/api/limits.js'
 import * as session from '../../../client/api/session.js'
 import * as users from '../../../client/api/users.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {HttpError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 import {itemSchema} from './kind.js'
@@ -64,7 +64,11 @@ export const user: Kind = {
   async create(client, item) {
     const name = String(item.name)
     const tags = (item.tags ?? []) as string[]
-    await users.put(client, name, toPasswordFields({password_hash: '', ...item}), tags.join(','))
+    const put = () => users.put(client, name, toPasswordFields({password_hash: '', ...item}), tags.join(','))
+    // The broker rejects a user that another request is creating at the same moment. A second PUT updates it.
+    await put().catch((error) =>
+      HttpError.is(error, 400) && /user_already_exists/.test(error.reason) ? put() : Promise.reject(error),
+    )
     await putLimits(client, name, toMap(item.limits), {})
   },
   update,

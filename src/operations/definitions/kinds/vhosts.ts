@@ -1,7 +1,8 @@
+import {listVhostFeatures} from '../../../client/api/required_features.js'
 import * as session from '../../../client/api/session.js'
-import {isAtLeast} from '../../../client/api/versions.js'
 import * as vhosts from '../../../client/api/vhosts.js'
 import type {Json, JsonObject} from '../../../lib/json.js'
+import {toCanonicalJson} from '../../../lib/json.js'
 import type {Kind} from './kind.js'
 import {itemSchema} from './kind.js'
 import {omitUndefined} from './values.js'
@@ -53,13 +54,8 @@ export const vhost: Kind = {
   align: ({default_queue_type: type, ...desired}, live) =>
     type === undefined || matchesDefaultType(type, live) ? desired : {...desired, default_queue_type: type},
   isExemptFromPrune: ({name, protected_from_deletion}) => name === '/' || protected_from_deletion === true,
-  findObjection({protected_from_deletion, default_queue_type: type}, live, version) {
-    if (protected_from_deletion === true && !isAtLeast(version, '4.0.6'))
-      return `RabbitMQ ${version} cannot protect a virtual host from deletion`
-    if (live && type !== undefined && !matchesDefaultType(type, live) && !isAtLeast(version, '3.11.17'))
-      return `RabbitMQ ${version} cannot change the default queue type of a virtual host`
-    return undefined
-  },
+  listFeatures: (item, live) =>
+    live ? listVhostFeatures(pickChangedFields(item, live), 'update') : listVhostFeatures(item, 'create'),
   async create(client, {name, description = '', tags = [], default_queue_type: type, protected_from_deletion}) {
     await vhosts.create(client, String(name), {
       description: String(description),
@@ -68,14 +64,20 @@ export const vhost: Kind = {
     })
     if (protected_from_deletion === true) await vhosts.setDeletionProtection(client, String(name), true)
   },
-  async update(client, {name, protected_from_deletion: isProtected, ...change}, live) {
-    const protection = isProtected === live.protected_from_deletion ? undefined : (isProtected as boolean | undefined)
-    const {default_queue_type: type, ...otherFields} = change
-    const metadata = type === undefined || matchesDefaultType(type, live) ? otherFields : change
-    await vhosts.updateMetadata(client, String(name), metadata as vhosts.VhostChange, protection)
+  async update(client, item, live) {
+    const {protected_from_deletion: isProtected, ...change} = pickChangedFields(item, live)
+    await vhosts.updateMetadata(client, String(item.name), change, isProtected as boolean | undefined)
   },
   remove: (client, {name}) => vhosts.remove(client, String(name)),
 }
 
 /** If the broker reports no default queue type, it is classic. */
 const matchesDefaultType = (type: Json, {default_queue_type: liveType = 'classic'}: JsonObject) => type === liveType
+
+function pickChangedFields(item: JsonObject, live: JsonObject): JsonObject {
+  const isChanged = ([field, value]: [string, Json]) =>
+    field === 'default_queue_type'
+      ? !matchesDefaultType(value, live)
+      : toCanonicalJson(value) !== toCanonicalJson(live[field])
+  return Object.fromEntries(Object.entries(item).filter(isChanged))
+}

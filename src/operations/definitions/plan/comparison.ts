@@ -1,8 +1,11 @@
 import * as overview from '../../../client/api/overview.js'
 import * as session from '../../../client/api/session.js'
+import * as versions from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ConfigError} from '../../../lib/errors.js'
+import type {Journal} from '../../recreate/journal.js'
 import {kinds} from '../kinds/index.js'
+import type {DefinitionItem} from '../kinds/kind.js'
 import type {Difference} from '../kinds/values.js'
 import type {DesiredState} from '../load/desired_state.js'
 import {quote} from '../load/naming.js'
@@ -12,6 +15,7 @@ import {ItemFilter} from './item_filter.js'
 import {fetchLiveState} from './live_state.js'
 import type {PruneOptions} from './plan.js'
 import {type Change, createPlan, type Plan} from './plan.js'
+import {concernsRun} from './unfinished_runs.js'
 
 export interface ComparisonOptions extends PruneOptions {
   /** Selectors such as `queues` or `queues/^billing\.`. Default: all objects. */
@@ -33,9 +37,11 @@ export class Comparison {
     readonly replan: (client: HttpClient) => Promise<Plan>,
     /** The changes that `isExcluded` removed from the plan. */
     readonly excludedChanges: readonly Change[],
-    /** The virtual hosts that the files describe. */
-    readonly vhosts: ReadonlySet<string>,
+    private readonly desired: DesiredState,
   ) {}
+
+  /** Whether the plan is valid only after an unfinished replacement has been finished. */
+  dependsOn = (journal: Journal): boolean => concernsRun(journal, listItems(this.desired), this.plan.changes)
 
   /**
    * Loads definitions files and compares them with the broker. No request is sent if the files are invalid.
@@ -75,9 +81,12 @@ export class Comparison {
     const isPublic = ({from, to}: Difference) => ![from, to].some((value) => desired.secrets.has(String(value)))
     for (const loss of plan.losses)
       loss.fields = loss.fields.map((field) => (isPublic(field) ? field : {path: field.path}))
-    return new Comparison(cluster, plan, desired.secrets, desired.notes, replan, excludedChanges, desired.vhosts)
+    return new Comparison(cluster, plan, desired.secrets, desired.notes, replan, excludedChanges, desired)
   }
 }
+
+/** Lists the objects that must exist, and those that must not. */
+const listItems = ({present, absent}: DesiredState): DefinitionItem[] => [...present.values(), ...absent.values()]
 
 async function fetchPlan(client: HttpClient, desired: DesiredState, options: PruneOptions, filter: ItemFilter) {
   const categories = new Set([
@@ -86,6 +95,11 @@ async function fetchPlan(client: HttpClient, desired: DesiredState, options: Pru
   ])
   const comparedKinds = kinds.filter((kind) => categories.has(kind.category) && filter.matchesKind(kind))
   const live = await fetchLiveState(client, comparedKinds, desired.vhosts)
-  const [caller, {rabbitmq_version: version}] = await Promise.all([session.whoami(client), overview.get(client)])
-  return createPlan(desired, live, {...options, username: caller.name, version, isSelected: filter.matches})
+  const [caller, nodeVersions] = await Promise.all([session.whoami(client), versions.list(client)])
+  return createPlan(desired, live, {
+    ...options,
+    username: caller.name,
+    versions: nodeVersions,
+    isSelected: filter.matches,
+  })
 }

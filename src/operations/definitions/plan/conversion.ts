@@ -6,10 +6,10 @@ import {
 import * as overview from '../../../client/api/overview.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import {classicArguments} from '../../../client/api/queue_arguments.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
-import {ToolError} from '../../../lib/errors.js'
+import {NothingChanged, ToolError} from '../../../lib/errors.js'
 import {type Json, type JsonObject, toCanonicalJson} from '../../../lib/json.js'
 import {formatList} from '../../../lib/text.js'
 import {formatApplication} from '../../diagnostics/text.js'
@@ -21,9 +21,6 @@ import {isPluginQueue} from '../kinds/queues.js'
 import {omitFields} from '../kinds/values.js'
 import {quote} from '../load/naming.js'
 import {fetchConsumerCompatibility} from './incompatible_consumers.js'
-
-/** The first RabbitMQ version that can change the default queue type of a virtual host. */
-const mutableDefaultTypeVersion = '3.11.17'
 
 export interface ConversionOptions {
   vhosts: readonly string[]
@@ -87,7 +84,7 @@ async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, opt
     options.ignoresClients ? undefined : consumers.findIncompatibility(item, {before, after})
   // With `quorum` as the default type, clients could not declare the queues that remain classic.
   const convertsAll = convertibleQueues.every((item) => isSelected(item) && !createIncompatibilityCheck('quorum')(item))
-  const after = convertsAll && isAtLeast(version, mutableDefaultTypeVersion) ? 'quorum' : before
+  const after = convertsAll && supports(version, 'defaultQueueTypeUpdate') ? 'quorum' : before
   const findIncompatibility = createIncompatibilityCheck(after)
   const convertedQueues = convertibleQueues.filter((item) => isSelected(item) && !findIncompatibility(item))
   const incompatibilities = convertibleQueues.filter(isSelected).flatMap((item) => {
@@ -96,10 +93,7 @@ async function planVhostConversion(client: HttpClient, vhostInfo: VhostInfo, opt
     return reason === undefined ? [] : [`${quote(String(item.name))} stays classic: ${clients} ${reason}`]
   })
   if (options.names.length > 0 && incompatibilities.length > 0)
-    throw new ToolError(
-      `nothing was changed: ${incompatibilities[0]}. Add --ignore-clients to convert it all the same.`,
-      'differs',
-    )
+    throw new NothingChanged(`${incompatibilities[0]}. Add --ignore-clients to convert it all the same.`)
   const unconvertibleQueues = classicQueues.filter((item) => isSelected(item) && !convertibleQueues.includes(item))
   const notes = [...describeUnconvertibleQueues(unconvertibleQueues), ...incompatibilities]
   if (convertedQueues.length > 0)
@@ -157,7 +151,7 @@ function describeBehaviorChanges(convertedQueues: readonly JsonObject[], version
     notes.push(
       `quorum queues do not know reject-publish-dlx: ${formatQueueNames(rejecting)} will drop the oldest messages when full`,
     )
-  if (isAtLeast(version, '4.0'))
+  if (supports(version, 'defaultDeliveryLimit'))
     notes.push(
       'a quorum queue drops a message that was returned more than 20 times, unless a policy sets delivery-limit',
     )
@@ -166,7 +160,7 @@ function describeBehaviorChanges(convertedQueues: readonly JsonObject[], version
 
 function describeDeclarationChanges({name, version, defaultType}: VhostInfo, newDefaultType: string): string[] {
   if (newDefaultType === 'quorum') return []
-  const reason = isAtLeast(version, mutableDefaultTypeVersion)
+  const reason = supports(version, 'defaultQueueTypeUpdate')
     ? `the default type of ${quote(name)} stays ${defaultType}, since other classic queues stay`
     : `RabbitMQ ${version} cannot change the default type of ${quote(name)}`
   return [`${reason}: clients that declare the converted queues must send x-queue-type: quorum`]
@@ -187,7 +181,7 @@ export function toQuorumQueue(item: JsonObject): JsonObject {
 export function deriveQuorumPolicies(convertedQueues: readonly JsonObject[], rules: PolicyRules): JsonObject[] {
   const copies = new Map<NamedPolicy, JsonObject>()
   const names = new Set(rules.policies.map(({name}) => name))
-  const canTargetQuorumQueues = isAtLeast(rules.version, '3.12')
+  const canTargetQuorumQueues = supports(rules.version, 'policiesByQueueType')
   for (const {name} of convertedQueues) {
     const [classicPolicy, quorumPolicy] = ['classic', 'quorum'].map(
       (type) => resolveEffectivePolicy({queue: String(name), type}, rules).policy,

@@ -11,7 +11,7 @@ import {groupBy} from '../../../lib/collections.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {fetchQueueLimits} from '../../messages/move/capacity.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
-import {keyOf} from '../kinds/kind.js'
+import {keyOf, nameOf} from '../kinds/kind.js'
 import {fetchVhostContents} from './live_state.js'
 import {type Change, keepsMessages, type Plan, vhostNameOf} from './plan.js'
 import {addPolicyEffects} from './policy_effects.js'
@@ -45,7 +45,7 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
       ({kind, action}) => action !== 'create' && (kind === exchange || kind === queue),
     )
     if (topologyChanges.length > 0) await addBindings(client, vhostName, topologyChanges)
-    await addOutageObjections(client, vhostName, topologyChanges)
+    if (!isVhostCreated) await addOutageObjections(client, vhostName, vhostChanges)
     const replacements = vhostChanges.filter(({action}) => action === 'replace')
     if (replacements.length > 0) await addRisks(client, vhostName, replacements)
   }
@@ -53,25 +53,31 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
 
 /** @param usage `undefined` if the queue was deleted after the plan was created; it may be declared again */
 function addLosses(change: Change, usage: QueueUsage | undefined): void {
-  const effectiveUsage = usage ?? {type: String(change.live?.type), messages: 'unknown', consumers: 0}
-  const {messages, consumers, outage} = effectiveUsage
-  Object.assign(change, {messages, consumers}, outage && {outage})
+  const effectiveUsage = usage ?? {isStale: true, messages: 'unknown', consumers: 0}
+  const {messages, consumers, outage, isStale} = effectiveUsage
+  Object.assign(change, {messages, consumers, hasStaleCounts: isStale}, outage && {outage})
   if (!keepsMessages(change) && mayLoseData(effectiveUsage)) change.needs.push('allow-data-loss')
 }
 
 /** Rejects changes that involve a queue whose node is down, on RabbitMQ versions that hide such a queue. */
 async function addOutageObjections(client: HttpClient, vhost: string, changes: readonly Change[]): Promise<void> {
-  const affected = changes.filter(({kind, action, outage}) => (kind === exchange ? action === 'replace' : outage))
+  const affected = changes.filter(({kind, action, outage}) =>
+    kind === exchange ? action !== 'create' : kind === binding || (kind === queue && outage),
+  )
   if (affected.length === 0) return
   const queuesWithHiddenBindings = await listWithUnknownBindings(client, vhost)
   const [firstQueue] = queuesWithHiddenBindings
   if (!firstQueue) return
   const {rabbitmq_version: version} = await overview.get(client)
   for (const change of affected) {
-    if (change.kind === exchange)
-      change.objection ??= `RabbitMQ ${version} does not list all bindings while ${describeOutage(firstQueue)}`
-    else if (queuesWithHiddenBindings.some(({name}) => name === change.item.name))
-      change.objection ??= `RabbitMQ ${version} cannot delete a queue while its node is down`
+    const {kind, item} = change
+    const ownQueue = queuesWithHiddenBindings.find(
+      ({name}) => name === nameOf(item) && item.destination_type !== 'exchange',
+    )
+    const hidingQueue = kind === exchange ? firstQueue : ownQueue
+    if (hidingQueue && kind !== queue)
+      change.objection ??= `RabbitMQ ${version} does not list all bindings while ${describeOutage(hidingQueue)}`
+    else if (hidingQueue) change.objection ??= `RabbitMQ ${version} cannot delete a queue while its node is down`
   }
 }
 
@@ -151,7 +157,7 @@ async function addVhostContents(client: HttpClient, change: Change, queueUsages:
   change.messages = sumOf(queueUsages.map(({messages}) => messages))
   const outage = queueUsages.find((usage) => usage.outage)?.outage
   if (outage) change.outage = outage
-  change.consumers = queueUsages.reduce((sum, {consumers}) => sum + consumers, 0)
+  change.consumers = sumOf(queueUsages.map(({consumers}) => consumers))
   if (queueUsages.some(mayLoseData)) change.needs.push('allow-data-loss')
 }
 

@@ -2,7 +2,7 @@ import * as channels from '../../../client/api/channels.js'
 import * as clients from '../../../client/api/clients.js'
 import {findText} from '../../../client/api/environment.js'
 import {classicArguments} from '../../../client/api/queue_arguments.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
 import type {JsonObject} from '../../../lib/json.js'
@@ -36,7 +36,10 @@ export async function fetchConsumerCompatibility(client: HttpClient, vhost: stri
   function findIncompatibility(queue: JsonObject, defaults: {before: string; after: string}): string | undefined {
     const connections = getApplications(queue).flatMap((application) => application.connections)
     if (connections.length === 0) return undefined
-    if (!isAtLeast(version, '4.3') && connections.some((name) => globalQosConnections.has(name)))
+    if (
+      !supports(version, 'globalPrefetchOnQuorumQueues') &&
+      connections.some((name) => globalQosConnections.has(name))
+    )
       return 'has a prefetch for a whole channel, which quorum queues refuse before RabbitMQ 4.3'
     if (hasRelaxedChecks) return undefined
     const classicOnlyArgs = classicArguments.filter((name) => name in (queue.arguments as JsonObject))

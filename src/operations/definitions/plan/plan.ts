@@ -1,8 +1,10 @@
 import type {Count} from '../../../client/api/queue_counts.js'
+import {listItemFeatures} from '../../../client/api/required_features.js'
+import {describeMissing} from '../../../client/capabilities.js'
 import {isObject, type JsonObject} from '../../../lib/json.js'
 import {binding, byKindAndName, permission, user, vhost} from '../kinds/index.js'
 import type {DefinitionItem} from '../kinds/kind.js'
-import {isDefaultValue, isInVhost, type Kind, keyOf, nameOf} from '../kinds/kind.js'
+import {isDefaultValue, isInVhost, type Kind, keyOf, nameOf, toDefinition} from '../kinds/kind.js'
 import {compare, type Difference} from '../kinds/values.js'
 import type {DesiredItem, DesiredState} from '../load/desired_state.js'
 import type {Override} from '../load/overrides.js'
@@ -28,7 +30,9 @@ export interface Change {
   needs: RequiredFlag[]
   /** The messages in the affected queue or virtual host. */
   messages?: Count
-  consumers?: number
+  /** Whether that count may be seconds old. */
+  hasStaleCounts?: boolean
+  consumers?: Count
   /** Set if the queue, or a queue in the virtual host, is unavailable: see `describeOutage`. */
   outage?: string
   /** The keys of all objects in a virtual host that is being deleted. */
@@ -49,8 +53,6 @@ export interface Change {
   isInFlight?: boolean
   result?: 'done' | 'failed' | 'skipped'
   error?: string
-  /** Whether the change was, or may have been, partly applied, even if it failed. */
-  hasStarted?: boolean
 }
 
 /**
@@ -92,8 +94,8 @@ export interface PruneOptions {
 interface PlanOptions extends PruneOptions {
   /** The user that rmqctl authenticates as, which is never pruned. */
   username: string
-  /** The broker's version, such as `4.0.5`. */
-  version: string
+  /** The versions of the running nodes, such as `4.0.5`. */
+  versions: readonly string[]
   /** Whether an object is selected by `--only`. */
   isSelected: (kind: Kind, item: JsonObject) => boolean
 }
@@ -116,7 +118,7 @@ export async function createPlan(desired: DesiredState, live: LiveState, options
   const invalidItems = danglingItems.filter((entry) => !(entry.isExported && entry.kind === binding))
   if (invalidItems.length > 0) throw await createMissingDependencyError(invalidItems, resolver)
 
-  const comparisons = validItems.map((entry) => planChange(entry, live, options.version))
+  const comparisons = validItems.map((entry) => planChange(entry, live, options.versions))
   const changes = comparisons.filter((change) => change !== undefined)
   const unmanaged = findUnmanagedItems(desired, live, options)
   const prunedItems = unmanaged.filter((entry) => shouldPrune(entry, desired, live, options))
@@ -149,9 +151,17 @@ const toDeletion = ({kind, item}: DefinitionItem): Change => ({
   needs: [],
 })
 
-function planChange({kind, item, isSecret}: DesiredItem, state: LiveState, version: string): Change | undefined {
+function planChange(
+  {kind, item, isSecret}: DesiredItem,
+  state: LiveState,
+  versions: readonly string[],
+): Change | undefined {
   const live = state.find(kind, item)
-  const objection = kind.findObjection?.(item, live, version)
+  const features = kind.listFeatures?.(item, live) ?? listItemFeatures(kind.category, toDefinition(kind, item))
+  const objection = [
+    ...features.map((feature) => describeMissing(versions, feature)),
+    ...versions.map((version) => kind.findObjection?.(item, live, version)),
+  ].find((reason) => reason !== undefined)
   const commonFields = {kind, item, isSecret, ...(objection !== undefined && {objection})}
   if (!live) return {...commonFields, action: 'create', differences: listInitialFields(kind, item), needs: []}
   const differences = compare(kind.align?.(item, live) ?? item, live)

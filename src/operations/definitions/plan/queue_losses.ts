@@ -2,6 +2,7 @@ import type {EffectivePolicy} from '../../../client/api/effective_policy.js'
 import type {NamedPolicy} from '../../../client/api/policies.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {type Count, countOf, describeOutage, isAvailable} from '../../../client/api/queue_counts.js'
+import {hasStaleCounts} from '../../../client/api/queues.js'
 import {Retention, type RetentionLimit} from '../../../client/api/retention.js'
 import {toCanonicalJson} from '../../../lib/json.js'
 import {type Difference, omitUndefined} from '../kinds/values.js'
@@ -72,8 +73,7 @@ function compareRetention(
 ): QueueLoss | undefined {
   const {vhost, name, type} = queue
   const messages = countOf(queue)
-  // For other queue types, RabbitMQ's message count can be several seconds old.
-  const mayHaveMessages = type !== 'classic' || messages !== 0
+  const mayHaveMessages = hasStaleCounts(queue) || messages !== 0
   const isStricter = (limit: RetentionLimit) => to.limit(limit) < from.limit(limit)
   // A classic queue applies a new length limit before it switches from dropping messages to rejecting them.
   const dropsOldest = to.dropsOldest || (type === 'classic' && !isReplaced && from.dropsOldest)
@@ -82,7 +82,7 @@ function compareRetention(
   const excess = isShorter('max-length') ? countExcess(messages, to.limit('max-length')) : 0
   const hasDeadLetterExchange = (retention: Retention) => retention.get('dead-letter-exchange') !== undefined
   const causesLoss = {
-    'max-length': excess !== 0 || (isShorter('max-length') && type !== 'classic' && !isReplaced),
+    'max-length': excess !== 0 || (isShorter('max-length') && hasStaleCounts(queue) && !isReplaced),
     'max-length-bytes': isShorter('max-length-bytes') && mayHaveMessages,
     'max-age': isStricter('max-age'),
     expires: isStricter('expires'),

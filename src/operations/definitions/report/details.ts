@@ -1,4 +1,5 @@
 import {describeMessages} from '../../../client/api/queue_counts.js'
+import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {type Json, toCanonicalJson} from '../../../lib/json.js'
 import {redactSecrets} from '../../../lib/redact.js'
 import {pluralize} from '../../../lib/text.js'
@@ -65,14 +66,20 @@ function describeEffects(change: Change): string[] {
   const preservesMessages = keepsMessages(change)
   const losses: string[] = []
   if (messages) losses.push(`${preservesMessages ? 'keeps' : 'loses'} ${describeMessages(messages)}`)
-  if (consumers) losses.push(`disconnects ${pluralize(consumers, 'consumer')}`)
+  if (consumers === 'unknown')
+    losses.push(`may disconnect consumers, which are unknown because ${statisticsDisabledReason}`)
+  else if (consumers) losses.push(`disconnects ${pluralize(consumers, 'consumer')}`)
 
   const effects: string[] = []
   if (queues > 0) effects.push(`${kind.name === 'vhost' ? 'deletes' : 'in effect on'} ${pluralize(queues, 'queue')}`)
   if (losses.length > 0) effects.push(losses.join(', '))
   effects.push(...formatOutage(change.outage))
-  if (kind.name === 'queue' && !preservesMessages && live && messages === 0 && live.type !== 'classic')
-    effects.push(`may hold messages, as a ${live.type} queue`)
+  if (kind.name === 'queue' && !preservesMessages && live && messages === 0 && change.hasStaleCounts)
+    effects.push(
+      live.type === 'classic'
+        ? 'may hold messages, since counts are seconds old before 3.8'
+        : `may hold messages, as a ${live.type} queue`,
+    )
   if (bindings.length > 0)
     effects.push(`${pluralize(bindings.length, 'binding')} ${action === 'replace' ? 'restored' : 'deleted with it'}`)
   if (blockedUsers.length > 0) effects.push(`keeps out clients of ${blockedUsers.join(', ')} meanwhile`)

@@ -3,8 +3,8 @@ import * as nodes from '../../../client/api/nodes.js'
 import * as permissions from '../../../client/api/permissions.js'
 import * as session from '../../../client/api/session.js'
 import * as statistics from '../../../client/api/statistics.js'
-import {isAtLeast} from '../../../client/api/versions.js'
 import * as vhosts from '../../../client/api/vhosts.js'
+import {isTested, seriesOf, testedVersions} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {TimeBudget} from '../../../client/http/deadline.js'
 import {defaultLimits, Endpoint} from '../../../client/http/endpoint.js'
@@ -12,11 +12,11 @@ import type {Credentials, Target} from '../../../client/http/options.js'
 import {type HttpResponse, isHtml, toResponseError} from '../../../client/http/response.js'
 import {connect, createHooks} from '../../../config/connect.js'
 import type {Settings, TargetNode} from '../../../config/resolve.js'
-import {HttpError} from '../../../lib/errors.js'
+import {HttpError, TimedOut} from '../../../lib/errors.js'
+import {formatList} from '../../../lib/text.js'
 import type {Io} from '../../../output/io.js'
 import {type CheckResult, errorToResult, failedResult, okResult, warningResult} from './check_results.js'
 
-const minTestedVersion = '3.10.0'
 const maxSkewSeconds = 60
 
 /**
@@ -41,6 +41,10 @@ export async function checkBroker(
   try {
     const credentials = await endpoint.resolveCredentials()
     const attempt = await endpoint.send(request, timeBudget, credentials)
+    if (attempt.error instanceof TimedOut && (await respondsAlone(endpoint, timeBudget, credentials))) {
+      const detail = 'the node responds, but not to requests that involve all nodes: another node may be frozen'
+      return [failedResult('node', detail, 'check the other nodes; a frozen one counts as down after about a minute')]
+    }
     if (!attempt.response) return [errorToResult('http', attempt.error)]
     response = attempt.response
     pathResult = await checkEncodedSlash(endpoint, timeBudget, credentials)
@@ -60,6 +64,12 @@ export async function checkBroker(
   return HttpError.is(error, 401, 403)
     ? [httpResult, clockResult, errorToResult('user', error)]
     : [errorToResult('http', error)]
+}
+
+/** Whether a node responds to a request for which it needs no other node. */
+async function respondsAlone(endpoint: Endpoint, timeBudget: TimeBudget, credentials: Credentials): Promise<boolean> {
+  const {response} = await endpoint.send({method: 'GET', path: '/api/whoami'}, timeBudget, credentials)
+  return response?.status === 200
 }
 
 /** Some reverse proxies decode `%2F` in a path, so that names containing a slash never reach the broker. */
@@ -84,9 +94,12 @@ function checkVersion(response: HttpResponse): CheckResult | undefined {
   const nodeSuffix = typeof node === 'string' ? ` of ${node}` : ''
   const erlangSuffix = typeof erlang === 'string' ? ` on Erlang ${erlang}` : ''
   const detail = `RabbitMQ ${version}${nodeSuffix}${erlangSuffix}`
-  return isAtLeast(version, minTestedVersion)
-    ? okResult('release', detail)
-    : warningResult('release', detail, `upgrade: releases before ${minTestedVersion} are not tested`)
+  if (isTested(version)) return okResult('release', detail)
+  return warningResult(
+    'release',
+    `${detail} is untested`,
+    `rmqctl is tested with ${formatList(testedVersions.map(seriesOf))}`,
+  )
 }
 
 /**
@@ -157,7 +170,8 @@ async function checkVhost(client: HttpClient, {vhost, hasVhost}: Settings, user:
   }
   if (!session.isAdministrator(user))
     return okResult('vhost', `${name} exists; only administrators can see permissions`)
-  const grants = await permissions.listForUser(client, user.name)
+  const grants = await permissions.findOwn(client)
+  if (!grants) return okResult('vhost', `${name} exists; the permissions come from another authorization backend`)
   const grant = grants.find((candidate) => candidate.vhost === vhost)
   if (!grant) {
     const advice = `to publish, purge or delete, run set_permissions -p ${vhost} ${user.name} ".*" ".*" ".*"`

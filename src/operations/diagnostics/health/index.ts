@@ -2,15 +2,24 @@ import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
 import {manyChannelsRule, manyConnectionsRule, stuckConsumerRule} from './clients.js'
 import {federationLinkDownRule, shovelDownRule} from './links.js'
-import {alarmRule, fileDescriptorsRule, nodeDownRule, partitionRule} from './nodes.js'
+import {
+  alarmRule,
+  fileDescriptorsRule,
+  maintenanceRule,
+  mixedVersionsRule,
+  nodeDownRule,
+  noStatisticsRule,
+  partitionRule,
+} from './nodes.js'
 import {ineffectivePolicyRule} from './policies.js'
-import {growingQueueRule, noConsumerRule, queueDownRule, queueFullRule} from './queues.js'
+import {growingQueueRule, noConsumerRule, queueDownRule, queueFullRule, unsynchronisedMirrorRule} from './queues.js'
 import {deadLettersRule, unroutableRule} from './routing.js'
 
 /** The rules for a running cluster, most severe first. */
 export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   alarmRule,
   nodeDownRule,
+  maintenanceRule,
   partitionRule,
   queueDownRule,
   unroutableRule,
@@ -25,6 +34,9 @@ export const healthRules: readonly DiagnosticRule<ClusterView>[] = [
   manyChannelsRule,
   noConsumerRule,
   ineffectivePolicyRule,
+  unsynchronisedMirrorRule,
+  mixedVersionsRule,
+  noStatisticsRule,
 ]
 
 /** The rules that apply to a single queue. */
@@ -35,4 +47,5 @@ export const queueRules: readonly DiagnosticRule<ClusterView>[] = [
   queueFullRule,
   growingQueueRule,
   noConsumerRule,
+  noStatisticsRule,
 ]

@@ -1,5 +1,6 @@
 import type {Alarm} from '../../../client/api/health.js'
 import type {MonitoredNode} from '../../../client/api/monitor.js'
+import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {formatSize} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule} from '../finding.js'
@@ -41,6 +42,39 @@ export const nodeDownRule: DiagnosticRule<ClusterView> = {
     snapshot.nodes
       .filter(({running}) => running === false)
       .map(({name}) => ({objects: [{kind: 'node', name}], message: 'does not run', command: ['cluster_status']})),
+}
+
+export const maintenanceRule: DiagnosticRule<ClusterView> = {
+  name: 'maintenance',
+  level: 'down',
+  find: ({snapshot}) =>
+    snapshot.nodes
+      .filter(({running, being_drained: isDrained}) => running && isDrained)
+      .map(({name}) => ({
+        objects: [{kind: 'node', name}],
+        message: 'is drained (in maintenance mode), so it accepts no clients and its quorum queue members are stopped',
+        command: ['upgrade', 'revive', '-n', name],
+      })),
+}
+
+export const mixedVersionsRule: DiagnosticRule<ClusterView> = {
+  name: 'mixed-versions',
+  level: 'mixed',
+  find({nodeVersions}) {
+    if (new Set(nodeVersions.map(({version}) => version)).size < 2) return []
+    const versions = nodeVersions.map(({name, version}) => `${version} on ${name}`).join(', ')
+    const message = `The nodes run different versions (${versions}): finish the upgrade`
+    return [{objects: [], message, command: ['cluster_status']}]
+  },
+}
+
+export const noStatisticsRule: DiagnosticRule<ClusterView> = {
+  name: 'no-statistics',
+  level: 'unknown',
+  find({snapshot}) {
+    const message = `Consumers, clients, rates and network partitions were not checked: ${statisticsDisabledReason}`
+    return snapshot.lacksStatistics ? [{objects: [], message}] : []
+  },
 }
 
 export const partitionRule: DiagnosticRule<ClusterView> = {

@@ -1,5 +1,5 @@
 import type {QueueSnapshot} from '../../../client/api/history.js'
-import {isAvailable} from '../../../client/api/queue_counts.js'
+import {describeState, isAvailable} from '../../../client/api/queue_counts.js'
 import {formatPerSecond, formatQuantity} from '../../../lib/numbers.js'
 import type {ClusterView} from '../cluster_view.js'
 import {type DiagnosticRule, type Finding, queueCommandArgs} from '../finding.js'
@@ -11,15 +11,19 @@ export const queueDownRule: DiagnosticRule<ClusterView> = {
   level: 'down',
   find: ({queues}) =>
     queues
-      .filter(({state}) => !isAvailable({state}))
-      .map((queue) => ({
-        objects: queueSubjects(queue),
-        message:
-          queue.state === 'minority'
-            ? 'has lost most of its members, and waits for them'
-            : `does not run (${queue.state})`,
-        command: ['cluster_status'],
-      })),
+      .filter((queue) => !isAvailable(queue))
+      .map((queue) => ({objects: queueSubjects(queue), message: describeState(queue), command: ['cluster_status']})),
+}
+
+export const unsynchronisedMirrorRule: DiagnosticRule<ClusterView> = {
+  name: 'unsynchronised-mirror',
+  level: 'behind',
+  find: ({snapshot}) =>
+    (snapshot.unsynchronisedQueues ?? []).map((queue) => ({
+      objects: queueSubjects(queue),
+      message: 'has a mirror that lacks messages, which are lost if that mirror is promoted',
+      command: queueCommandArgs('sync_queue', queue),
+    })),
 }
 
 /** Returns the `max-length` of a queue if the queue has reached it, otherwise `undefined`. */

@@ -1,13 +1,14 @@
 import * as environment from '../../../client/api/environment.js'
 import {listDeprecated, listFlags} from '../../../client/api/features.js'
-import {listUnsynchronised} from '../../../client/api/mirrors.js'
 import * as overview from '../../../client/api/overview.js'
 import * as session from '../../../client/api/session.js'
 import {findIfVisible, takeSnapshot} from '../../../client/api/snapshot.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import * as versions from '../../../client/api/versions.js'
+import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {getProplistValue, parseTerm} from '../../../lib/erlang/parse.js'
 import {Atom, TermMap} from '../../../lib/erlang/term.js'
+import {statisticsDisabledReason} from '../../../lib/errors.js'
 import {formatList} from '../../../lib/text.js'
 import {ClusterView} from '../cluster_view.js'
 import type {UpgradeContext} from './rule.js'
@@ -21,12 +22,12 @@ export type PreUpgradeState = Omit<UpgradeContext, 'to' | 'path'>
  */
 export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgradeState> {
   const inaccessible: string[] = []
-  const {rabbitmq_version: from} = await overview.get(client)
+  const [from = ''] = await versions.list(client)
   const [snapshot, runtime, featureFlags, deprecatedFeatures, environmentText, currentUser] = await Promise.all([
     takeSnapshot(client),
     overview.getRuntime(client),
     findIfVisible('the feature flags', listFlags(client), inaccessible),
-    isAtLeast(from, '3.13')
+    supports(from, 'deprecatedFeatures')
       ? findIfVisible('deprecated features', listDeprecated(client, 'used'), inaccessible)
       : undefined,
     environment.findText(client),
@@ -41,11 +42,15 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
     featureFlags,
     usedDeprecatedFeatures: deprecatedFeatures?.map(({name}) => name),
     ...parseSettings(environmentText),
-    unsynchronisedQueues: isAtLeast(from, '4.0') || snapshot.nodes.length === 1 ? [] : await listUnsynchronised(client),
-    skippedChecks:
-      inaccessible.length > 0
+    unsynchronisedQueues: snapshot.unsynchronisedQueues,
+    skippedChecks: [
+      ...(inaccessible.length > 0
         ? [`user '${currentUser.name}' may not see ${formatList(inaccessible)}: ask again with the administrator tag`]
-        : [],
+        : []),
+      ...(snapshot.lacksStatistics
+        ? [`applications, plugins and mirrors were not checked: ${statisticsDisabledReason}`]
+        : []),
+    ],
   }
 }
 

@@ -4,11 +4,13 @@ import * as mirroring from './mirroring.js'
 import * as nodes from './nodes.js'
 import * as policies from './policies.js'
 import * as queues from './queues.js'
+import {readinessRules, singleMemberRule, unfinishedUpgradeRule} from './readiness.js'
 import {crossesVersion, type UpgradeContext, type UpgradeRule} from './rule.js'
 import * as unknown from './unknown.js'
 
 /** The upgrade rules, most severe first. Add rules here for each new RabbitMQ version. */
 export const upgradeRules: readonly UpgradeRule[] = [
+  ...readinessRules,
   nodes.noUpgradePathRule,
   nodes.earlyKhepriRule,
   nodes.featureFlagsRule,
@@ -22,6 +24,8 @@ export const upgradeRules: readonly UpgradeRule[] = [
   clients.smallFramesRule,
   nodes.delayedMessagesRule,
   queues.rejectedArgumentsRule,
+  unfinishedUpgradeRule,
+  singleMemberRule,
   mirroring.ignoredMirroringPoliciesRule,
   policies.inapplicablePoliciesRule,
   queues.deliveryLimitRule,
@@ -41,11 +45,11 @@ export const upgradeRules: readonly UpgradeRule[] = [
 ]
 
 /**
- * Finds what blocks an upgrade, and what it breaks or changes. Returns an empty array if the cluster already runs the
- * target version.
+ * Finds what blocks an upgrade, and what it breaks or changes. If the cluster already runs the target version,
+ * only the state of its nodes is checked.
  */
 export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
-  if (upgrade.path?.length === 0) return []
+  if (upgrade.path?.length === 0) return runRules([...readinessRules, unfinishedUpgradeRule], upgrade)
   const rules = upgradeRules.filter(({since}) => since === undefined || crossesVersion(upgrade, since))
   return runRules(rules, upgrade)
 }

@@ -1,8 +1,8 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import {isAtLeast, seriesOf} from '../../../client/capabilities.js'
 import {selectPlural} from '../../../lib/text.js'
 import {clusterFinding, findingsByVhost, type UpgradeRule} from './rule.js'
-import {minErlangVersion, oldestSeries, seriesOf} from './versions.js'
+import {minErlangVersion, oldestSeries} from './versions.js'
 
 export const noUpgradePathRule: UpgradeRule = {
   name: 'no-way',

@@ -1,6 +1,6 @@
 import type {Queue} from '../../../client/api/queue.js'
 import {listRejectedArguments} from '../../../client/api/queue_arguments.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import {supports} from '../../../client/capabilities.js'
 import {compareBytes} from '../../../lib/byte_order.js'
 import {groupValues} from '../../../lib/collections.js'
 import {formatList, selectPlural} from '../../../lib/text.js'
@@ -27,7 +27,7 @@ const transientFeature = 'transient_nonexcl_queues'
 
 /** Up to 3.11, MQTT subscription queues are transient and non-exclusive. Later versions make them exclusive. */
 const isLegacyMqttQueue = ({name}: Queue, version: string) =>
-  name.startsWith('mqtt-subscription-') && !isAtLeast(version, '3.12')
+  name.startsWith('mqtt-subscription-') && !supports(version, 'nativeMqtt')
 
 const listTransientQueues = ({cluster, from, permittedFeatures}: UpgradeContext): Queue[] =>
   permittedFeatures?.has(transientFeature)

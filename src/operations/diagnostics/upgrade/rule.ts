@@ -1,6 +1,6 @@
 import type {FeatureFlag} from '../../../client/api/features.js'
 import type {Queue} from '../../../client/api/queue.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import {isAtLeast} from '../../../client/capabilities.js'
 import {groupValues} from '../../../lib/collections.js'
 import type {ClusterView} from '../cluster_view.js'
 import type {DiagnosticRule, FindingSubject, RuleFinding} from '../finding.js'

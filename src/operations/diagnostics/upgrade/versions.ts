@@ -1,4 +1,4 @@
-import {isAtLeast} from '../../../client/api/versions.js'
+import {isAtLeast, seriesOf} from '../../../client/capabilities.js'
 
 interface SeriesRequirements {
   /** The minimum versions from which an in-place upgrade is supported. */
@@ -26,9 +26,6 @@ const requirementsBySeries: Readonly<Record<string, SeriesRequirements>> = {
 
 export const knownSeries: readonly string[] = Object.keys(requirementsBySeries)
 
-/** Returns the release series of a version, such as `4.3` for `4.3.6`. */
-export const seriesOf = (version: string): string => version.split('.', 2).join('.')
-
 /** Returns whether a string has the form `4.3` or `4.3.6` and belongs to one of the `knownSeries`. */
 export const isKnownVersion = (version: string): boolean =>
   /^\d+\.\d+(\.\d+)?$/.test(version) && seriesOf(version) in requirementsBySeries
@@ -53,8 +50,10 @@ export function findUpgradePath(from: string, to: string): string[] | undefined 
 }
 
 /**
- * Returns the first version on the upgrade path to the newest known series, or `undefined` if the cluster already runs
- * that series or there is no path.
+ * Returns the first version on the upgrade path to the newest known series, that series if the version is too old to
+ * have a known path, or `undefined` if the version is of that series or newer.
  */
-export const findNextVersion = (from: string): string | undefined =>
-  findUpgradePath(from, String(knownSeries.at(-1)))?.[0]
+export function findNextVersion(from: string): string | undefined {
+  const newest = String(knownSeries.at(-1))
+  return isAtLeast(from, newest) ? undefined : (findUpgradePath(from, newest)?.[0] ?? newest)
+}

@@ -7,7 +7,7 @@ import * as queues from '../../../client/api/queues.js'
 import {backlogLimits, Retention} from '../../../client/api/retention.js'
 import {Routing} from '../../../client/api/routing.js'
 import {listUnavailable} from '../../../client/api/unavailable_queues.js'
-import {isAtLeast} from '../../../client/api/versions.js'
+import {supports} from '../../../client/capabilities.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {formatDuration, formatSize} from '../../../lib/numbers.js'
 import {fetchFreshDepth} from './counts.js'
@@ -215,5 +215,5 @@ export async function requeuesAtTail(
   if (queue.type !== 'quorum') return false
   const {rabbitmq_version: version} = await overview.get(client)
   const retention = new Retention(queue, {definition: queue.effective_policy_definition ?? {}}, version)
-  return isAtLeast(version, '3.11') && !Number.isFinite(retention.limit('delivery-limit'))
+  return supports(version, 'requeueAtTail') && !Number.isFinite(retention.limit('delivery-limit'))
 }

@@ -2,8 +2,12 @@ import {QueueNotFound} from '../../../client/api/broker_errors.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {availabilityFields, type Count, countOf, QueueUnavailable} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
+import {hasStatistics} from '../../../client/api/statistics.js'
+import {assertSupported} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
+import {countsFromStatistics} from '../../../client/old_responses.js'
 import {clock} from '../../../lib/clock.js'
+import {UnsupportedFeature} from '../../../lib/errors.js'
 import {poll} from '../../../lib/poll.js'
 
 /** Identifies a queue, an exchange or a shovel. */
@@ -20,10 +24,12 @@ export type QueueDepth = Pick<Required<Queue>, 'type' | 'messages' | 'messages_r
  *
  * @throws ToolError (65) if the queue does not exist
  * @throws QueueUnavailable (69) if it reports no counts
+ * @throws UnsupportedFeature (69) before 3.8
  */
 export async function fetchDepth(client: HttpClient, {vhost, name}: ResourceRef): Promise<QueueDepth> {
   const queue = await queues.findWithCounts(client, vhost, name)
   if (!queue) throw queues.notFoundError(vhost, name)
+  if (queue[countsFromStatistics]) await assertSupported(client, ['currentCounts'])
   const [messages, ready] = [countOf(queue), countOf(queue, 'messages_ready')]
   if (messages === 'unknown' || ready === 'unknown') throw new QueueUnavailable(queue)
   return {type: queue.type, messages, messages_ready: ready, messages_unacknowledged: messages - ready}
@@ -37,7 +43,7 @@ export const fetchCountIfKnown = (client: HttpClient, queueRef: ResourceRef): Pr
   fetchFreshDepth(client, queueRef).then(
     ({messages}) => messages,
     (error) => {
-      if (error instanceof QueueUnavailable) return 'unknown'
+      if (error instanceof QueueUnavailable || error instanceof UnsupportedFeature) return 'unknown'
       throw error
     },
   )
@@ -79,10 +85,11 @@ const byteStatsDelayMs = 10_500
 
 /**
  * Fetches the total size in bytes of the messages in a queue, after waiting about 10 seconds for the statistics to
- * include all of them. Returns `'unknown'` for a stream, which does not report it.
+ * include all of them. Returns `'unknown'` for a stream, which does not report it, and without statistics.
  */
 export async function fetchMessageBytes(client: HttpClient, {vhost, name}: ResourceRef): Promise<Count> {
-  await clock.sleep(byteStatsDelayMs)
+  if (!(await hasStatistics(client))) return 'unknown'
+  await client.waitFor(`the statistics of queue '${name}'`, () => clock.sleep(byteStatsDelayMs))
   return countOf(await queues.get(client, vhost, name, ['message_bytes', ...availabilityFields]), 'message_bytes')
 }
 

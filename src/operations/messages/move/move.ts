@@ -4,9 +4,19 @@ import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {ToolError} from '../../../lib/errors.js'
 import type {Io} from '../../../output/io.js'
+import type {Requirements} from '../../preflight.js'
 import {fetchDepth, fetchRejectedCount} from './counts.js'
 import {maxPrefetchCount, moveChunk, type ShovelOutcome} from './shovel.js'
 import type {MoveDestination, MoveSource} from './source_destination.js'
+
+/** What every move needs: a shovel, and counts that tell when it has finished. */
+export const moveRequirements = {
+  purpose: 'move messages',
+  features: ['currentCounts'],
+  tag: 'policymaker',
+  plugins: ['rabbitmq_shovel'],
+  publishes: true,
+} as const satisfies Requirements
 
 export interface MoveOptions extends Omit<MoveDestination, 'name'> {
   source: MoveSource

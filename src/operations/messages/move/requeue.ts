@@ -2,13 +2,21 @@ import type {HttpClient} from '../../../client/http/client.js'
 import {pluralize} from '../../../lib/text.js'
 import {fromJson} from '../../../output/columns.js'
 import type {Io} from '../../../output/io.js'
+import type {Requirements} from '../../preflight.js'
 import {fetchDeadLetterPredicate, fetchMinCapacity} from './capacity.js'
 import {fetchDepth, fetchRejectedCount, type ResourceRef} from './counts.js'
-import {type MoveOptions, type MoveResult, moveMessages} from './move.js'
+import {type MoveOptions, type MoveResult, moveMessages, moveRequirements} from './move.js'
 import {fetchDeadLetterOrigins} from './origins.js'
 import {RequeueTopology} from './requeue_topology.js'
 import {withRouteCleanup} from './route.js'
 import type {MoveSource} from './source_destination.js'
+
+/** Dead letters are routed by the headers that name their queue. */
+export const requeueRequirements: Requirements = {
+  ...moveRequirements,
+  purpose: 'requeue messages',
+  features: ['matchingOfXHeaders', ...moveRequirements.features],
+}
 
 interface RequeueResult {
   result: MoveResult

@@ -1,7 +1,8 @@
 import {ignoreNotFound} from '../../../client/api/broker_errors.js'
 import {countOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
-import * as versions from '../../../client/api/versions.js'
+import {hasStatistics} from '../../../client/api/statistics.js'
+import {clusterSupports} from '../../../client/api/versions.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {awaitAll} from '../../../lib/parallel.js'
@@ -20,7 +21,7 @@ const statsTimeoutMs = 15_000
 const deathReasons = ['rejected', 'expired', 'maxlen', 'delivery_limit']
 
 /**
- * Temporary exchanges that route dead letters back to the queues that they came from. From 4.0 on, a header names the
+ * Temporary exchanges that route dead letters back to the queues that they came from. From 3.13 on, a header names the
  * queue that last dead-lettered a message; older messages name only the first such queue. Messages that match no queue
  * return to the source.
  *
@@ -43,7 +44,7 @@ export class RequeueTopology {
 
   static async open(client: HttpClient, source: ResourceRef, origins: DeadLetterOrigins): Promise<RequeueTopology> {
     const topology = new RequeueTopology(client, source, origins)
-    const hasLastDeathHeaders = await versions.isBrokerAtLeast(client, '4.0')
+    const hasLastDeathHeaders = await clusterSupports(client, 'lastDeathHeaders')
     await topology.route
       .open(() => topology.#build(origins, hasLastDeathHeaders))
       .catch(async (error) => {
@@ -101,8 +102,9 @@ export class RequeueTopology {
    * @returns `undefined` if the counts do not reach the total in time, as when the broker collects no statistics
    */
   async fetchCounts(total: number): Promise<Map<string, number> | undefined> {
+    const statisticsFields = (await hasStatistics(this.client)) ? ['message_stats'] : []
     const fetchIfComplete = async () => {
-      const stats = await queues.list(this.client, this.source.vhost, ['name', 'messages', 'message_stats'])
+      const stats = await queues.list(this.client, this.source.vhost, ['name', 'messages', ...statisticsFields])
       // These are lower bounds, and are exact once they add up to the total.
       const receivedCounts = new Map(stats.map((queue) => [queue.name, minReceivedCount(queue)]))
       const counts = [...this.#counters].map(([name, counter]) => [name, receivedCounts.get(counter) ?? 0] as const)

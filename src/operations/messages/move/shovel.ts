@@ -91,6 +91,7 @@ export async function waitForShovel(
   let changedAt = clock.now()
   let countedAt = clock.now()
   let downSince: number | undefined
+  let outage = ''
   const check = async (): Promise<ShovelOutcome | undefined> => {
     const isBrokerDown = downSince !== undefined
     const isCountDue = isBrokerDown || clock.now() - countedAt > countIntervalMs
@@ -101,6 +102,7 @@ export async function waitForShovel(
     if (pollResult instanceof ToolError) {
       outcome.wasDisrupted = true
       downSince ??= clock.now()
+      outage = pollResult.message.replace(/(: .*|\.)$/s, '')
       if (chunk.signal?.aborted || clock.now() - downSince > outageTimeoutMs)
         throw moveInProgressError(pollResult, shovel)
     } else {
@@ -122,7 +124,13 @@ export async function waitForShovel(
     }
     return undefined
   }
-  return (await poll(check, {until: isDefined, intervalMs: pollDelayMs})) as ShovelOutcome
+  const describeWait = () => {
+    if (downSince !== undefined) return `the broker, up to ${outageTimeoutMs / 1000} seconds: ${outage}`
+    return clock.now() - changedAt > 2 * countIntervalMs ? `the shovel to move messages out of '${source.name}'` : ''
+  }
+  return (await client.waitFor(describeWait, () =>
+    poll(check, {until: isDefined, intervalMs: pollDelayMs}),
+  )) as ShovelOutcome
 }
 
 const toShovelDefinition = ({source, route, size, initialDepth}: ChunkOptions): shovels.ShovelDefinition => ({

@@ -2,12 +2,14 @@ import * as bindings from '../../../client/api/bindings.js'
 import {ignoreNotFound, QueueNotFound} from '../../../client/api/broker_errors.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import type {Queue} from '../../../client/api/queue.js'
+import type {Count} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import {Routing} from '../../../client/api/routing.js'
 import * as session from '../../../client/api/session.js'
+import {hasStatistics} from '../../../client/api/statistics.js'
 import {assertAvailable} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
-import {ToolError} from '../../../lib/errors.js'
+import {statisticsDisabledReason, ToolError} from '../../../lib/errors.js'
 import * as capacity from './capacity.js'
 import {fetchCountIfKnown, fetchMessageBytes, type ResourceRef} from './counts.js'
 import {fetchSourceNodes, mayBecomeUnroutable} from './node_failures.js'
@@ -27,6 +29,8 @@ export interface MoveSource extends ResourceRef {
    * A lower bound on how often each message can be requeued before it is dropped; `Infinity` without a delivery limit.
    */
   remainingRequeues: number
+  /** Appended to a refusal if `mayDropOnRequeue` is only assumed. */
+  dropNote?: string
 }
 
 /**
@@ -61,13 +65,18 @@ export async function fetchMoveSource(client: HttpClient, queueRef: ResourceRef)
     )
   const remainingRequeues =
     type === 'quorum' ? await fetchRemainingRequeues(client, queueRef.vhost, queue) : Number.POSITIVE_INFINITY
-  return {...queueRef, type, mayDropOnRequeue: remainingRequeues <= 0, remainingRequeues}
+  if (remainingRequeues !== 'unknown')
+    return {...queueRef, type, mayDropOnRequeue: remainingRequeues <= 0, remainingRequeues}
+  const dropNote = ` (its redeliveries are unknown, because ${statisticsDisabledReason})`
+  return {...queueRef, type, mayDropOnRequeue: true, remainingRequeues: 0, dropNote}
 }
 
 /** Redeliveries are counted per queue, so this assumes the worst case: that all of them were of the same message. */
-async function fetchRemainingRequeues(client: HttpClient, vhost: string, queue: Queue): Promise<number> {
+async function fetchRemainingRequeues(client: HttpClient, vhost: string, queue: Queue): Promise<Count> {
   const {retention} = await capacity.fetchLimits(client, vhost, queue)
-  return retention.limit('delivery-limit') - (queue.message_stats?.redeliver ?? 0)
+  const limit = retention.limit('delivery-limit')
+  if (!queue.message_stats && Number.isFinite(limit) && !(await hasStatistics(client))) return 'unknown'
+  return limit - (queue.message_stats?.redeliver ?? 0)
 }
 
 /** The queue or exchange that messages are moved to. */
@@ -144,9 +153,14 @@ const dataLossError = (reason: string) =>
  *
  * @throws ToolError (2) if messages may be requeued and may have reached the delivery limit of the source
  */
-export function assertRequeueIsSafe({name, mayDropOnRequeue}: MoveSource, {mayRequeue}: MoveDestination): void {
+export function assertRequeueIsSafe(
+  {name, mayDropOnRequeue, dropNote = ''}: MoveSource,
+  {mayRequeue}: MoveDestination,
+): void {
   if (mayDropOnRequeue && mayRequeue)
-    throw dataLossError(`some messages may come back, and '${name}' drops them, since it has delivered them too often`)
+    throw dataLossError(
+      `some messages may come back, and '${name}' drops them, since it has delivered them too often${dropNote}`,
+    )
 }
 
 /**
@@ -196,8 +210,10 @@ export async function openExchangeDestination(
       `exchange '${name}' has no bindings and would drop all messages: bind a queue to it with declare_binding.`,
       'unavailable',
     )
+  // A queue whose consumers are unknown counts as having none.
+  const consumerFields = (await hasStatistics(client)) ? ['consumers'] : []
   const receiverQueues = (
-    await queues.list(client, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', 'consumers'])
+    await queues.list(client, vhost, ['name', 'type', 'auto_delete', 'exclusive', 'arguments', ...consumerFields])
   ).filter((queue) => receiverNames.has(queue.name))
   const receiverLimits = await capacity.fetchQueueLimits(client, vhost, receiverQueues)
   if (!isLossAllowed)

@@ -2,7 +2,6 @@ import {it} from 'vitest'
 
 import {ReplacementRun} from '../../../../src/operations/recreate/journal.js'
 import {brokerHeaders, expectToolError, useConnections} from '../../../helpers/connections.js'
-import {createTestContext} from '../../../helpers/context.js'
 
 const {servers, open} = useConnections()
 
@@ -19,8 +18,8 @@ it('notes of a run are written again after a failure', async () => {
   const notes = {vhost: '/', items: [], shovels: [], keptOut: []}
   const job = await ReplacementRun.start(
     open(`http://127.0.0.1:${port}`),
-    createTestContext().io,
     notes,
+    () => true,
     async () => {},
   )
   await job.execute(async () => {

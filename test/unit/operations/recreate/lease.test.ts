@@ -3,8 +3,7 @@ import {HttpClient} from '../../../../src/client/http/client.js'
 import {Lease, waitForLeaseRelease} from '../../../../src/operations/recreate/lease.js'
 import {LeaseLostError} from '../../../../src/operations/recreate/rollback.js'
 import {useFakeClock} from '../../../helpers/clock.js'
-import {createTestContext} from '../../../helpers/context.js'
-import {FakeBroker} from '../../../helpers/fake_broker.js'
+import {FakeBroker, type FakeQueue} from '../../../helpers/fake_broker.js'
 import {origin} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {createSettings} from '../../../helpers/settings.js'
@@ -28,7 +27,7 @@ const suspend = (ms: number) => vi.setSystemTime(Date.now() + ms)
 
 /** @param otherOwner the run that has written the journal last, if it is not this one */
 async function takeLease(otherOwner?: number): Promise<Lease> {
-  const lease: Lease = await Lease.acquire(client, place, async () => otherOwner ?? lease.owner)
+  const lease: Lease = (await Lease.acquire(client, place, async () => otherOwner ?? lease.owner)) as Lease
   return lease
 }
 
@@ -95,12 +94,50 @@ describe('the lease of another run', () => {
     broker.on(/^GET /, () => {
       if (Date.now() >= expiry) broker.queues.clear()
     })
-    await waitForLeaseRelease(client, createTestContext().io, place)
+    await waitForLeaseRelease(client, place)
     expect(Date.now()).toBe(expiry)
   })
 
   it('causes exit code 75 if that run keeps renewing it', async () => {
     broker.addQueue('lease')
-    await expect(waitForLeaseRelease(client, createTestContext().io, place)).rejects.toMatchObject({exit: 'temporary'})
+    await expect(waitForLeaseRelease(client, place)).rejects.toMatchObject({exit: 'temporary'})
+  })
+})
+
+describe('a lease whose node is down', () => {
+  function stopNode() {
+    ;(broker.queues.get('lease') as FakeQueue).overrides = {state: 'down'}
+    broker.on(/^PUT \/queues\/lease$/, () => [400, {error: 'bad_request', reason: "home node 'rabbit@two' is down"}])
+  }
+
+  it('is moved to a running node by its holder', async () => {
+    const lease = await takeLease()
+    stopNode()
+    suspend(5001)
+    await lease.assertHeld()
+    expect(broker.queues.get('lease-1')?.arguments).toMatchObject({'x-max-length': lease.owner})
+  })
+
+  it('is taken over by another run, but only after the holder must have noticed', async () => {
+    broker.addQueue('lease')
+    stopNode()
+    const startedAt = Date.now()
+    await waitForLeaseRelease(client, place)
+    expect(Date.now() - startedAt).toBeGreaterThan(5000)
+    const lease = await takeLease()
+    expect(broker.queues.get('lease-1')?.arguments).toMatchObject({'x-max-length': lease.owner})
+  })
+
+  it('is not taken over if its holder has moved it', async () => {
+    broker.addQueue('lease')
+    stopNode()
+    broker.addQueue('lease-1')
+    await expect(waitForLeaseRelease(client, place)).rejects.toMatchObject({exit: 'temporary'})
+  })
+
+  it('is not acquired under its first name when the node is back, while another run holds the second', async () => {
+    broker.addQueue('lease-1')
+    expect(await takeLease()).toBeUndefined()
+    expect([...broker.queues.keys()]).toEqual(['lease-1'])
   })
 })

@@ -131,7 +131,7 @@ describe('replacing a queue', () => {
     expect(['orders', holder].map(broker.getPayloads)).toEqual([undefined, all])
 
     isFailing = false
-    expect(await recoverInterruptedRuns(client, createTestContext().io)).toBe(true)
+    expect(await recoverInterruptedRuns(client, createTestContext().io, () => true)).toBe(true)
     expectQueue(quorum)
   })
 

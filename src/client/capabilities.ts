@@ -1,0 +1,392 @@
+import {toNaturalSortKey} from '../lib/byte_order.js'
+import {MissingFromApi, type ToolError, UnsupportedFeature} from '../lib/errors.js'
+
+/** The versions of RabbitMQ that have something. */
+export interface VersionRange {
+  /** The first version that has it. A list names the first version of each series that it was backported to. */
+  since?: string | readonly string[]
+  /** The first version that no longer has it. */
+  before?: string
+  /** A file of rabbitmq/rabbitmq-server, release notes, or the versions on which it was observed. */
+  source: string
+}
+
+/** A capability whose absence is reported to the user. */
+export interface Feature extends VersionRange {
+  /** A noun phrase that completes "RabbitMQ 3.8.19 does not have …". */
+  description: string
+  /** The paths that exist only with it. If a request for one fails, the client checks the version. */
+  endpoint?: RegExp
+  /** Whether only the API lacks it, so that the node's CLI tool can take over. */
+  isApiOnly?: true
+}
+
+/** The versions on which the tests run. docs/compatibility.md marks all other series as untested. */
+export const testedVersions = ['3.6.15', '3.8.19', '3.10.8', '3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3']
+
+/** What a version either has or refuses, ordered by first version. docs/compatibility.md is generated from it. */
+export const features = {
+  operatorPolicies: {
+    description: 'operator policies',
+    since: '3.7',
+    endpoint: /^\/api\/operator-policies/,
+    source: 'release notes of 3.7.0',
+  },
+  topicPermissions: {
+    description: 'topic permissions',
+    since: '3.7',
+    endpoint: /^\/api\/((users|vhosts)\/[^/]+\/)?topic-permissions/,
+    source: 'release notes of 3.7.0',
+  },
+  vhostLimits: {
+    description: 'virtual host limits',
+    since: '3.7',
+    endpoint: /^\/api\/(parameters\/)?vhost-limits/,
+    source: 'release notes of 3.7.0',
+  },
+  vhostRestart: {
+    description: 'virtual hosts that can be restarted',
+    since: '3.7',
+    endpoint: /^\/api\/vhosts\/[^/]+\/start\//,
+    source: 'release notes of 3.7.0',
+  },
+  rejectPublish: {description: 'the overflow behaviour reject-publish', since: '3.7', source: 'release notes of 3.7.0'},
+  messageRejection: {
+    description: 'a way to reject messages over HTTP',
+    since: '3.7',
+    source: 'rabbit_mgmt_wm_queue_get.erl',
+  },
+  shovelProtocols: {
+    description: 'shovels with protocol-specific settings',
+    since: '3.7',
+    source: 'release notes of 3.7.0',
+  },
+  featureFlags: {
+    description: 'feature flags',
+    since: '3.8',
+    endpoint: /^\/api\/feature-flags/,
+    source: 'release notes of 3.8.0',
+  },
+  quorumQueues: {description: 'quorum queues', since: '3.8', source: 'release notes of 3.8.0'},
+  singleActiveConsumer: {description: 'single active consumers', since: '3.8', source: 'release notes of 3.8.0'},
+  rejectPublishDlx: {
+    description: 'the overflow behaviour reject-publish-dlx',
+    since: '3.8',
+    source: 'release notes of 3.8.0',
+  },
+  currentCounts: {
+    description: 'current message counts in its management API',
+    since: '3.8',
+    source: 'seen on 3.6.15 and 3.8.19',
+  },
+  vhostMetadata: {
+    description: 'descriptions and tags of virtual hosts',
+    since: '3.8',
+    source: 'release notes of 3.8.0',
+  },
+  userLimits: {
+    description: 'user limits',
+    since: '3.8.10',
+    endpoint: /^\/api\/user-limits/,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  authAttempts: {
+    description: 'counters of login attempts',
+    since: '3.8.10',
+    endpoint: /^\/api\/auth\/attempts/,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  rebalancing: {
+    description: 'rebalancing of queue leaders over HTTP',
+    since: '3.8.10',
+    endpoint: /^\/api\/rebalance\//,
+    isApiOnly: true,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  healthChecks: {
+    description: 'health checks in its management API',
+    since: '3.8.10',
+    endpoint: /^\/api\/health\/checks\//,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  vhostMetadataUpdate: {
+    description: 'descriptions and tags of virtual hosts that can be changed',
+    since: ['3.8.22', '3.9.5'],
+    source: 'rabbit_vhost.erl, rabbit_definitions.erl',
+  },
+  streams: {description: 'streams', since: '3.9', endpoint: /^\/api\/stream\//, source: 'release notes of 3.9.0'},
+  shovelConsumerArguments: {
+    description: 'consumer priorities for shovels',
+    since: '3.9',
+    source: 'rabbit_shovel_parameters.erl',
+  },
+  environment: {
+    description: "a node's application environment in its API",
+    since: ['3.9.27', '3.10.13', '3.11.5'],
+    endpoint: /^\/api\/config\/effective/,
+    isApiOnly: true,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  quorumMessageTtl: {description: 'a message TTL for quorum queues', since: '3.10', source: 'release notes of 3.10.0'},
+  matchingOfXHeaders: {
+    description: 'headers exchanges that match x- headers',
+    since: '3.10',
+    source: 'rabbit_exchange_type_headers.erl',
+  },
+  policyMatching: {
+    description: 'the present rules for matching policies',
+    since: '3.10',
+    source: 'rabbit_quorum_queue.erl',
+  },
+  closingByUser: {
+    description: 'a way to close all connections of a user',
+    since: '3.10.8',
+    endpoint: /^\/api\/connections\/username\//,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  defaultQueueType: {
+    description: 'a default queue type for virtual hosts',
+    since: '3.10.8',
+    source: 'rabbit_vhost.erl',
+  },
+  defaultQueueTypeUpdate: {
+    description: 'a default queue type that can be changed',
+    since: '3.11.17',
+    source: 'rabbit_vhost.erl',
+  },
+  replicaChanges: {
+    description: 'changes to replicas over HTTP',
+    since: ['3.11.19', '3.12.1'],
+    endpoint: /^\/api\/queues\/quorum\/[^/]+\/[^/]+\/replicas\//,
+    isApiOnly: true,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  policiesByQueueType: {
+    description: 'policies that apply to one queue type',
+    since: '3.12',
+    source: 'rabbit_policy.erl',
+  },
+  replicaMembership: {description: 'a choice of membership', since: '3.13', source: 'release notes of 3.13.0'},
+  deprecatedFeatures: {
+    description: 'a list of deprecated features',
+    since: '3.13',
+    endpoint: /^\/api\/deprecated-features/,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  streamTracking: {
+    description: 'a list of the offsets that streams track',
+    since: '3.13',
+    endpoint: /^\/api\/stream\/[^/]+\/[^/]+\/tracking/,
+    source: 'rabbit_stream_tracking_mgmt.erl',
+  },
+  quorumStatus: {
+    description: 'the Raft state of quorum queues in its API',
+    since: '3.13.7',
+    endpoint: /^\/api\/queues\/quorum\/[^/]+\/[^/]+\/status/,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  deletionProtection: {
+    description: 'deletion protection of virtual hosts',
+    since: '4.0.6',
+    endpoint: /^\/api\/vhosts\/[^/]+\/deletion\//,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  metadataStoreCheck: {
+    description: 'a health check for the metadata store',
+    since: '4.0.6',
+    endpoint: /^\/api\/health\/checks\/metadata-store\//,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  leaderCheck: {
+    description: 'a health check for queue leaders',
+    since: '4.1.0',
+    endpoint: /^\/api\/health\/checks\/quorum-queues-without-elected-leaders\//,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  readinessCheck: {
+    description: 'a health check for readiness',
+    since: '4.1.1',
+    endpoint: /^\/api\/health\/checks\/ready-to-serve-clients/,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  clusterSizeCheck: {
+    description: 'a health check for the cluster size',
+    since: '4.2.4',
+    endpoint: /^\/api\/health\/checks\/reached-target-cluster-size/,
+    source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  mirroring: {description: 'mirrored classic queues', before: '4.0', source: 'release notes of 4.0.1'},
+  queueMasterLocator: {description: 'the setting queue-master-locator', before: '4.3', source: 'seen on 4.3.6'},
+} as const satisfies Record<string, Feature>
+
+/** All that differs between versions: the features, the behaviour of the broker, and the output of its CLI tools. */
+const capabilities = {
+  ...features,
+
+  /** The 404 for an unknown path has the headers of other responses. */
+  markedUnknownPaths: {since: '3.7', source: 'seen on 3.6.15 and 3.8.19'},
+  /** A virtual host can be down on a running node. */
+  vhostStates: {since: '3.7', source: 'release notes of 3.7.0'},
+  /** The tags of a user may be sent as a list. */
+  userTagLists: {since: '3.9', source: 'rabbit_auth_backend_internal.erl'},
+  /** A quorum queue without a delivery limit requeues at its tail. */
+  requeueAtTail: {since: '3.11', source: 'rabbit_fifo.erl'},
+  /** The header `X-Reason` is decoded as Latin-1 instead of UTF-8. */
+  latin1CloseReason: {since: '3.12', source: 'seen on 3.10.8 and 4.0.5'},
+  /** MQTT and stream clients count as connections, and MQTT queues are durable or exclusive. */
+  nativeMqtt: {since: '3.12', source: 'release notes of 3.12.0'},
+  /** The leaders of a super stream are balanced by default. */
+  balancedStreamLeaders: {since: '3.12', source: 'rabbit_stream_manager.erl'},
+  /** A policy with a key of quorum queues, such as `target-group-size`, does not apply to other types. */
+  strictClassicPolicies: {since: '3.12.7', source: 'rabbit_classic_queue.erl'},
+  /** A classic queue whose node is down keeps its bindings, and can be read and deleted. */
+  bindingsOfDownQueues: {since: '3.13', source: 'seen on 3.10.8 and 3.13.7'},
+  /** Dead letters have the header `x-last-death-queue`. */
+  lastDeathHeaders: {since: '3.13', source: 'mc.erl'},
+  /** The units `k`, `M` and `G` are powers of 1000. */
+  decimalSizeUnits: {since: '3.13', source: 'rabbit_resource_monitor_misc.erl'},
+  /** Quorum queues have a delivery limit of 20 unless another is set, and -1 means none. */
+  defaultDeliveryLimit: {since: '4.0', source: 'release notes of 4.0.1'},
+  /** Channels report their global prefetch limit. */
+  globalPrefetchReport: {before: '4.0', source: 'seen on 3.13.7 and 4.0.5'},
+  /** Tags that are not ASCII are stored unchanged. */
+  unicodeTags: {since: '4.0', source: 'seen on 3.10.8 and 4.0.5'},
+  /** A policy with `queue-leader-locator` applies to classic queues. */
+  classicLeaderLocator: {since: '4.0', source: 'rabbit_classic_queue.erl'},
+  /** The list of deprecated features says which are denied. */
+  deprecatedFeatureStates: {since: '4.1', source: 'seen on 4.0.5 and 4.2.5'},
+  /** The application `cowlib` belongs to the core instead of a plugin. */
+  cowlibInCore: {since: '4.1', source: 'deps/rabbit/Makefile'},
+  /** A policy with `single-active-consumer` applies to quorum queues and streams. */
+  singleActiveConsumerPolicies: {since: '4.2', source: 'rabbit_quorum_queue.erl'},
+  /** Arguments and policy keys of other queue types are rejected instead of ignored. */
+  strictQueueArguments: {since: '4.3', source: 'seen on 4.3.6'},
+  /** Quorum queues accept consumers that have set a global prefetch limit. */
+  globalPrefetchOnQuorumQueues: {since: '4.3', source: 'seen on 4.3.6'},
+  /** Connections are listed without statistics too. */
+  trackedConnections: {before: '4.3', source: 'rabbit_mgmt_wm_connections.erl'},
+  /** Requeueing a message does not count toward its delivery limit. */
+  uncountedRequeues: {since: '4.3', source: 'release notes of 4.3.0'},
+  /** Replica changes are worded for all Raft-based queue types, and need a stable membership. */
+  raftQueueTypes: {since: '4.3', source: 'seen on 4.3.6'},
+
+  /** `cluster_status` shows CPU cores. */
+  cliCpuCores: {since: '3.10.18', source: 'deps/rabbitmq_cli'},
+  /** The commands for super streams are not called experimental. */
+  cliStableSuperStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
+  /** `await_online_quorum_plus_one` names streams too. */
+  cliWaitsForStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
+  /** `check_if_node_is_quorum_critical` names streams too. */
+  cliChecksStreams: {since: '3.12', source: 'deps/rabbitmq_cli'},
+  /** `check_port_connectivity` explains how it resolves the address. */
+  cliNamesAddress: {since: '3.12', source: 'deps/rabbitmq_cli'},
+  /** Deleting an unknown user, or its permissions, is not an error. */
+  cliIgnoresMissingUsers: {since: '3.13', source: 'deps/rabbitmq_cli'},
+  /** An unknown queue is reported as `Object … was not found` (65). */
+  cliObjectNotFound: {since: '3.13', source: 'deps/rabbitmq_cli'},
+  /** The errors of super streams quote text as `~c"text"`. */
+  cliSuperStreamSigils: {since: '3.13', source: 'deps/rabbitmq_cli'},
+  /** `node_health_check` does nothing. */
+  cliNoNodeHealthCheck: {since: '3.13', source: 'deps/rabbitmq_cli'},
+  /** Other errors quote text as `~c"text"`. */
+  cliSigils: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** Invalid JSON is reported with advice on quoting. */
+  cliQuotingAdvice: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** An unmet condition of `delete_queue` is an AMQP error instead of a usage error. */
+  cliAmqpErrors: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** A classic queue has a leader and a member. */
+  cliClassicLeaders: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** `report` lists the operator policy and the effective policy of queues. */
+  cliPolicyColumns: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** The lists of plugins have their present columns. */
+  cliCurrentPluginColumns: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** The commands for shovels act on all nodes. */
+  cliClusterWideShovels: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** `status` shows node tags and a link to the support policy, and no sockets. */
+  cliNodeTags: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** `status` names the units mib, gib and tib. */
+  cliBinaryUnits: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** `import_definitions` refers to the logs. */
+  cliImportAdvice: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** `delete_member` has its own message for a classic queue. */
+  cliDeleteMemberMessage: {since: '4.0.8', source: 'deps/rabbitmq_cli'},
+  /** `delete_queue` reports an unknown queue as `No such queue was found`. */
+  cliNoSuchQueue: {since: '4.1', source: 'deps/rabbitmq_cli'},
+  /** `check_certificate_expiration` says that it checks all certificates. */
+  cliAllCertificates: {since: '4.1', source: 'deps/rabbitmq_cli'},
+  /** `check_local_alarms` does nothing. */
+  cliNoLocalAlarms: {since: '4.3', source: 'deps/rabbitmq_cli'},
+  /** `cluster_status` has the key `ram_nodes`. */
+  cliRamNodes: {before: '4.3', source: 'deps/rabbitmq_cli'},
+  /** `status` shows file descriptors. */
+  cliFileDescriptors: {before: '4.3', source: 'deps/rabbitmq_cli'},
+  /** `rebalance` prints JSON objects instead of lists of pairs. */
+  cliLeaderObjects: {since: '4.3', source: 'deps/rabbitmq_cli'},
+  /** `report` lists the certificate serial number and the container ID of connections. */
+  cliConnectionIdentity: {since: '4.3', source: 'deps/rabbitmq_cli'},
+  /** `list_stream_connections` has the certificate serial number. */
+  cliStreamCertificateSerial: {since: '4.3.1', source: 'deps/rabbitmq_cli'},
+} as const satisfies Record<string, VersionRange>
+
+export type FeatureName = keyof typeof features
+export type Capability = keyof typeof capabilities
+
+/** The version of one node, or those of several. */
+export type Versions = string | readonly string[]
+
+/**
+ * Whether every one of the versions has a capability, so that the oldest node of a cluster decides about a new one. A
+ * version that is newer than the table has the newest known behaviour.
+ */
+export const supports = (versions: Versions, capability: Capability): boolean =>
+  [versions].flat().every((version) => isInRange(version, capabilities[capability]))
+
+function isInRange(version: string, {since, before}: VersionRange): boolean {
+  if (before !== undefined && isAtLeast(version, before)) return false
+  const firstVersions = [since ?? []].flat()
+  const firstVersion = firstVersions.find((first) => seriesOf(first) === seriesOf(version)) ?? firstVersions.at(-1)
+  return firstVersion === undefined || isAtLeast(version, firstVersion)
+}
+
+/**
+ * Explains why a feature is missing, such as `RabbitMQ 3.8.19 does not have streams, which came with 3.9`.
+ *
+ * @returns `undefined` if every one of the versions has it
+ */
+export function describeMissing(versions: Versions, name: FeatureName): string | undefined {
+  const version = [versions].flat().find((each) => !supports(each, name))
+  if (version === undefined) return undefined
+  const {description, since = [], before}: Feature = features[name]
+  const nextVersion = [since].flat().find((first) => !isAtLeast(version, first))
+  const history = nextVersion === undefined ? `${before} removed` : `came with ${nextVersion}`
+  return `RabbitMQ ${version} does not have ${description}, which ${history}`
+}
+
+/** Returns the error (69) for the first of the features that one of the versions lacks, or `undefined`. */
+export function findUnsupportedError(versions: Versions, names: readonly FeatureName[]): ToolError | undefined {
+  for (const name of names) {
+    const reason = describeMissing(versions, name)
+    if (reason) return 'isApiOnly' in features[name] ? new MissingFromApi(reason) : new UnsupportedFeature(reason)
+  }
+  return undefined
+}
+
+/** Lists the features that a path such as `/api/user-limits` needs, the newest first. */
+export const listFeaturesOfPath = (path: string): FeatureName[] =>
+  (Object.keys(features) as FeatureName[]).filter((name) => (features[name] as Feature).endpoint?.test(path)).reverse()
+
+/** Whether the tests run on a version of the same series. */
+export const isTested = (version: string): boolean => testedVersions.map(seriesOf).includes(seriesOf(version))
+
+/** Returns the release series of a version, such as `4.3` for `4.3.6`. */
+export const seriesOf = (version: string): string => version.split('.', 2).join('.')
+
+/** Sorts versions, the oldest first. */
+export const sortVersions = (versions: Iterable<string>): string[] =>
+  [...versions].sort((a, b) => Number(isAtLeast(a, b)) - Number(isAtLeast(b, a)))
+
+/** Whether a version is at least another: `isAtLeast('4.0.5', '3.12')` is true. For the upgrade rules only. */
+export const isAtLeast = (version: string, minVersion: string): boolean => toSortKey(version) >= toSortKey(minVersion)
+
+/** Ignores pre-release suffixes: `4.3.0-rc.1` counts as 4.3.0. */
+const toSortKey = (version: string) => toNaturalSortKey(/^[\d.]*/.exec(version)?.[0] ?? '')

@@ -1,0 +1,73 @@
+type Fields = Record<string | symbol, unknown>
+
+/** Marks a queue of RabbitMQ 3.6 or 3.7, whose counts always come from the statistics and so are seconds old. */
+export const countsFromStatistics = Symbol('countsFromStatistics')
+
+/** Completes one object. @param isRequested whether the `columns` of the request include a field */
+type Normalizer = (object: Fields, isRequested: (field: string) => boolean) => Fields
+
+/** Before 3.8, all queues are classic, whatever their arguments say. A new one has no state until it has statistics. */
+const normalizeQueue: Normalizer = (queue, isRequested) => {
+  if (queue.type !== undefined || !isRequested('type')) return queue
+  return {
+    ...(isRequested('state') && {state: 'running'}),
+    ...queue,
+    type: 'classic',
+    [countsFromStatistics]: true,
+  }
+}
+
+/** Before 3.8, all consumers are active. */
+const normalizeConsumer: Normalizer = (consumer, isRequested) => ({
+  ...(isRequested('active') && {active: true}),
+  ...(isRequested('activity_status') && {activity_status: 'up'}),
+  ...consumer,
+})
+
+/** 3.6 reports one total of memory and one log file. */
+const normalizeNode: Normalizer = ({log_file: logFile, ...node}) => {
+  const memory = node.memory as Fields | undefined
+  const strategy = String(node.mem_calculation_strategy ?? 'unknown')
+  return {
+    ...node,
+    ...(typeof memory?.total === 'number' && {memory: {...memory, strategy, total: {[strategy]: memory.total}}}),
+    ...(logFile !== undefined && {log_files: [logFile]}),
+  }
+}
+
+/** 3.6 does not name the product. */
+const normalizeOverview: Normalizer = (overview, isRequested) => ({
+  ...(isRequested('product_name') && {product_name: 'RabbitMQ'}),
+  ...(isRequested('product_version') && {product_version: overview.rabbitmq_version}),
+  ...overview,
+})
+
+const normalizers: readonly [RegExp, Normalizer][] = [
+  [/^\/queues(\/[^/]+){0,2}$/, normalizeQueue],
+  [/^\/consumers/, normalizeConsumer],
+  [/^\/nodes\//, normalizeNode],
+  [/^\/overview$/, normalizeOverview],
+]
+
+/**
+ * Converts the response of an old RabbitMQ version to the present shape, so that no other code needs to know the old
+ * one. Other responses are returned unchanged.
+ *
+ * @param path relative to `/api`, without the query
+ * @param columns the query parameter that selects fields
+ */
+export function normalizeResponse(path: string, columns: string | undefined, body: unknown): unknown {
+  const normalize = normalizers.find(([pattern]) => pattern.test(path))?.[1]
+  if (!normalize) return body
+  const fields = columns?.split(',')
+  const isRequested = (field: string) => fields?.includes(field) ?? false
+  const normalizeItem = (item: unknown) => (isFields(item) ? normalize(item, isRequested) : item)
+  const isList = /^\/(queues|consumers)(\/[^/]+)?$/.test(path)
+  if (!isList) return normalizeItem(body)
+  if (Array.isArray(body)) return body.map(normalizeItem)
+  return isFields(body) && Array.isArray(body.items) ? {...body, items: body.items.map(normalizeItem)} : body
+}
+
+/** An object without any of the requested fields is serialized as `[]`. */
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && (!Array.isArray(value) || value.length === 0)

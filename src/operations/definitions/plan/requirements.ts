@@ -1,0 +1,74 @@
+import type {Grant} from '../../../client/api/permissions.js'
+import * as session from '../../../client/api/session.js'
+import type {HttpClient} from '../../../client/http/client.js'
+import type {Requirements, ResourceAccess} from '../../preflight.js'
+import {preflight} from '../../preflight.js'
+import {binding, exchange, parameter, permission, queue} from '../kinds/index.js'
+import type {Change} from './plan.js'
+
+/**
+ * Checks that the broker and the user can carry out the changes of a plan. The features that single objects need are
+ * objections in the plan instead.
+ *
+ * @throws NothingChanged (69, 77) as `preflight` does
+ */
+export async function preflightPlan(client: HttpClient, changes: readonly Change[]): Promise<void> {
+  const {name} = await session.whoami(client)
+  for (const requirements of listRequirements(changes, name)) await preflight(client, requirements)
+}
+
+function listRequirements(changes: readonly Change[], username: string): Requirements[] {
+  const ownGrants = changes.filter(
+    ({kind, action, item}) => kind === permission && action !== 'delete' && item.user === username,
+  )
+  const replacements = changes.filter(({action}) => action === 'replace')
+  const blockedUsers = [...new Set(replacements.flatMap((change) => change.blockedUsers ?? []))]
+  const hasShovel = changes.some(
+    ({kind, action, item}) => kind === parameter && action !== 'delete' && item.component === 'shovel',
+  )
+  const requirements: (Requirements | false)[] = [
+    ...[...new Set(changes.map(({kind}) => kind))].map(({plural, access}) => ({
+      purpose: `change ${plural}`,
+      tag: access,
+    })),
+    replacements.some(({kind}) => kind === queue) && queueReplacementRequirements,
+    // The temporary exchange holds the topic permissions of other users.
+    replacements.some(({kind}) => kind === exchange) && {
+      purpose: 'replace exchanges',
+      tag: 'administrator',
+      needsStatistics: true,
+    },
+    blockedUsers.length > 0 && {purpose: 'disconnect clients', tag: 'administrator', blockedUsers},
+    hasShovel && {purpose: 'create shovels', plugins: ['rabbitmq_shovel']},
+    {
+      purpose: 'delete queues, exchanges and bindings',
+      permissions: changes
+        .filter(({action}) => action === 'delete' || action === 'replace')
+        .flatMap(listResourceAccess),
+      plannedGrants: ownGrants.map(({item}) => item as unknown as Grant),
+    },
+  ]
+  return requirements.filter((each) => each !== false)
+}
+
+/** The messages wait in a quorum queue, and shovels move them. */
+const queueReplacementRequirements: Requirements = {
+  purpose: 'replace queues',
+  features: ['quorumQueues', 'currentCounts'],
+  tag: 'policymaker',
+  plugins: ['rabbitmq_shovel'],
+  needsStatistics: true,
+  needsStableCluster: true,
+  publishes: true,
+}
+
+/** The API deletes queues, exchanges and bindings as a client would. */
+function listResourceAccess({kind, item}: Change): ResourceAccess[] {
+  const vhost = String(item.vhost)
+  if (kind === queue || kind === exchange) return [{vhost, access: 'configure', name: String(item.name)}]
+  if (kind !== binding) return []
+  return [
+    {vhost, access: 'write', name: String(item.destination)},
+    {vhost, access: 'read', name: String(item.source)},
+  ]
+}

@@ -1,0 +1,32 @@
+import {selectPlural} from '../../../lib/text.js'
+import {alarmRule, maintenanceRule, mixedVersionsRule, nodeDownRule, partitionRule} from '../health/nodes.js'
+import {findingsByVhost, type UpgradeRule} from './rule.js'
+
+const source = 'https://www.rabbitmq.com/docs/rolling-upgrade'
+
+/** The findings of `doctor` under which no node should be stopped. They apply whatever the target version is. */
+export const readinessRules: readonly UpgradeRule[] = [nodeDownRule, maintenanceRule, partitionRule, alarmRule].map(
+  ({name, find}) => ({name, level: 'stops', source, find: ({cluster}) => find(cluster)}),
+)
+
+/** An upgrade that has begun. It does not block, since the way out is to upgrade the other nodes. */
+export const unfinishedUpgradeRule: UpgradeRule = {
+  name: mixedVersionsRule.name,
+  level: 'changes',
+  source,
+  find: ({cluster}) => mixedVersionsRule.find(cluster),
+}
+
+export const singleMemberRule: UpgradeRule = {
+  name: 'single-member',
+  level: 'changes',
+  source,
+  find({cluster}) {
+    if (cluster.snapshot.nodes.length < 2) return []
+    const queues = cluster.queues.filter(({type, members}) => type === 'quorum' && members?.length === 1)
+    return findingsByVhost('queue', queues, (group) => ({
+      message: `${selectPlural(group, 'has', 'have')} one member, and will be unavailable while its node restarts: add members`,
+      command: ['help', 'queues', 'grow'],
+    }))
+  },
+}

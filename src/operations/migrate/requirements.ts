@@ -1,0 +1,39 @@
+import type {HttpClient} from '../../client/http/client.js'
+import {preflight, type Requirements} from '../preflight.js'
+import {assertDistinctClusters, assertMarkerMatches, type OldCluster} from './clusters.js'
+import type {HomeCluster} from './links.js'
+
+/** What every step needs from both clusters: it reads all definitions, and has to see who uses the queues. */
+const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true} as const satisfies Requirements
+
+export interface MigrationStep {
+  /** The clusters to which the shovels publish after the step. Empty for a step that starts no shovel. */
+  destinations: readonly HomeCluster[]
+  /** Whether the shovels consume at a low priority. */
+  isGentle?: boolean
+}
+
+/**
+ * Checks both clusters before a step of a migration, and changes nothing.
+ *
+ * @throws NothingChanged (69, 77) as `preflight` does
+ * @throws ToolError (64) if both are the same cluster, or the new one is migrating from another
+ */
+export async function preflightMigration(old: OldCluster, newClient: HttpClient, step: MigrationStep): Promise<void> {
+  const {destinations, isGentle} = step
+  const startsShovels = destinations.length > 0
+  const stepRequirements = (cluster: HomeCluster): Requirements => ({
+    ...common,
+    needsStableCluster: startsShovels,
+    publishes: destinations.includes(cluster),
+  })
+  await preflight(old.client, stepRequirements('old'), old.name)
+  const newRequirements: Requirements = {
+    ...stepRequirements('new'),
+    features: isGentle ? ['currentCounts', 'shovelConsumerArguments'] : ['currentCounts'],
+    plugins: startsShovels ? ['rabbitmq_shovel_management'] : [],
+  }
+  await preflight(newClient, newRequirements, 'the new cluster')
+  await assertDistinctClusters(old, newClient)
+  await assertMarkerMatches(old, newClient)
+}

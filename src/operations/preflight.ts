@@ -1,0 +1,156 @@
+import * as health from '../client/api/health.js'
+import * as nodes from '../client/api/nodes.js'
+import * as permissions from '../client/api/permissions.js'
+import * as plugins from '../client/api/plugins.js'
+import * as session from '../client/api/session.js'
+import {hasStatistics} from '../client/api/statistics.js'
+import * as users from '../client/api/users.js'
+import * as versions from '../client/api/versions.js'
+import {describeMissing, type FeatureName} from '../client/capabilities.js'
+import type {HttpClient} from '../client/http/client.js'
+import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason} from '../lib/errors.js'
+import {shellQuote} from '../lib/shell_quote.js'
+/** The user tag that an operation needs. A higher one is accepted too. */
+export type AccessLevel = 'administrator' | 'policymaker' | 'management'
+
+/** A resource permission. An administrator needs it too, where the API acts as an AMQP client. */
+export interface ResourceAccess {
+  vhost: string
+  access: 'configure' | 'write' | 'read'
+  name: string
+}
+
+/** What an operation of several steps needs from a cluster, so that it does not fail halfway. */
+export interface Requirements {
+  /** A verb phrase for the messages, such as `move messages`. */
+  purpose: string
+  features?: readonly FeatureName[]
+  tag?: AccessLevel
+  /** Checked only for internal administrators, because the API does not reveal the permissions of other users. */
+  permissions?: readonly ResourceAccess[]
+  /** The user's permissions that the operation itself sets before it needs them. */
+  plannedGrants?: readonly permissions.Grant[]
+  plugins?: readonly plugins.RequiredPlugin[]
+  /** Whether it has to see consumers or clients. */
+  needsStatistics?: boolean
+  /** Whether it creates replicated objects: a majority of the nodes must be in service, and run one version. */
+  needsStableCluster?: boolean
+  /** Whether it publishes messages, which a resource alarm would block. */
+  publishes?: boolean
+  /** The users whose connections it closes and blocks. */
+  blockedUsers?: readonly string[]
+}
+
+/** Returns why a requirement is not met, as a clause, or `undefined`. */
+type Check = (client: HttpClient, requirements: Requirements) => Promise<string | undefined>
+
+/**
+ * Checks the requirements of an operation, and changes nothing. Call it before the first change, and in a dry run.
+ *
+ * @param cluster names the cluster in the message, if the operation involves two
+ * @throws NothingChanged (77) for a missing tag or permission, (69) for anything else
+ */
+export async function preflight(client: HttpClient, requirements: Requirements, cluster?: string): Promise<void> {
+  for (const [check, exit] of checks) {
+    const reason = await check(client, requirements)
+    if (reason) throw new NothingChanged(`${cluster === undefined ? '' : `on ${cluster}, `}${reason}.`, exit)
+  }
+}
+
+const checkFeatures: Check = async (client, {purpose, features = [], blockedUsers = []}) => {
+  const names = blockedUsers.length > 0 ? [...features, 'closingByUser' as const] : features
+  const nodeVersions = names.length > 0 ? await versions.list(client) : []
+  const reason = names.map((name) => describeMissing(nodeVersions, name)).find(Boolean)
+  return reason && `${reason}, so rmqctl cannot ${purpose}`
+}
+
+/** @see https://www.rabbitmq.com/docs/management#permissions */
+const tagsByAccessLevel: Readonly<Record<AccessLevel, readonly string[]>> = {
+  administrator: ['administrator'],
+  policymaker: ['administrator', 'policymaker'],
+  management: ['administrator', 'policymaker', 'monitoring', 'management'],
+}
+
+const checkTag: Check = async (client, {purpose, tag}) => {
+  if (tag === undefined) return undefined
+  const {name, tags} = await session.whoami(client)
+  const hasTag = session.parseTags(tags).some((each) => tagsByAccessLevel[tag].includes(each))
+  return hasTag ? undefined : `user '${name}' needs the tag ${tag} to ${purpose}`
+}
+
+const checkPermissions: Check = async (client, {purpose, permissions: required = [], plannedGrants = []}) => {
+  if (required.length === 0) return undefined
+  const caller = await session.whoami(client)
+  const liveGrants = session.isAdministrator(caller) ? await permissions.findOwn(client) : undefined
+  if (!liveGrants) return undefined
+  const grants = [...plannedGrants, ...liveGrants]
+  const denied = required.find(
+    ({vhost, access, name}) => !matchesPermission(grants.find((grant) => grant.vhost === vhost)?.[access] ?? '', name),
+  )
+  if (!denied) return undefined
+  const command = `set_permissions -p ${shellQuote(denied.vhost)} ${shellQuote(caller.name)} '.*' '.*' '.*'`
+  return `to ${purpose}, even an administrator needs permissions in the virtual host: run ${command}`
+}
+
+/** An empty pattern denies everything. A pattern that only Erlang can compile is left for the broker to check. */
+function matchesPermission(pattern: string, name: string): boolean {
+  try {
+    return pattern !== '' && new RegExp(pattern, 'u').test(name)
+  } catch {
+    return true
+  }
+}
+
+const checkPlugins: Check = async (client, {purpose, plugins: names = []}) => {
+  for (const name of names)
+    if ((await plugins.isRunning(client, name)) === false)
+      return `rmqctl needs a plugin to ${purpose}: run rabbitmq-plugins enable ${name} on every node`
+  return undefined
+}
+
+const checkStatistics: Check = async (client, {purpose, needsStatistics}) =>
+  needsStatistics && !(await hasStatistics(client))
+    ? `rmqctl has to see the clients to ${purpose}, but ${statisticsDisabledReason}`
+    : undefined
+
+/** Only users with the monitoring tag see the nodes. For others, the broker rejects what it cannot do. */
+const checkNodes: Check = async (client, {purpose, needsStableCluster}) => {
+  if (!needsStableCluster) return undefined
+  const members = (await nodes.list(client, ['name', 'running', 'being_drained']).catch(ignoreStatus(401, 403))) ?? []
+  const absent = members.filter(({running, being_drained: isDrained}) => !running || isDrained)
+  const states = absent.map(({name, running}) => `node ${name} is ${running ? 'drained' : 'down'}`)
+  if (absent.length > 0 && absent.length >= members.length / 2)
+    return `rmqctl needs a majority of the nodes to ${purpose}, but ${states.join(' and ')}`
+  const nodeVersions = await versions.list(client)
+  return nodeVersions.length > 1
+    ? `the nodes run different versions (${nodeVersions.join(', ')}): finish the upgrade before you ${purpose}`
+    : undefined
+}
+
+const checkAlarms: Check = async (client, {purpose, publishes}) => {
+  const alarms = (publishes && (await health.listAlarms(client).catch(ignoreStatus(401, 403)))) || []
+  const alarm = alarms.find(({resource}) => resource !== 'file descriptors')
+  return (
+    alarm && `node ${alarm.node} has a ${alarm.resource} alarm, which blocks publishers, so rmqctl cannot ${purpose}`
+  )
+}
+
+/** A connection limit can be set only for a user in the internal database. */
+const checkBlockedUsers: Check = async (client, {blockedUsers = []}) => {
+  for (const name of blockedUsers)
+    if (!(await users.exists(client, name)))
+      return `the clients of user '${name}' cannot be blocked, because it logs in by OAuth 2, LDAP or another external backend: stop them first`
+  return undefined
+}
+
+/** What cannot be remedied comes first. */
+const checks: readonly (readonly [Check, ExitName])[] = [
+  [checkFeatures, 'unavailable'],
+  [checkTag, 'noPermission'],
+  [checkPermissions, 'noPermission'],
+  [checkPlugins, 'unavailable'],
+  [checkStatistics, 'unavailable'],
+  [checkNodes, 'unavailable'],
+  [checkAlarms, 'unavailable'],
+  [checkBlockedUsers, 'unavailable'],
+]
