@@ -1,6 +1,6 @@
 import {availableParallelism} from 'node:os'
-
 import {defineConfig} from 'vitest/config'
+import {type State, states} from './test/compatibility/states.js'
 
 import {type BrokerVersion, comparedReleases, matrixVersions} from './test/helpers/broker/versions.js'
 import {onBroker, reporters} from './vitest.config.js'
@@ -73,12 +73,25 @@ const project = (suite: string, release: BrokerVersion) => ({
   },
 })
 
+/** Each state of test/compatibility/ has a project, so that they run in parallel. */
+const stateProject = (state: State) => ({
+  test: {
+    ...onBroker,
+    name: `${state.version} ${state.name}`,
+    include: ['test/compatibility/commands.test.ts'],
+    provide: {release: state.version, hasDefaultIntervals: true, state},
+  },
+})
+
 /** The projects of `npm run test:matrix`, such as `4.2.5 safety`. */
 export default defineConfig({
   test: {
     // Each worker runs brokers of its own, and mostly waits for their statistics.
     maxWorkers: availableParallelism() + 1,
     reporters,
-    projects: Object.entries(suites).flatMap(([suite, on]) => on.map((release) => project(suite, release))),
+    projects: [
+      ...Object.entries(suites).flatMap(([suite, on]) => on.map((release) => project(suite, release))),
+      ...states.map(stateProject),
+    ],
   },
 })

@@ -4,16 +4,15 @@
  * Usage: npm run test:matrix [-- VERSION … FILE … FLAG …]
  */
 import {spawnSync} from 'node:child_process'
-
-import {matrixVersions} from '../test/helpers/broker/versions.js'
+import {testedVersions} from '../src/client/capabilities.js'
 
 const args = process.argv.slice(2)
-const unknownVersion = args.find((arg) => /^\d+(\.\d+)+$/.test(arg) && !matrixVersions.includes(arg))
+const unknownVersion = args.find((arg) => /^\d+(\.\d+)+$/.test(arg) && !testedVersions.includes(arg))
 if (unknownVersion) {
-  console.error(`The matrix has no RabbitMQ ${unknownVersion}. Its versions are ${matrixVersions.join(', ')}.`)
+  console.error(`The matrix has no RabbitMQ ${unknownVersion}. Its versions are ${testedVersions.join(', ')}.`)
   process.exit(1)
 }
 
 const vitestArgs = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'vitest.matrix.config.ts']
-const translatedArgs = args.map((arg) => (matrixVersions.includes(arg) ? `--project=${arg} *` : arg))
+const translatedArgs = args.map((arg) => (testedVersions.includes(arg) ? `--project=${arg} *` : arg))
 process.exitCode = spawnSync(process.execPath, [...vitestArgs, ...translatedArgs], {stdio: 'inherit'}).status ?? 1

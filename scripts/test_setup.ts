@@ -5,12 +5,13 @@
  * Usage: npm run test:setup [-- VERSION …] (default: all versions of the matrix)
  */
 import {existsSync, rmSync, writeFileSync} from 'node:fs'
+import {testedVersions} from '../src/client/capabilities.js'
 
 import {findCodename} from '../test/helpers/broker/apt.js'
 import {createDebianChroot} from '../test/helpers/broker/chroot.js'
 import {InstallationNotFound, locateInstallation} from '../test/helpers/broker/locate.js'
 import {captureOutput, detectMachine, runProgram, SourceUnavailable, which} from '../test/helpers/broker/machine.js'
-import {type BrokerVersion, debianSuites, matrixVersions} from '../test/helpers/broker/versions.js'
+import {type BrokerVersion, debianSuites} from '../test/helpers/broker/versions.js'
 
 const services = ['nginx', 'apache2', 'haproxy']
 const programs = ['ansible', 'bash', 'curl', 'debootstrap', 'fish', 'hyperfine', 'python3', 'tmux', 'zsh']
@@ -67,10 +68,10 @@ function installBroker(version: BrokerVersion) {
 
 try {
   const requestedVersions = process.argv.slice(2)
-  const unknownVersion = requestedVersions.find((version) => !matrixVersions.includes(version))
-  if (unknownVersion) throw new SourceUnavailable(`${unknownVersion} is not one of ${matrixVersions.join(', ')}`)
+  const unknownVersion = requestedVersions.find((version) => !testedVersions.includes(version))
+  if (unknownVersion) throw new SourceUnavailable(`${unknownVersion} is not one of ${testedVersions.join(', ')}`)
   installPackages()
-  for (const version of requestedVersions.length > 0 ? requestedVersions : matrixVersions) installBroker(version)
+  for (const version of requestedVersions.length > 0 ? requestedVersions : testedVersions) installBroker(version)
 } catch (error) {
   if (!(error instanceof SourceUnavailable)) throw error
   console.error(`Cannot set up the tests: ${error.message}.`)

@@ -61,6 +61,12 @@ export const features = {
     since: '3.7',
     source: 'release notes of 3.7.0',
   },
+  shovelRestart: {
+    description: 'a way to restart a shovel',
+    since: '3.7.15',
+    endpoint: /^\/api\/shovels\/vhost\/[^/]+\/[^/]+\/restart/,
+    source: 'rabbit_shovel_mgmt.erl',
+  },
   featureFlags: {
     description: 'feature flags',
     since: '3.8',

@@ -99,7 +99,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
       const snapshot = await addLinks(client, await takeSnapshot(client, vhost), vhost)
       const findings = runRules(healthRules, new ClusterView(snapshot))
       // Another rmqctl may be moving messages at this moment.
-      const persistent = findings.filter(({objects}) => !objects.every(({name}) => mayBeInUse(name)))
+      const persistent = findings.filter(
+        ({objects}) => objects.length === 0 || !objects.every(({name}) => mayBeInUse(name)),
+      )
       const isPartial = vhost === undefined && (await hasInaccessibleVhosts(client, snapshot))
       // The leftovers of an interrupted run may be the cause of the other findings, so they come first.
       const all = [...(await findInterrupted(client, snapshot, vhost)), ...persistent]

@@ -9,7 +9,7 @@ import {
 import * as overview from '../client/api/overview.js'
 import * as vhosts from '../client/api/vhosts.js'
 import {compareBytes} from '../lib/byte_order.js'
-import {MissingFromApi, ToolError, UsageError} from '../lib/errors.js'
+import {MissingFromApi, StatisticsDisabled, ToolError, UsageError} from '../lib/errors.js'
 
 export default class Report extends ApiCommand<typeof Report> {
   static override summary = 'Print a status report of a node, its cluster and every virtual host, for support'
@@ -59,7 +59,7 @@ export default class Report extends ApiCommand<typeof Report> {
       await this.config.runCommand(part.id, [...argv, ...(part.columns ?? [])])
     } catch (error) {
       const text = formatOmissionWarning(part, (error as Error).message, vhost)
-      if (error instanceof MissingFromApi) return this.io.warn(text)
+      if (error instanceof MissingFromApi && !(error instanceof StatisticsDisabled)) return this.io.warn(text)
       this.failedCount++
       this.io.error(text)
     }

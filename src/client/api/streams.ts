@@ -8,6 +8,7 @@ import {type Connection, markDuplicateNames} from './connections.js'
 import * as queues from './queues.js'
 import {assertStatistics} from './statistics.js'
 import {parseMaxAgeMs} from './stream_arguments.js'
+import {assertSupported} from './versions.js'
 
 /** The fields that stream consumers and publishers share. */
 export interface StreamClient {
@@ -124,6 +125,7 @@ export async function getTracking(client: HttpClient, vhost: string, name: strin
  * @throws ToolError (69) if the queue is not a stream
  */
 export async function getRetention(client: HttpClient, vhost: string, name: string): Promise<StreamRetention> {
+  await assertSupported(client, ['streams'])
   const fields = ['type', 'arguments', 'policy', 'effective_policy_definition']
   const queue = await queues.get(client, vhost, name, fields)
   if (queue.type !== 'stream')

@@ -46,14 +46,11 @@ export async function fetchLinkProgress(
  */
 export async function listConnectedApplications(client: HttpClient, vhost?: string): Promise<ClientApplication[]> {
   const connections = await listConnections(client)
-  return groupByApplication(
-    connections.filter(
-      ({protocol, user_provided_name: name = '', ...connection}) =>
-        !protocol?.startsWith('Direct') &&
-        !name.startsWith(`Shovel ${migrationPrefix}`) &&
-        (vhost === undefined || connection.vhost === vhost),
-    ),
+  const external = connections.filter(
+    ({protocol, ...connection}) =>
+      !protocol?.startsWith('Direct') && (vhost === undefined || connection.vhost === vhost),
   )
+  return groupByApplication(external).filter(({name}) => !name.startsWith(`Shovel ${migrationPrefix}`))
 }
 
 /**

@@ -1,10 +1,10 @@
 /** A RabbitMQ version, such as `4.0.5`, or a series, such as `4.3`, which stands for any of its versions. */
 export type BrokerVersion = string
 
-/** The versions of `npm run test:matrix`. */
+/** The versions on which all suites of `npm run test:matrix` run. */
 export const matrixVersions: readonly BrokerVersion[] = ['3.10.8', '3.13.7', '4.0.5', '4.2.5', '4.3']
 
-/** The oldest series that rmqctl supports. */
+/** The oldest series on which `npm test` and `npm start` run. */
 export const minSupportedVersion = '3.10'
 
 /** The version that `npm test` and `npm start` download if none is installed. */

@@ -1,0 +1,495 @@
+import {expect, onTestFinished, vi} from 'vitest'
+import {callApi} from '../helpers/broker/api.js'
+import type {Broker} from '../helpers/broker/index.js'
+import {rejectAll} from '../helpers/live/queue_messages.js'
+import {sendRequest} from '../helpers/live/requests.js'
+import {clusterPollOptions} from '../safety/nodes.js'
+import {consume, messageIds} from './fixture.js'
+import type {State} from './states.js'
+
+/** What a case can use. */
+export interface Scene {
+  broker: Broker
+  vhost: string
+  state: State
+  /** The node that has the incident. */
+  lastNode: string
+}
+
+/** A request of the test. `{vhost}`, `{node}` and `{last}` in a path or a command line are replaced. */
+type Request = [method: string, path: string, body?: object]
+
+/**
+ * One run of a command. It must succeed in every state that has what it needs, and otherwise name what is missing.
+ * These needs are facts about RabbitMQ, written down independently of the capability table.
+ */
+export interface Case {
+  /** The arguments, separated by spaces. The test adds `-p` if the command has it. `{file}` is the path of `file`. */
+  args?: string
+  /** Whether to leave out `-p`. */
+  isGlobal?: true
+  /** The content of a JSON file. */
+  file?: object
+  /** The first version that can do it. */
+  since?: string
+  /** The first version that no longer can. */
+  before?: string
+  /** Whether the serving node alone decides about the version, since nothing is stored. */
+  isLocal?: true
+  /** `one version` and `all nodes` are needs only in a cluster. */
+  needs?: ('statistics' | 'one version' | 'all nodes')[]
+  /** Restricts the case to some states. */
+  when?: (state: State) => boolean
+  /** Runs if the version supports the case. */
+  setUp?: Request[] | ((scene: Scene) => Promise<unknown>)
+  /** The exit code of a correct result, if it is not 0. */
+  exitCode?: number | ((scene: Scene) => number)
+  /** What stdout and stderr together must match. */
+  shows?: RegExp | ((scene: Scene) => RegExp)
+  /** What the API must return for a path afterwards; `null` for 404. */
+  leaves?: [path: string, expected: object | null]
+  /** The messages in each queue afterwards. By default they are all still in `source`. */
+  messages?: Record<string, string[]>
+}
+
+const hasDownNode = ({incident}: State) => incident === 'stopped' || incident === 'killed'
+const isCluster = ({incident}: State) => incident !== undefined
+const isSingleNode = (state: State) => !isCluster(state)
+const statistics: Case = {needs: ['statistics']}
+const streamClients: Case = {since: '3.9', ...statistics}
+const healthCheck: Case = {since: '3.8.10'}
+
+const quorum = {durable: true, arguments: {'x-queue-type': 'quorum'}}
+const policy = {pattern: '^none$', definition: {'max-length': 5}}
+const userPath = '/users/{vhost}'
+const topicGrant: Request = ['PUT', '/topic-permissions/{vhost}/{vhost}', {exchange: 'events', write: 'a', read: 'b'}]
+const shovel = {
+  'src-uri': 'amqp:///{vhost}',
+  'src-queue': 'target',
+  'dest-uri': 'amqp:///{vhost}',
+  'dest-queue': 'other',
+}
+const createShovel: Request = ['PUT', '/parameters/shovel/{vhost}/carry', {value: shovel}]
+const createStream: Request = [
+  'PUT',
+  '/queues/{vhost}/log',
+  {durable: true, arguments: {'x-queue-type': 'stream', 'x-max-age': '7D'}},
+]
+const inTarget = {target: messageIds}
+const replacement: Case = {since: '3.8', needs: ['statistics', 'one version']}
+
+/** Polls the API until the first item of a list has a field, and returns that item. */
+async function awaitListed(broker: Broker, path: string, field: string, value: string) {
+  const find = async () =>
+    (await callApi(broker, 'GET', path)).body.find((item: Record<string, string>) => item[field] === value)
+  return vi.waitUntil(find, clusterPollOptions)
+}
+
+/** What `doctor` and `check_upgrade` must say about the incident of a state. */
+function describeIncident({state, lastNode}: Scene): string {
+  if (state.statisticsSetting) return state.statisticsSetting
+  const texts = {
+    stopped: `${lastNode}"? does not run`,
+    killed: `${lastNode}"? does not run`,
+    drained: `${lastNode}"? is drained`,
+    upgraded: `4\\.2\\.5\\s+on\\s+${lastNode}`,
+  }
+  return state.incident ? texts[state.incident] : ''
+}
+
+const access: Record<string, Case | Case[]> = {
+  add_user: {args: '{vhost}-new s3cret', leaves: ['/users/{vhost}-new', {name: expect.any(String)}]},
+  authenticate_user: {args: 'worker s3cret', shows: /Success/},
+  change_password: {
+    args: '{vhost} hunter2',
+    leaves: [userPath, {tags: expect.toSatisfy((tags) => `${tags}` === 'management')}],
+  },
+  clear_password: {args: '{vhost}', leaves: [userPath, {password_hash: ''}]},
+  delete_user: {args: '{vhost}', leaves: [userPath, null]},
+  set_user_tags: {args: '{vhost} a b', leaves: [userPath, {tags: expect.toSatisfy((tags) => `${tags}` === 'a,b')}]},
+  list_users: {shows: /^watcher\t\[monitoring\]$/m},
+  set_user_limits: {
+    args: '{vhost} {"max-channels":3}',
+    since: '3.8.10',
+    leaves: ['/user-limits/{vhost}', [{value: {'max-channels': 3}}]],
+  },
+  clear_user_limits: {
+    args: '{vhost} all',
+    since: '3.8.10',
+    setUp: [['PUT', '/user-limits/{vhost}/max-channels', {value: 3}]],
+    leaves: [
+      '/user-limits/{vhost}',
+      expect.not.arrayContaining([expect.objectContaining({value: {'max-channels': 3}})]),
+    ],
+  },
+  list_user_limits: [{args: '--user worker'}, {args: '--global'}],
+  set_permissions: {args: '{vhost} a b c', leaves: ['/permissions/{vhost}/{vhost}', {configure: 'a', read: 'c'}]},
+  set_permissions_globally: {args: '{vhost} a b c', leaves: ['/permissions/shop/{vhost}', {configure: 'a'}]},
+  clear_permissions: {args: '{vhost}', leaves: ['/permissions/{vhost}/{vhost}', null]},
+  list_permissions: {shows: /^worker\t\.\*/m},
+  list_user_permissions: {args: 'worker', shows: /^shop\t\.\*/m},
+  set_topic_permissions: {args: '{vhost} events a b', since: '3.7', leaves: [topicGrant[1], [{write: 'a'}]]},
+  clear_topic_permissions: {args: '{vhost}', since: '3.7', setUp: [topicGrant], leaves: [topicGrant[1], null]},
+  list_user_topic_permissions: {args: 'worker'},
+}
+
+const vhosts: Record<string, Case | Case[]> = {
+  add_vhost: [
+    {args: '{vhost}-new', leaves: ['/vhosts/{vhost}-new', expect.not.objectContaining({description: 'undefined'})]},
+    {args: '{vhost}-new --description d', since: '3.8', leaves: ['/vhosts/{vhost}-new', {description: 'd'}]},
+    {
+      args: '{vhost}-new --default-queue-type quorum',
+      since: '3.10.8',
+      leaves: ['/vhosts/{vhost}-new', {metadata: {default_queue_type: 'quorum'}}],
+    },
+  ],
+  delete_vhost: {args: '{vhost}', leaves: ['/vhosts/{vhost}', null], messages: {}},
+  list_vhosts: {shows: /^shop$/m},
+  set_vhost_tags: {args: '{vhost} a', since: '3.8.22', leaves: ['/vhosts/{vhost}', {tags: ['a']}]},
+  update_vhost_metadata: {
+    args: '{vhost} --description d',
+    since: '3.8.22',
+    leaves: ['/vhosts/{vhost}', {description: 'd'}],
+  },
+  enable_vhost_deletion_protection: {
+    args: '{vhost}',
+    since: '4.0.6',
+    leaves: ['/vhosts/{vhost}', {protected_from_deletion: true}],
+  },
+  disable_vhost_deletion_protection: {
+    args: '{vhost}',
+    since: '4.0.6',
+    setUp: [['POST', '/vhosts/{vhost}/deletion/protection', {}]],
+    leaves: ['/vhosts/{vhost}', {protected_from_deletion: false}],
+  },
+  set_vhost_limits: {
+    args: '{"max-queues":9}',
+    since: '3.7',
+    leaves: ['/vhost-limits/{vhost}', [{value: {'max-queues': 9}}]],
+  },
+  clear_vhost_limits: {
+    since: '3.7',
+    setUp: [['PUT', '/vhost-limits/{vhost}/max-queues', {value: 9}]],
+    leaves: ['/vhost-limits/{vhost}', []],
+  },
+  restart_vhost: {since: '3.7'},
+  trace_on: {leaves: ['/vhosts/{vhost}', {tracing: true}]},
+  trace_off: {setUp: [['PUT', '/vhosts/{vhost}', {tracing: true}]], leaves: ['/vhosts/{vhost}', {tracing: false}]},
+}
+
+const parameters: Record<string, Case | Case[]> = {
+  set_policy: [
+    {args: 'new ^x {"max-length":1}', leaves: ['/policies/{vhost}/new', {pattern: '^x'}]},
+    {
+      args: 'new ^x {"max-length":1} --apply-to quorum_queues',
+      since: '3.12',
+      leaves: ['/policies/{vhost}/new', {pattern: '^x'}],
+    },
+  ],
+  clear_policy: {args: 'limit', leaves: ['/policies/{vhost}/limit', null]},
+  list_policies: {shows: /^shop\tlimit\t/m},
+  set_operator_policy: {
+    args: 'new ^x {"max-length":1}',
+    since: '3.7',
+    leaves: ['/operator-policies/{vhost}/new', {pattern: '^x'}],
+  },
+  clear_operator_policy: {
+    args: 'old',
+    since: '3.7',
+    setUp: [['PUT', '/operator-policies/{vhost}/old', policy]],
+    leaves: ['/operator-policies/{vhost}/old', null],
+  },
+  'diagnostics:list_policies_that_match': {args: 'orders', since: '3.10', shows: /limit/},
+  set_parameter: {
+    args: 'federation-upstream up {"uri":"amqp://"}',
+    leaves: ['/parameters/federation-upstream/{vhost}/up', {name: 'up'}],
+  },
+  clear_parameter: {args: 'shovel carry', setUp: [createShovel], leaves: [createShovel[1], null]},
+  list_parameters: {shows: /^federation-upstream\torigin/m},
+  set_global_parameter: {args: '{vhost} "x"', leaves: ['/global-parameters/{vhost}', {value: 'x'}]},
+  clear_global_parameter: {
+    args: '{vhost}',
+    setUp: [['PUT', '/global-parameters/{vhost}', {value: 'x'}]],
+    leaves: ['/global-parameters/{vhost}', null],
+  },
+  list_global_parameters: {shows: /^region\t"north"$/m},
+  set_cluster_name: {args: '{vhost}', leaves: ['/cluster-name', {name: expect.stringMatching(/^case/)}]},
+  delete_shovel: {args: 'carry', setUp: [createShovel], leaves: [createShovel[1], null]},
+  restart_shovel: {
+    args: 'carry',
+    since: '3.7',
+    async setUp({broker, vhost}) {
+      const value = JSON.parse(JSON.stringify(shovel).replaceAll('{vhost}', vhost))
+      await sendRequest(broker, 'PUT', `/parameters/shovel/${vhost}/carry`, {value})
+      await awaitListed(broker, '/shovels', 'state', 'running')
+    },
+  },
+  restart_federation_link: {args: 'nosuch', exitCode: 69, shows: /Link with the given ID was not found/},
+}
+
+const topology: Record<string, Case | Case[]> = {
+  declare_queue: [
+    {args: 'new', leaves: ['/queues/{vhost}/new', {durable: true}]},
+    {args: 'new --type quorum', since: '3.8', leaves: ['/queues/{vhost}/new', {type: 'quorum'}]},
+    {args: 'new --type stream', since: '3.9', leaves: ['/queues/{vhost}/new', {type: 'stream'}]},
+    {args: 'new --argument x-overflow=reject-publish', since: '3.7', leaves: ['/queues/{vhost}/new', {name: 'new'}]},
+  ],
+  delete_queue: [
+    {args: 'target --if-empty', leaves: ['/queues/{vhost}/target', null]},
+    {args: '--where messages=0 --yes', since: '3.8', leaves: ['/queues/{vhost}/target', null]},
+    {isGlobal: true, args: '-p shop stranded --if-empty', when: hasDownNode, needs: ['all nodes']},
+  ],
+  purge_queue: [
+    {args: 'source', messages: {}},
+    {isGlobal: true, args: '-p shop stranded', when: hasDownNode, needs: ['all nodes']},
+  ],
+  list_queues: [
+    {shows: /^orders\t10$/m},
+    {args: '--where type=classic name', shows: /^orders$/m},
+    {args: 'name consumers', ...statistics, shows: /^busy\t1$/m},
+    {when: hasDownNode, shows: ({lastNode}) => new RegExp(`^stranded\\t$[^]*is \\w+ on node ${lastNode}`, 'm')},
+    {args: 'name state', when: hasDownNode, shows: /^stranded\t(down|stopped)$/m},
+    {args: 'name consumers', when: hasDownNode, shows: /^stranded\t$/m},
+  ],
+  describe_queue: [
+    {args: 'orders', shows: /messages +10: 10 ready/},
+    {args: 'busy', shows: ({state}) => (state.statisticsSetting ? /Consumers\n +unknown/ : /Consumers\n +packer/)},
+    {args: 'stranded', when: hasDownNode, shows: ({lastNode}) => new RegExp(`on ${lastNode}\\n +messages +unknown`)},
+  ],
+  check_queue: [
+    {args: 'orders messages=10'},
+    {args: 'busy consumers=1', ...statistics},
+    {args: 'stranded', when: hasDownNode, needs: ['all nodes']},
+  ],
+  await: {args: 'check_queue -p shop orders'},
+  top: [{shows: /orders.*10/}, {when: hasDownNode, shows: /stranded/}],
+  declare_exchange: {args: 'new --type fanout', leaves: ['/exchanges/{vhost}/new', {type: 'fanout'}]},
+  delete_exchange: {args: 'events', leaves: ['/exchanges/{vhost}/events', null]},
+  list_exchanges: {shows: /^amq\.topic\ttopic$/m},
+  declare_binding: {
+    args: 'events target --routing-key k',
+    leaves: ['/bindings/{vhost}/e/events/q/target', [{routing_key: 'k'}]],
+  },
+  delete_binding: {args: 'events source --routing-key old', leaves: ['/bindings/{vhost}/e/events/q/source', []]},
+  list_bindings: {shows: /^amq\.topic\texchange\torders\t/m},
+  sync_queue: {
+    args: 'source',
+    before: '4.0',
+    needs: ['statistics'],
+    async setUp({broker, vhost, state}) {
+      await sendRequest(broker, 'PUT', `/policies/${vhost}/ha`, {pattern: '^source$', definition: {'ha-mode': 'all'}})
+      const isMirrored = async () => (await sendRequest(broker, 'GET', `/queues/${vhost}/source`)).slave_nodes
+      if (!state.statisticsSetting) await vi.waitUntil(isMirrored, clusterPollOptions)
+    },
+  },
+  cancel_sync_queue: {args: 'source', before: '4.0', ...statistics},
+}
+
+const messages: Record<string, Case | Case[]> = {
+  publish_message: {args: '--routing-key target new', messages: {source: messageIds, target: ['new']}},
+  get_messages: [
+    {args: 'source --count 10 --raw', shows: /^0\n1\n2/},
+    {args: 'source --count 4 --remove', messages: {source: messageIds.slice(4)}},
+    {args: 'source --count 4 --reject', since: '3.7', messages: {source: messageIds.slice(4)}},
+    {isGlobal: true, args: '-p shop stranded', when: hasDownNode, needs: ['all nodes']},
+  ],
+  move_messages: [
+    {args: 'source target', since: '3.8', shows: /10 messages moved/, messages: inTarget},
+    {
+      args: 'source amq.fanout --to-exchange',
+      since: '3.8',
+      setUp: [['POST', '/bindings/{vhost}/e/amq.fanout/q/target', {}]],
+      messages: inTarget,
+    },
+    {args: 'source stranded --to-vhost shop', when: hasDownNode, needs: ['all nodes']},
+  ],
+  requeue_messages: {
+    args: 'dead',
+    since: '3.10',
+    async setUp({broker, vhost}) {
+      const definition = {'dead-letter-exchange': '', 'dead-letter-routing-key': 'dead'}
+      await sendRequest(broker, 'PUT', `/queues/${vhost}/dead`, {durable: true})
+      await sendRequest(broker, 'PUT', `/policies/${vhost}/retry`, {pattern: '^source$', definition})
+      await rejectAll(broker, vhost, 'source', messageIds.length)
+      const path = `/queues/${vhost}?disable_stats=true&enable_queue_totals=true&columns=name,messages`
+      await expect.poll(() => sendRequest(broker, 'GET', path)).toContainEqual({name: 'dead', messages: 10})
+    },
+  },
+  trace_tail: {args: '--exchange amq.topic --timeout 1'},
+}
+
+const replicas: Record<string, Case | Case[]> = {
+  'queues:quorum_status': {args: 'replicated', since: '3.8', shows: /leader/},
+  'queues:add_member': {args: 'copy {node}', since: '3.12.1', setUp: [['PUT', '/queues/{vhost}/copy', quorum]]},
+  'queues:delete_member': {
+    args: 'copy rabbit@nosuch',
+    since: '3.12.1',
+    setUp: [['PUT', '/queues/{vhost}/copy', quorum]],
+  },
+  'queues:grow': {args: '{node} all'},
+  'queues:shrink': {args: 'rabbit@nosuch'},
+  'queues:rebalance': {args: 'all', since: '3.8.10'},
+  'upgrade:post_upgrade': {since: '3.8.10'},
+  'upgrade:await_online_quorum_plus_one': [
+    {when: isSingleNode},
+    {args: '--timeout 2', when: ({incident}) => incident !== undefined && incident !== 'upgraded', exitCode: 69},
+  ],
+  'upgrade:await_online_synchronized_mirror': {before: '4.0'},
+  'streams:add_super_stream': {
+    args: 'invoices --partitions 1',
+    since: '3.9',
+    leaves: ['/queues/{vhost}/invoices-0', {type: 'stream'}],
+  },
+  'streams:delete_super_stream': {
+    args: 'invoices',
+    setUp: [['PUT', '/exchanges/{vhost}/invoices', {type: 'direct', arguments: {'x-super-stream': true}}]],
+    leaves: ['/exchanges/{vhost}/invoices', null],
+  },
+  'streams:list_stream_tracking': {args: 'nosuch', since: '3.13', exitCode: 69, shows: /The stream does not exist/},
+  'streams:set_stream_retention_policy': {args: 'log 7D', since: '3.9', setUp: [createStream]},
+}
+
+const clients: Record<string, Case | Case[]> = {
+  list_connections: {...statistics, shows: /^worker\t127\.0\.0\.1\t\d+\trunning$/m},
+  list_channels: {args: 'user consumer_count', ...statistics, shows: /^worker\t1$/m},
+  list_consumers: {...statistics, shows: /^busy\t.*\tpacker\ttrue\t0\ttrue\t/m},
+  list_amqp10_connections: statistics,
+  list_mqtt_connections: statistics,
+  list_web_mqtt_connections: statistics,
+  list_stomp_connections: statistics,
+  list_stream_connections: streamClients,
+  list_stream_consumers: streamClients,
+  list_stream_publishers: streamClients,
+  close_connection: {args: 'nosuch bye', exitCode: 65, shows: /no connection/},
+  close_all_connections: {args: 'bye', shows: /Closed 1 connections/, setUp: connectClient},
+  close_all_user_connections: {args: '{vhost} bye', since: '3.10.8', setUp: connectClient},
+  list_node_auth_attempt_stats: {since: '3.8.10'},
+  'diagnostics:reset_node_auth_attempt_metrics': {since: '3.8.10'},
+}
+
+async function connectClient({broker, vhost}: Scene): Promise<void> {
+  const connection = await consume(broker, vhost, 'target', vhost)
+  onTestFinished(() => connection.close().catch(() => {}))
+  await awaitListed(broker, '/connections?disable_stats=true', 'vhost', vhost)
+}
+
+const diagnostics: Record<string, Case | Case[]> = {
+  status: {shows: ({broker}) => new RegExp(`RabbitMQ version: ${broker.release}[^]*Total memory used: 0\\.\\d+`)},
+  cluster_status: {
+    shows: ({state, broker}) =>
+      new RegExp(
+        state.statisticsSetting
+          ? `Partitions\\n\\n\\(unknown.*${state.statisticsSetting}`
+          : `: RabbitMQ ${broker.release} on`,
+      ),
+  },
+  report: {...statistics, shows: /^orders\ttrue/m},
+  environment: {since: '3.10.13', shows: /rabbit_management|rabbitmq_management/},
+  doctor: {
+    exitCode: 69,
+    shows: (scene) => new RegExp(describeIncident(scene) || '"orders" in vhost "shop" has 10 messages'),
+  },
+  check_upgrade: {
+    exitCode: ({state}) =>
+      /^3\.[68]\./.test(state.version) || (isCluster(state) && state.incident !== 'upgraded') ? 69 : 0,
+    shows: (scene) => new RegExp(describeIncident(scene) || `RabbitMQ ${scene.broker.release}`),
+  },
+  await_online_nodes: {args: '1'},
+  await_startup: {args: '--timeout 20'},
+  list_feature_flags: {
+    shows: ({state}) => (state.version === '3.6.15' ? /flags \.\.\.\n+$/ : /^quorum_queue\tenabled$/m),
+  },
+  enable_feature_flag: {args: 'quorum_queue', since: '3.8'},
+  list_deprecated_features: {since: '3.13'},
+  check_if_any_deprecated_features_are_used: {since: '3.13'},
+  has_reached_target_cluster_size: {since: '4.2.4', isLocal: true},
+  'plugins:list': {...statistics, shows: /rabbitmq_shovel/},
+  'plugins:is_enabled': {args: 'rabbitmq_shovel', ...statistics},
+  'diagnostics:listeners': {...statistics, shows: /protocol: amqp/},
+  'diagnostics:log_location': {...statistics, shows: /\.log/},
+  'diagnostics:memory_breakdown': {shows: /^code: [\d.]+ gb \([1-9][\d.]*%\)$/m},
+  'diagnostics:server_version': {shows: ({broker}) => new RegExp(`^${broker.release}$`, 'm')},
+  'diagnostics:is_running': {shows: /fully booted and running/},
+  'diagnostics:check_port_listener': {args: '{port}', ...statistics},
+  'diagnostics:check_protocol_listener': {args: 'amqp', ...statistics},
+  'diagnostics:check_port_connectivity': {args: '--address 127.0.0.1', ...statistics},
+  'diagnostics:check_certificate_expiration': healthCheck,
+  'diagnostics:check_if_node_is_mirror_sync_critical': healthCheck,
+  'diagnostics:check_if_node_is_quorum_critical': {
+    ...healthCheck,
+    exitCode: ({state}) => (isCluster(state) && state.incident !== 'upgraded' ? 69 : 0),
+  },
+  'diagnostics:check_for_quorum_queues_without_an_elected_leader': {args: '.*', since: '4.1', isLocal: true},
+  'diagnostics:check_if_metadata_store_is_initialized': {since: '4.0.6', isLocal: true},
+  'diagnostics:check_if_metadata_store_is_initialized_with_data': {since: '4.0.6', isLocal: true},
+}
+
+const newQueue = {queues: [{vhost: '{vhost}', name: 'new', durable: true, auto_delete: false, arguments: {}}]}
+const newQuorumQueue = {queues: [{...newQueue.queues[0], ...quorum}]}
+
+const definitions: Record<string, Case | Case[]> = {
+  dump: [{shows: /name: orders/}, {when: isCluster, shows: /destination: stranded/}],
+  export_definitions: {args: '-', shows: /"name": ?"orders"/},
+  import_definitions: [
+    {args: '{file}', file: newQueue, leaves: ['/queues/{vhost}/new', {durable: true}]},
+    {args: '{file}', file: newQuorumQueue, since: '3.8', leaves: ['/queues/{vhost}/new', {type: 'quorum'}]},
+    {
+      args: '{file}',
+      file: {
+        vhosts: [{name: '{vhost}-new', metadata: {description: 'd', tags: []}}],
+        users: [{name: '{vhost}-new', password_hash: '', tags: ['a']}],
+      },
+      isGlobal: true,
+      since: '3.8',
+      leaves: ['/vhosts/{vhost}-new', {description: 'd'}],
+    },
+  ],
+  diff: {args: '{file}', file: newQueue, shows: /\+ queue +new/},
+  apply: [
+    {
+      args: '{file}',
+      file: {
+        ...newQueue,
+        users: [{name: '{vhost}-new'}],
+        vhosts: [{name: '{vhost}-new'}],
+        policies: [{name: 'new', ...policy}],
+      },
+      leaves: ['/policies/{vhost}/new', {pattern: '^none$'}],
+    },
+    {args: '{file}', file: newQuorumQueue, since: '3.8', leaves: ['/queues/{vhost}/new', {type: 'quorum'}]},
+    {
+      args: '{file}',
+      file: {vhosts: [{name: '{vhost}-new', default_queue_type: 'quorum'}]},
+      since: '3.10.8',
+      leaves: ['/vhosts/{vhost}-new', {metadata: {default_queue_type: 'quorum'}}],
+    },
+    {
+      args: '{file}',
+      file: {policies: [{name: 'short', pattern: '^source$', definition: {'max-length': 1}}]},
+      exitCode: 2,
+      shows: /--allow-data-loss/,
+    },
+    {args: '{file} --prune', file: newQueue, exitCode: 2, shows: /--allow-data-loss/},
+    {
+      args: '{file} --replace',
+      file: {queues: [{name: 'source', arguments: {'x-max-length': 99}}]},
+      ...replacement,
+      leaves: ['/queues/{vhost}/source', {arguments: {'x-max-length': 99}}],
+    },
+    {args: '--abort', shows: /nothing to abort/},
+  ],
+  convert_queues: {args: 'source', ...replacement, leaves: ['/queues/{vhost}/source', {type: 'quorum'}]},
+}
+
+/** The cases by command ID. A command without one runs without arguments, or else as its first example shows. */
+export const cases = {
+  ...access,
+  ...vhosts,
+  ...parameters,
+  ...topology,
+  ...messages,
+  ...replicas,
+  ...clients,
+  ...diagnostics,
+  ...definitions,
+}

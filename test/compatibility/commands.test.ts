@@ -1,0 +1,190 @@
+import {readFileSync, writeFileSync} from 'node:fs'
+import {join} from 'node:path'
+import {beforeAll, describe, expect, inject, it, onTestFinished} from 'vitest'
+import {ApiCommand} from '../../src/cli/base/api.js'
+import type {Manifest} from '../../src/cli/parser/manifest.js'
+import {shellSplit} from '../../src/lib/shell_split.js'
+import {callApi} from '../helpers/broker/api.js'
+import type {CommandOutcome} from '../helpers/broker/index.js'
+import {meetsMinVersion} from '../helpers/broker/versions.js'
+import {sendRequest} from '../helpers/live/requests.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {root} from '../helpers/paths.js'
+import {type Case, cases, type Scene} from './cases.js'
+import {createScratchVhost, drainVhost, type Fixture, messageIds, sharedVhost, startFixture} from './fixture.js'
+import {targetVersion} from './states.js'
+
+const state = inject('state')
+const manifest: Pick<Manifest, 'commands'> = JSON.parse(readFileSync(join(root, 'oclif.manifest.json'), 'utf8'))
+
+let fixture: Fixture
+beforeAll(async () => {
+  fixture = await startFixture(state)
+  return () => fixture.stop()
+})
+
+/** Every command that uses the management API, with those that only read first. */
+async function listApiCommands() {
+  const commands = []
+  for (const entry of Object.values(manifest.commands).filter(({viaReason}) => !viaReason)) {
+    const Class: typeof ApiCommand = (await import(join(root, 'src/commands', `${entry.id.replace(':', '/')}.ts`)))
+      .default
+    if (Class.prototype instanceof ApiCommand || entry.id in cases)
+      commands.push({...entry, writes: Class.effect === 'write'})
+  }
+  return commands.sort((a, b) => Number(a.writes) - Number(b.writes))
+}
+
+const commands = await listApiCommands()
+type Command = (typeof commands)[number]
+
+/** The texts of an internal error, or of a response that nobody has explained. */
+const unexplained =
+  /answered [45]\d\d|makes no sense|would not send|not a management API|gateway|no_such_user|Cannot read|\bNaN\b|\[object |^ +at /m
+
+/** Returns a pattern for each cause for which this state may refuse a case. */
+function listCauses({
+  since,
+  before,
+  isLocal,
+  needs = [],
+}: Pick<Case, 'since' | 'before' | 'isLocal' | 'needs'>): RegExp[] {
+  const servingVersion = fixture.broker.release
+  const oldestVersion = isLocal ? servingVersion : fixture.cluster.nodes[0].release
+  const {incident, statisticsSetting} = state
+  const causes = [
+    since &&
+      !meetsMinVersion(since, oldestVersion) &&
+      `RabbitMQ ${oldestVersion} does not have .* came with \\d|[Bb]efore (RabbitMQ )?${since}`,
+    before && meetsMinVersion(before, servingVersion) && `RabbitMQ ${servingVersion} (cannot|does not)`,
+    needs.includes('statistics') && statisticsSetting,
+    needs.includes('one version') &&
+      incident === 'upgraded' &&
+      `different versions \\(${state.version}, ${targetVersion}\\)`,
+    needs.includes('all nodes') && incident && `is \\w+ on node ${fixture.last.node}`,
+  ]
+  return causes.flatMap((cause) => (cause ? [new RegExp(cause)] : []))
+}
+
+/**
+ * Checks that a run is free of internal errors, and that it is a refusal for a true cause if there is one.
+ *
+ * @returns whether it was refused
+ */
+function expectExplained({exitCode, stdout, stderr}: CommandOutcome, causes: RegExp[]): boolean {
+  expect(stderr).not.toMatch(unexplained)
+  expect(stdout).not.toMatch(/\bNaN\b|\[object |(: |\t|^)undefined\b(?!,|\})/m)
+  // rabbitmqctl has no exit code for a missing permission, so that of the API is accepted for any command.
+  if (state.user === 'monitoring' && exitCode === 77) {
+    expect(stderr).toMatch(/watcher/)
+    return true
+  }
+  if (causes.length === 0) return false
+  expect(
+    causes.some((cause) => cause.test(stderr)),
+    `${exitCode} ${stdout}${stderr}\nnames none of ${causes}`,
+  ).toBe(true)
+  expect([2, 3, 69], stderr).toContain(exitCode)
+  return true
+}
+
+let scratchCount = 0
+
+/** Creates a virtual host for one test, and deletes what the test may have created. */
+async function useScratchVhost(): Promise<string> {
+  const vhost = `case${++scratchCount}`
+  onTestFinished(async () => {
+    await callApi(fixture.broker, 'DELETE', `/vhosts/${vhost}/deletion/protection`)
+    for (const kind of ['vhosts', 'users'])
+      for (const name of [vhost, `${vhost}-new`]) await callApi(fixture.broker, 'DELETE', `/${kind}/${name}`)
+  })
+  await createScratchVhost(fixture.broker, vhost)
+  return vhost
+}
+
+async function runCase({id, flags, writes}: Command, testCase: Case): Promise<void> {
+  const {broker, directory, env, last} = fixture
+  const vhost = writes ? await useScratchVhost() : sharedVhost
+  const scene: Scene = {broker, vhost, state, lastNode: last.node}
+  const values = {vhost, node: broker.node, port: broker.amqpPort, file: join(directory, 'definitions.json')}
+  const fill = (text: string) =>
+    text.replace(/\{(vhost|node|port|file)\}/g, (_, name: keyof typeof values) => `${values[name]}`)
+  const {args = '', file, setUp = [], exitCode = 0, shows = /^/, leaves, messages = {source: messageIds}} = testCase
+  const causes = listCauses(testCase)
+  if (file) writeFileSync(values.file, fill(JSON.stringify(file)))
+  if (listCauses({...testCase, needs: []}).length === 0) {
+    if (!Array.isArray(setUp)) await setUp(scene)
+    else
+      for (const [method, path, body] of setUp)
+        await sendRequest(broker, method, fill(path), body && JSON.parse(fill(JSON.stringify(body))))
+  }
+  const definitionsBefore = writes && (await sendRequest(broker, 'GET', '/definitions'))
+
+  const vhostArgs = flags.vhost && !testCase.isGlobal ? ['-p', vhost] : []
+  const argv = [...id.split(':'), ...vhostArgs, ...fill(args).split(' ').filter(Boolean)]
+  const outcome = await runRmqctl(broker, argv, {...asRmqctl, env})
+
+  if (expectExplained(outcome, causes)) {
+    if (!writes) return
+    expect(await sendRequest(broker, 'GET', '/definitions'), 'a refusal changes nothing').toEqual(definitionsBefore)
+    return expect(Object.values(await drainVhost(broker, vhost))).toEqual([messageIds])
+  }
+  const output = outcome.stdout + outcome.stderr
+  expect(outcome.exitCode, output).toBe(typeof exitCode === 'number' ? exitCode : exitCode(scene))
+  expect(output).toMatch(shows instanceof RegExp ? shows : shows(scene))
+  if (leaves) {
+    const {status, body} = await callApi(broker, 'GET', fill(leaves[0]))
+    expect({body: status === 404 ? null : body}).toMatchObject({body: leaves[1]})
+  }
+  if (writes) expect(await drainVhost(broker, vhost)).toEqual(messages)
+}
+
+/** Without a case, nothing is known about the result of a command with arguments, except that it must be explained. */
+async function runExample({examples: [example = '']}: Command): Promise<void> {
+  const outcome = await runRmqctl(fixture.broker, shellSplit(example)?.slice(1) ?? [], {...asRmqctl, env: fixture.env})
+  expectExplained(outcome, [])
+  expect(outcome.exitCode, outcome.stderr).not.toBe(70)
+}
+
+const migrationSteps = {plan: [], start: ['--make-user'], status: [], switch: ['--all'], finish: []}
+
+describe('a command', () => {
+  for (const command of commands) {
+    const {id, args} = command
+    if (id.startsWith('migrate:') && id.slice('migrate:'.length) in migrationSteps) continue
+    const ownCases = cases[id] ?? (Object.values(args).some(({required}) => required) ? undefined : {})
+    if (!ownCases) it(`${id}, as in its first example`, () => runExample(command))
+    for (const testCase of [ownCases ?? []].flat().filter(({when}) => when?.(state) ?? true))
+      it(`${id} ${testCase.args ?? ''}`, () => runCase(command, testCase))
+  }
+})
+
+it(`migrate moves every message to ${targetVersion}, where the users can log in`, async () => {
+  const target = await fixture.startTarget()
+  const vhost = await useScratchVhost()
+  const causes = listCauses({needs: ['statistics', 'one version']})
+  const clusters = ['--config', join(fixture.directory, 'config.toml'), '--from', 'old', '--to', 'new', '-p', vhost]
+  const run = (step: string, args: string[]) => runRmqctl(target, ['migrate', step, ...clusters, ...args], asRmqctl)
+  for (const [step, args] of Object.entries(migrationSteps)) {
+    if (step === 'finish')
+      await expect.poll(async () => (await run('status', ['--formatter', 'json'])).stdout).not.toMatch(/"old":[^0]/)
+    const outcome = await run(step, args)
+    if (expectExplained(outcome, causes)) {
+      expect((await callApi(target, 'GET', `/vhosts/${vhost}`)).status).toBe(404)
+      return expect(await drainVhost(fixture.broker, vhost)).toEqual({source: messageIds})
+    }
+    expect(outcome.exitCode, `${step}: ${outcome.stdout}${outcome.stderr}`).toBe(0)
+  }
+  expect(await drainVhost(fixture.broker, vhost)).toEqual({})
+  expect(await drainVhost(target, vhost)).toEqual({source: messageIds})
+  expect((await callApi({...target, username: vhost, password: 's3cret'}, 'GET', '/whoami')).status).toBe(200)
+})
+
+it('has cases only for commands that exist', () => {
+  expect(Object.keys(cases).filter((id) => !(id in manifest.commands))).toEqual([])
+})
+
+it('has lost no message of the queues that the commands only read', async () => {
+  const contents = await fixture.recoverAndDrain()
+  expect(contents).toEqual(contents.map(() => messageIds))
+})
