@@ -17,9 +17,11 @@ const suites: Record<string, readonly BrokerVersion[]> = {
 /** The files that run on fewer versions than their suite, because their subject is the same on all or exists only on some. */
 const onlyOn: Record<string, readonly BrokerVersion[]> = {
   'safety/interrupted_requests': ['4.2.5'],
+  'safety/failed_operations': ['3.13.7', '4.2.5'],
   'safety/faults': ['4.2.5'],
   'safety/interrupted_conversions': ['4.3'],
   'safety/interrupted_migrations': ['4.2.5'],
+  'safety/lease': ['3.10.8', '4.2.5', '4.3'],
   'safety/large_selections': ['4.2.5'],
   'safety/lost_responses': ['4.2.5'],
   'safety/migrate': ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
@@ -78,7 +80,10 @@ const stateProject = (state: State) => ({
   test: {
     ...onBroker,
     name: `${state.version} ${state.name}`,
-    include: ['test/compatibility/commands.test.ts'],
+    include: [
+      'test/compatibility/commands.test.ts',
+      ...(/^3\.[68]\./.test(state.version) ? ['test/compatibility/migrate.test.ts'] : []),
+    ],
     provide: {release: state.version, hasDefaultIntervals: true, state},
   },
 })

@@ -19,12 +19,17 @@ writeFileSync(inRoot('docs/commands.md'), commandsPage(commands))
 const {schema} = await import('../src/operations/definitions/load/schema.ts')
 writeFileSync(inRoot('docs/definitions.schema.json'), `${JSON.stringify(schema, null, 2)}\n`)
 
+const {compatibilityPage} = await import('./compatibility_page.ts')
+writeFileSync(inRoot('docs/compatibility.md'), compatibilityPage())
+
 const {default: matrix} = await import('../vitest.matrix.config.ts')
 const {comparedReleases} = await import('../test/helpers/broker/versions.ts')
 const {resultsFile} = await import('../test/helpers/summary_reporter.ts')
 
 const readJson = (file) => JSON.parse(readFileSync(inRoot(file), 'utf8'))
-const projects = matrix.test.projects.map(({test}) => ({name: test.name, release: test.provide.release}))
+const projects = matrix.test.projects
+  .filter(({test}) => !test.provide.state)
+  .map(({test}) => ({name: test.name, release: test.provide.release}))
 const missing = projects.filter(({name}) => !existsSync(inRoot(resultsFile(name))))
 if (missing.length > 0) {
   const advice = 'run npm run test:matrix to update docs/parity.md and docs/faults.md'

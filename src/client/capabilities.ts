@@ -126,6 +126,11 @@ export const features = {
     since: '3.9',
     source: 'rabbit_shovel_parameters.erl',
   },
+  userLimitsImport: {
+    description: 'user limits in imported definitions',
+    since: '3.9.12',
+    source: 'rabbit_auth_backend_internal.erl',
+  },
   environment: {
     description: "a node's application environment in its API",
     since: ['3.9.27', '3.10.13', '3.11.5'],

@@ -62,6 +62,7 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
   protected override async work() {
     const {vhost, count, remove, reject, truncate} = this.flags
     const name = this.args.queue
+    await queues.assertNodeRunning(this.client, vhost, name)
     const fields = ['type', 'arguments', 'effective_policy_definition']
     const queue = await queues.get(this.client, vhost, name, fields).catch(async (error) => {
       throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(this.client, vhost, name) : error

@@ -116,7 +116,7 @@ const checkStatistics: Check = async (client, {purpose, needsStatistics}) =>
 /** Only users with the monitoring tag see the nodes. For others, the broker rejects what it cannot do. */
 const checkNodes: Check = async (client, {purpose, needsStableCluster}) => {
   if (!needsStableCluster) return undefined
-  const members = (await nodes.list(client, ['name', 'running', 'being_drained']).catch(ignoreStatus(401, 403))) ?? []
+  const members = (await nodes.listStates(client)) ?? []
   const absent = members.filter(({running, being_drained: isDrained}) => !running || isDrained)
   const states = absent.map(({name, running}) => `node ${name} is ${running ? 'drained' : 'down'}`)
   if (absent.length > 0 && absent.length >= members.length / 2)

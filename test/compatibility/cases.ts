@@ -42,6 +42,8 @@ export interface Case {
   when?: (state: State) => boolean
   /** Runs if the version supports the case. */
   setUp?: Request[] | ((scene: Scene) => Promise<unknown>)
+  /** Runs on every version. */
+  always?: (scene: Scene) => Promise<unknown>
   /** The exit code of a correct result, if it is not 0. */
   exitCode?: number | ((scene: Scene) => number)
   /** What stdout and stderr together must match. */
@@ -52,7 +54,7 @@ export interface Case {
   messages?: Record<string, string[]>
 }
 
-const hasDownNode = ({incident}: State) => incident === 'stopped' || incident === 'killed'
+export const hasDownNode = ({incident}: State) => incident === 'stopped' || incident === 'killed'
 const isCluster = ({incident}: State) => incident !== undefined
 const isSingleNode = (state: State) => !isCluster(state)
 const statistics: Case = {needs: ['statistics']}
@@ -67,7 +69,7 @@ const shovel = {
   'src-uri': 'amqp:///{vhost}',
   'src-queue': 'target',
   'dest-uri': 'amqp:///{vhost}',
-  'dest-queue': 'other',
+  'dest-exchange': 'amq.fanout',
 }
 const createShovel: Request = ['PUT', '/parameters/shovel/{vhost}/carry', {value: shovel}]
 const createStream: Request = [
@@ -286,7 +288,10 @@ const topology: Record<string, Case | Case[]> = {
 }
 
 const messages: Record<string, Case | Case[]> = {
-  publish_message: {args: '--routing-key target new', messages: {source: messageIds, target: ['new']}},
+  publish_message: [
+    {args: '--routing-key target new', messages: {source: messageIds, target: ['new']}},
+    {isGlobal: true, args: '-p shop --routing-key stranded new', when: hasDownNode, needs: ['all nodes']},
+  ],
   get_messages: [
     {args: 'source --count 10 --raw', shows: /^0\n1\n2/},
     {args: 'source --count 4 --remove', messages: {source: messageIds.slice(4)}},
@@ -385,10 +390,14 @@ const diagnostics: Record<string, Case | Case[]> = {
   },
   report: {...statistics, shows: /^orders\ttrue/m},
   environment: {since: '3.10.13', shows: /rabbit_management|rabbitmq_management/},
-  doctor: {
-    exitCode: 69,
-    shows: (scene) => new RegExp(describeIncident(scene) || '"orders" in vhost "shop" has 10 messages'),
-  },
+  doctor: [
+    {
+      when: ({user}) => user !== 'monitoring',
+      exitCode: 69,
+      shows: (scene) => new RegExp(describeIncident(scene) || '"orders" in vhost "shop" has 10 messages'),
+    },
+    {when: ({user}) => user === 'monitoring', shows: /may not see them: virtual hosts without permissions/},
+  ],
   check_upgrade: {
     exitCode: ({state}) =>
       /^3\.[68]\./.test(state.version) || (isCluster(state) && state.incident !== 'upgraded') ? 69 : 0,
@@ -399,7 +408,7 @@ const diagnostics: Record<string, Case | Case[]> = {
   list_feature_flags: {
     shows: ({state}) => (state.version === '3.6.15' ? /flags \.\.\.\n+$/ : /^quorum_queue\tenabled$/m),
   },
-  enable_feature_flag: {args: 'quorum_queue', since: '3.8'},
+  enable_feature_flag: {args: 'quorum_queue', since: '3.8', needs: ['all nodes']},
   list_deprecated_features: {since: '3.13'},
   check_if_any_deprecated_features_are_used: {since: '3.13'},
   has_reached_target_cluster_size: {since: '4.2.4', isLocal: true},
@@ -475,6 +484,21 @@ const definitions: Record<string, Case | Case[]> = {
       file: {queues: [{name: 'source', arguments: {'x-max-length': 99}}]},
       ...replacement,
       leaves: ['/queues/{vhost}/source', {arguments: {'x-max-length': 99}}],
+    },
+    {
+      args: '{file} --replace --disconnect',
+      file: {queues: [{name: 'target', arguments: {'x-max-length': 99}}]},
+      ...replacement,
+      since: '3.10.8',
+      when: ({version, statisticsSetting}) => version !== '3.6.15' && !statisticsSetting,
+      async always(scene) {
+        await connectClient(scene)
+        await awaitListed(scene.broker, `/consumers/${scene.vhost}`, 'consumer_tag', 'packer')
+      },
+      leaves: [
+        '/user-limits/{vhost}',
+        expect.not.arrayContaining([expect.objectContaining({value: {'max-connections': 0}})]),
+      ],
     },
     {args: '--abort', shows: /nothing to abort/},
   ],

@@ -10,7 +10,7 @@ import {meetsMinVersion} from '../helpers/broker/versions.js'
 import {sendRequest} from '../helpers/live/requests.js'
 import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
 import {root} from '../helpers/paths.js'
-import {type Case, cases, type Scene} from './cases.js'
+import {type Case, cases, hasDownNode, type Scene} from './cases.js'
 import {createScratchVhost, drainVhost, type Fixture, messageIds, sharedVhost, startFixture} from './fixture.js'
 import {targetVersion} from './states.js'
 
@@ -61,7 +61,9 @@ function listCauses({
     needs.includes('one version') &&
       incident === 'upgraded' &&
       `different versions \\(${state.version}, ${targetVersion}\\)`,
-    needs.includes('all nodes') && incident && `is \\w+ on node ${fixture.last.node}`,
+    needs.includes('all nodes') &&
+      hasDownNode(state) &&
+      `is \\w+ on node ${fixture.last.node}|node ${fixture.last.node} is down`,
   ]
   return causes.flatMap((cause) => (cause ? [new RegExp(cause)] : []))
 }
@@ -75,7 +77,7 @@ function expectExplained({exitCode, stdout, stderr}: CommandOutcome, causes: Reg
   expect(stderr).not.toMatch(unexplained)
   expect(stdout).not.toMatch(/\bNaN\b|\[object |(: |\t|^)undefined\b(?!,|\})/m)
   // rabbitmqctl has no exit code for a missing permission, so that of the API is accepted for any command.
-  if (state.user === 'monitoring' && exitCode === 77) {
+  if (state.user === 'monitoring' && (exitCode === 77 || stderr.includes('The report is incomplete'))) {
     expect(stderr).toMatch(/watcher/)
     return true
   }
@@ -118,6 +120,7 @@ async function runCase({id, flags, writes}: Command, testCase: Case): Promise<vo
       for (const [method, path, body] of setUp)
         await sendRequest(broker, method, fill(path), body && JSON.parse(fill(JSON.stringify(body))))
   }
+  await testCase.always?.(scene)
   const definitionsBefore = writes && (await sendRequest(broker, 'GET', '/definitions'))
 
   const vhostArgs = flags.vhost && !testCase.isGlobal ? ['-p', vhost] : []

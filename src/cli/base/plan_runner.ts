@@ -16,6 +16,7 @@ import {renderPlan} from '../../operations/definitions/report/output.js'
 import {listRequiredFlags} from '../../operations/definitions/report/report.js'
 import {recoverInterruptedRuns} from '../../operations/recreate/index.js'
 import type {JournalFilter} from '../../operations/recreate/journal.js'
+import {describeJournal, type Journal, listJournals} from '../../operations/recreate/journal.js'
 import {writeDefinitionsText} from '../flags/definition_files.js'
 import type {ApiCommand} from './api.js'
 
@@ -95,8 +96,17 @@ export class PlanRunner {
     const {isNamed, compare} = this.steps
     if (!isReadOnly && isNamed) await this.#recover(isNamed)
     this.#comparison = await compare()
-    if (!isReadOnly && (await this.#recover(this.#comparison.dependsOn))) this.#comparison = await compare()
-    for (const note of this.#comparison.notes) this.command.io.warn(`Note: ${note}.`)
+    const {dependsOn} = this.#comparison
+    const journals = (await listJournals(this.command.client)).map(({journal}) => journal)
+    const isRecovered = (journal: Journal) => !isReadOnly && dependsOn(journal)
+    if (journals.some(isRecovered)) {
+      await this.#recover(dependsOn)
+      this.#comparison = await compare()
+    }
+    const unfinished = journals
+      .filter((journal) => !isRecovered(journal))
+      .map((journal) => `${describeJournal(journal)} is unfinished`)
+    for (const note of [...unfinished, ...this.#comparison.notes]) this.command.io.warn(`Note: ${note}.`)
     return this.#comparison
   }
 

@@ -160,9 +160,16 @@ export async function findByClient(client: HttpClient, addressOrName: string): P
  */
 export async function close(client: HttpClient, name: string, {header}: CloseReason): Promise<void> {
   const requestPath = `${path`/connections/${name}`}?disable_stats=true`
+  // For an unknown name, 4.2.5 responds with 500 to users other than administrators, and in a mixed cluster.
+  const explainCrash = async (error: HttpError) =>
+    (await client.list<Connection>('/connections', {...noStatistics, columns: 'name'})).some(
+      (each) => each.name === name,
+    )
+      ? error
+      : new ConnectionNotFound(name)
   await client
     .delete(requestPath, {headers: {'x-reason': header}})
-    .catch(translateStatus({404: () => new ConnectionNotFound(name)}))
+    .catch(translateStatus({404: () => new ConnectionNotFound(name), 500: explainCrash}))
 }
 
 /**

@@ -5,7 +5,7 @@ import type {HttpClient} from '../http/client.js'
 import {rejectionError, VhostNotFound} from './broker_errors.js'
 import {PermissionCleanupError, withoutCreatorPermissions} from './creator_permissions.js'
 import * as deletionMarks from './deletion_marks.js'
-import {listItemFeatures} from './required_features.js'
+import {listItemFeatures, listVhostFeatures} from './required_features.js'
 import * as session from './session.js'
 import {assertAllBindingsListed} from './unavailable_queues.js'
 import {assertSupported, clusterSupports, nodeSupports} from './versions.js'
@@ -132,17 +132,22 @@ async function assertImportable(client: HttpClient, definitions: JsonObject, new
   const names = Object.keys(identityFields).flatMap((category) =>
     newItems(category).flatMap((item) => listItemFeatures(category, item)),
   )
+  // Only an import has this gap; `apply` sets the limits with requests of their own.
+  if (names.includes('userLimits')) names.push('userLimitsImport')
   await assertSupported(client, [...new Set(names)])
   const existingItems = getItems(definitions, 'vhosts').filter((item) => !newVhosts.includes(item))
-  if (existingItems.length === 0 || (await clusterSupports(client, 'vhostMetadataUpdate'))) return
-  const liveVhosts = await vhosts.list(client, ['name', 'description', 'tags'])
-  const isChanged = (item: JsonObject) => {
-    const {description = '', tags = []} = liveVhosts.find(({name}) => name === item.name) ?? {}
-    const fields = Object.fromEntries(listFields(item))
-    return (fields.description || description) !== description || String(fields.tags ?? tags) !== String(tags)
-  }
-  if (existingItems.some(isChanged)) await assertSupported(client, ['vhostMetadataUpdate'])
+  if (existingItems.length === 0 || (await clusterSupports(client, 'defaultQueueTypeUpdate'))) return
+  const liveVhosts = await vhosts.list(client, ['name', 'description', 'tags', 'default_queue_type'])
+  const updates = existingItems.flatMap((item) => {
+    const live = Object.fromEntries(listFields({...liveVhosts.find(({name}) => name === item.name)} as JsonObject))
+    const isChanged = ([field, value]: [string, Json]) => toMetadataText(value) !== toMetadataText(live[field])
+    return listVhostFeatures(Object.fromEntries(listFields(item).filter(isChanged)), 'update')
+  })
+  await assertSupported(client, updates)
 }
+
+/** Versions differ in how they export metadata that was never set. */
+const toMetadataText = (value: Json | undefined) => String(value ?? '').replace(/^(undefined|classic)$/, '')
 
 /** @returns the error to report at the end, if the caller keeps permissions that the definitions do not overwrite */
 async function importNewVhosts(client: HttpClient, items: JsonObject[], permissions: JsonObject[]) {

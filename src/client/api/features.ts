@@ -86,8 +86,11 @@ async function assertSameVersion(client: HttpClient, subject: string): Promise<v
 }
 
 async function enable(client: HttpClient, name: string): Promise<void> {
-  const toError = ({reason}: HttpError) =>
-    reason === 'unsupported' ? new FeatureFlagUnsupported(name) : rejectionError(reason)
+  const toError = async ({reason}: HttpError) => {
+    if (reason === 'unsupported') return new FeatureFlagUnsupported(name)
+    const mismatch = reason === 'missing_clustered_nodes' && nodeVersions.findMismatch(await nodeVersions.list(client))
+    return rejectionError(mismatch ? `${reason}: ${mismatch}` : reason)
+  }
   await client.put(path`/feature-flags/${name}/enable`, {name}).catch(translateStatus({400: toError}))
 }
 

@@ -3,9 +3,11 @@ import type {Json, JsonObject} from '../../lib/json.js'
 import {type HttpClient, path} from '../http/client.js'
 import {validateList, validateObject} from '../http/validate.js'
 import {ExchangeNotFound} from './broker_errors.js'
+import * as nodes from './nodes.js'
+import {describeOutage} from './queue_counts.js'
 import * as queues from './queues.js'
 import * as session from './session.js'
-import {assertAvailable} from './unavailable_queues.js'
+import {assertAvailable, listUnavailable} from './unavailable_queues.js'
 import {assertSupported} from './versions.js'
 import * as vhosts from './vhosts.js'
 
@@ -68,8 +70,11 @@ async function toPublishError(client: HttpClient, vhost: string, exchange: strin
       cause: new ExchangeNotFound(exchange),
     })
   if (!isBadRequest) return session.withPermissionHint(client, vhost, error)
+  // A queue that is down rejects messages, and the broker does not say which queue it was.
+  const isNodeDown = (await nodes.listStates(client))?.some(({running}) => !running)
+  const [downQueue] = isNodeDown ? await listUnavailable(client, vhost) : []
   return new ToolError(
-    `the broker refused the message: ${reason}`,
+    `the broker refused the message: ${reason}${downQueue ? ` (${describeOutage(downQueue)})` : ''}`,
     /^403 /.test(reason) ? 'noPermission' : 'unavailable',
   )
 }

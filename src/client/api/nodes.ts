@@ -56,6 +56,10 @@ export const list = (client: HttpClient, fields: string[]) =>
     {name: 'string', partitions: 'list?', applications: 'list?'},
   )
 
+/** Lists whether each node is running or drained: `GET /api/nodes`. `undefined` if the user lacks the monitoring tag. */
+export const listStates = (client: HttpClient): Promise<ClusterNode[] | undefined> =>
+  list(client, ['name', 'running', 'being_drained']).catch(ignoreStatus(401, 403))
+
 /**
  * Checks that a node is the serving node or is running in its cluster: `GET /api/overview`, then `GET /api/nodes`, or
  * `GET /api/vhosts` if the user may not list nodes.

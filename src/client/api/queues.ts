@@ -4,6 +4,7 @@ import {type HttpClient, path} from '../http/client.js'
 import type {ChangeOutcome} from '../http/unknown_outcomes.js'
 import {countsFromStatistics} from '../old_responses.js'
 import {AmqpError, ignoreNotFound, QueueNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
+import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
 import {availabilityFields, countOf, isAvailable, QueueUnavailable} from './queue_counts.js'
 import {listQueueFeatures} from './required_features.js'
@@ -199,6 +200,7 @@ export const hasStaleCounts = (queue: Pick<Queue, 'type' | typeof countsFromStat
  */
 export async function purge(client: HttpClient, vhost: string, name: string): Promise<void> {
   session.assertNoNewline(name)
+  await assertNodeRunning(client, vhost, name)
   try {
     await client.delete(path`/queues/${vhost}/${name}/contents`, {
       // Messages in the queue may have arrived after the first request.
@@ -210,6 +212,21 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
       throw rejectionError('not_supported')
     throw await session.withPermissionHint(client, vhost, error)
   }
+}
+
+/**
+ * Checks that a queue is not down, before a request to which the broker would not respond until a killed node is back
+ * (4.0.5, 4.2.5): `GET /api/nodes`, and `GET /api/queues/{vhost}` unless all nodes are known to be running.
+ *
+ * @throws QueueUnavailable (69)
+ */
+export async function assertNodeRunning(client: HttpClient, vhost: string, name: string): Promise<void> {
+  const members = await nodes.listStates(client)
+  if (members?.every(({running}) => running)) return
+  const queue = await ignoreNotFound(
+    findInListing(client, vhost, name, ['vhost', 'name', ...availabilityFields], noStatistics),
+  )
+  if (queue && !isAvailable(queue)) throw new QueueUnavailable(queue)
 }
 
 /**

@@ -15,7 +15,7 @@ type ReplicaStatus = Readonly<Record<string, string | number | bigint | null>>
 
 export interface QuorumStatus {
   replicas: ReplicaStatus[]
-  /** Whether the RabbitMQ version reports only the leader and which replicas are online. */
+  /** Whether the broker reports only the leader and which replicas are online. */
   isPartial: boolean
 }
 
@@ -33,7 +33,8 @@ export async function get(client: HttpClient, vhost: string, queue: string): Pro
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed')
       throw await toWrongTypeError(client, vhost, queue, error.reason)
-    if (!(error instanceof UnsupportedFeature || HttpError.is(error, 404))) throw error
+    // 4.2.5 responds with 500 while the node of a member is dead.
+    if (!(error instanceof UnsupportedFeature || HttpError.is(error, 404, 500))) throw error
     await assertSupported(client, ['quorumQueues'])
     return {replicas: await fetchPartialStatus(client, vhost, queue), isPartial: true}
   }

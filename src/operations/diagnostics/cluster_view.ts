@@ -37,6 +37,10 @@ export class ClusterView {
     })
   }
 
+  get hasMixedVersions(): boolean {
+    return new Set(this.nodeVersions.map(({version}) => version)).size > 1
+  }
+
   /** Groups connections into applications. Connections that the user cannot see are skipped. */
   findApplications(connectionNames: Iterable<string | undefined>): ClientApplication[] {
     return groupByApplication([...new Set(connectionNames)].flatMap((name) => this.findConnection(name) ?? []))

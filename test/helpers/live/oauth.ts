@@ -30,7 +30,7 @@ export function createTokenIssuer() {
     },
     /** Returns a token with all permissions in all virtual hosts, valid for a day. */
     issue(subject: string, ...tags: string[]): string {
-      const permissions = ['configure', 'write', 'read'].map((permission) => `rabbitmq.${permission}:*/*`)
+      const permissions = ['configure', 'write', 'read'].map((permission) => `rabbitmq.${permission}:*/*/*`)
       const scope = [...permissions, ...tags.map((tag) => `rabbitmq.tag:${tag}`)]
       const claims = {sub: subject, aud: ['rabbitmq'], scope, exp: Math.floor(Date.now() / 1000) + 86_400}
       const content = `${encode({alg: 'RS256', typ: 'JWT', kid: 'test'})}.${encode(claims)}`

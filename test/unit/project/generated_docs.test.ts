@@ -1,9 +1,8 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
-
 import {describe, expect, it} from 'vitest'
-
 import {commandsPage} from '../../../scripts/commands_page.js'
+import {compatibilityPage} from '../../../scripts/compatibility_page.js'
 import {schema} from '../../../src/operations/definitions/load/schema.js'
 import {root} from '../../helpers/paths.js'
 import {manifest} from '../../helpers/sources.js'
@@ -14,6 +13,10 @@ const readDoc = (name: string) => readFileSync(join(root, 'docs', name), 'utf8')
 describe('npm run docs', () => {
   it('has been run since the commands changed', () => {
     expect(readDoc('commands.md')).toBe(commandsPage(manifest.commands))
+  })
+
+  it('has been run since the capability table changed', () => {
+    expect(readDoc('compatibility.md')).toBe(compatibilityPage())
   })
 
   it('has been run since the schema of definitions changed', () => {

@@ -60,8 +60,8 @@ export const maintenanceRule: DiagnosticRule<ClusterView> = {
 export const mixedVersionsRule: DiagnosticRule<ClusterView> = {
   name: 'mixed-versions',
   level: 'mixed',
-  find({nodeVersions}) {
-    if (new Set(nodeVersions.map(({version}) => version)).size < 2) return []
+  find({nodeVersions, hasMixedVersions}) {
+    if (!hasMixedVersions) return []
     const versions = nodeVersions.map(({name, version}) => `${version} on ${name}`).join(', ')
     const message = `The nodes run different versions (${versions}): finish the upgrade`
     return [{objects: [], message, command: ['cluster_status']}]

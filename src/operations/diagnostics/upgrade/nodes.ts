@@ -35,7 +35,9 @@ export const featureFlagsRule: UpgradeRule = {
   name: 'feature-flags',
   level: 'stops',
   source: 'https://www.rabbitmq.com/docs/feature-flags, seen on 4.0.5 and 4.3.6',
-  find({from, featureFlags = []}) {
+  find({cluster, from, featureFlags = []}) {
+    // An upgraded node lists its own flags, which must not be enabled until all nodes have its version.
+    if (cluster.hasMixedVersions) return []
     const disabled = featureFlags.filter(({state, stability}) => state === 'disabled' && stability === 'stable')
     if (isAtLeast(from, '4.0')) return []
     return findingsByVhost('feature flag', disabled, () => ({

@@ -1,0 +1,192 @@
+import {setTimeout as sleep} from 'node:timers/promises'
+import {beforeAll, describe, expect, it, onTestFinished} from 'vitest'
+
+import type {Broker, Cluster} from '../helpers/broker/index.js'
+import {writeDefinitionsFile} from '../helpers/definitions_file.js'
+import {startNode, startNodes} from '../helpers/live/dedicated_brokers.js'
+import {createTokenIssuer} from '../helpers/live/oauth.js'
+import {drainQueue, fillQueue} from '../helpers/live/queue_messages.js'
+import {createVhost, sendRequest} from '../helpers/live/requests.js'
+import {asRmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {
+  createConsumedQueue,
+  getConnectionLimit,
+  ids,
+  listJournalNames,
+  runUntil,
+  startConsumer,
+} from './interruptions.js'
+import {findPid, runCtl} from './nodes.js'
+
+const issuer = createTokenIssuer()
+let cluster: Cluster
+let broker: Broker
+beforeAll(async () => {
+  cluster = await startNodes(1, issuer.startOptions)
+  ;[broker] = cluster.nodes
+  return () => cluster.stop().then(issuer.close)
+})
+
+const rmqctl = (...args: string[]) => runRmqctl(broker, args, asRmqctl)
+const file = (definitions: object) => writeDefinitionsFile(JSON.stringify(definitions))
+const convert = (vhost: string) => ['convert_queues', '-p', vhost, '--disconnect']
+const exportDefinitions = (node = broker) => sendRequest(node, 'GET', '/definitions')
+
+async function createOrders(vhost: string): Promise<void> {
+  await createVhost(broker, vhost)
+  for (const name of ['orders', 'spare']) await sendRequest(broker, 'PUT', `/queues/${vhost}/${name}`, {durable: true})
+  await fillQueue(broker, vhost, 'orders', ids.length)
+}
+
+/** Expects a command to be refused for a reason, also in a dry run, and to change nothing. */
+async function expectRefusal(args: string[], reason: string | RegExp): Promise<void> {
+  const before = await exportDefinitions()
+  for (const flags of [['--dry-run'], []]) {
+    const {exitCode, stderr} = await rmqctl(...args, ...flags)
+    expect(stderr).toMatch(reason)
+    expect(exitCode).toBe(69)
+  }
+  expect(await exportDefinitions()).toEqual(before)
+}
+
+describe('the preflight check', () => {
+  it('refuses to disconnect a consumer that logs in by OAuth 2', async () => {
+    await createOrders('oauth')
+    const close = await startConsumer(broker, 'oauth', 'app', issuer.issue('app'))
+    await expectRefusal(convert('oauth'), /nothing was changed: the clients of user 'app' cannot be blocked/)
+    await close()
+    expect(await drainQueue(broker, 'oauth', 'orders')).toEqual(ids)
+  })
+
+  it('refuses to move messages during an alarm', async () => {
+    await createOrders('alarm')
+    await runCtl(broker, 'set_disk_free_limit', '1000000GB')
+    onTestFinished(async () => void (await runCtl(broker, 'set_disk_free_limit', '1MB')))
+    await expect.poll(async () => (await rmqctl('diagnostics', 'check_alarms')).exitCode).toBe(69)
+    for (const args of [['move_messages', 'orders', 'spare'], ['requeue_messages', 'orders'], ['convert_queues']])
+      await expectRefusal([...args, '-p', 'alarm'], `node ${broker.node} has a disk alarm`)
+  })
+
+  it('finds a missing shovel plugin, and the same cluster on both sides, before a migration changes anything', async () => {
+    await createOrders('leaving')
+    const target = await startNode()
+    onTestFinished(target.stop)
+    const plugins = (...args: string[]) => target.tool('rabbitmq-plugins', args)
+    await plugins('disable', 'rabbitmq_shovel', 'rabbitmq_shovel_management')
+    const before = await exportDefinitions(target)
+    const toUrl = ({url}: Broker) => url.replace('//', '//guest:guest@')
+    const migrate = (step: string, to: Broker) => [
+      'migrate',
+      step,
+      '-p',
+      'leaving',
+      '--from',
+      toUrl(broker),
+      '--to',
+      toUrl(to),
+    ]
+    for (const step of ['plan', 'start']) {
+      await expectRefusal(migrate(step, target), /on the new cluster, .* enable rabbitmq_shovel_management/)
+      expect(await rmqctl(...migrate(step, broker))).toMatchObject({
+        exitCode: 64,
+        stderr: expect.stringContaining('itself'),
+      })
+    }
+    expect(await exportDefinitions(target)).toEqual(before)
+
+    for (const name of ['a', 'b']) await sendRequest(target, 'PUT', `/queues/%2F/${name}`, {durable: true})
+    const move = () => runRmqctl(target, ['move_messages', 'a', 'b'], asRmqctl)
+    expect(await move()).toMatchObject({exitCode: 69, stderr: expect.stringContaining('enable rabbitmq_shovel on')})
+    await plugins('enable', 'rabbitmq_shovel')
+    expect(await move()).toMatchObject({exitCode: 0})
+  })
+})
+
+describe('an unfinished conversion', () => {
+  it.each([
+    {
+      moment: 'the user is blocked',
+      trigger: /^PUT \/api\/policies\/[^/]+\/rmqctl-queue/,
+      result: 'is as before',
+      type: 'classic',
+    },
+    {
+      moment: 'the messages are moved',
+      trigger: /^DELETE \/api\/queues\/[^/]+\/orders/,
+      result: 'is as before',
+      type: 'classic',
+    },
+    {
+      moment: 'the queue is deleted',
+      trigger: /^PUT \/api\/queues\/[^/]+\/orders/,
+      result: 'is as before',
+      type: 'classic',
+    },
+    {
+      moment: 'the new queue exists',
+      trigger: /^PUT \/api\/exchanges\/.*-back/,
+      result: 'was already replaced',
+      type: 'quorum',
+    },
+  ])('blocks no other object, and is ended by --abort once $moment', async ({moment, trigger, result, type}) => {
+    const vhost = moment.replaceAll(' ', '-')
+    await createConsumedQueue(broker, vhost)
+    await runUntil(broker, convert(vhost), trigger, (kill) => kill())
+    const unrelated = await rmqctl('apply', '-p', vhost, file({queues: [{name: 'new'}]}))
+    expect(unrelated).toMatchObject({exitCode: 0, stderr: expect.stringContaining('is unfinished')})
+    expect(await getConnectionLimit(broker, vhost)).toBe(0)
+
+    const command = type === 'classic' ? 'convert_queues' : 'apply'
+    expect(await rmqctl(command, '-p', vhost, '--abort')).toMatchObject({
+      exitCode: 0,
+      stdout: `queue 'orders' in vhost '${vhost}' ${result}: 100 messages in 'orders'\nUnblocked: user '${vhost}'\n`,
+    })
+    expect(await getConnectionLimit(broker, vhost)).toBe(7)
+    expect(await listJournalNames(broker)).toEqual([])
+    expect(await sendRequest(broker, 'GET', `/queues/${vhost}?columns=name,type`)).toEqual([
+      {name: 'new', type: 'classic'},
+      {name: 'orders', type},
+    ])
+    expect(await sendRequest(broker, 'GET', `/bindings/${vhost}/e/amq.topic/q/orders`)).toHaveLength(1)
+    expect(await drainQueue(broker, vhost, 'orders')).toEqual(ids)
+  })
+
+  it('that can never be finished, as 1.0.0-rc.2 left it for an OAuth 2 consumer, names --abort', async () => {
+    await createOrders('trapped')
+    const definition = (type: string) => ({durable: true, auto_delete: false, arguments: {'x-queue-type': type}})
+    const item = {
+      kind: 'queue',
+      vhost: 'trapped',
+      name: 'orders',
+      from: definition('classic'),
+      to: definition('quorum'),
+    }
+    const value = {vhost: 'trapped', items: [item], shovels: [], keptOut: [{user: 'app', limit: null}]}
+    await sendRequest(broker, 'PUT', '/global-parameters/rmqctl-replacing-old', {value})
+    expect(await rmqctl('convert_queues', '-p', 'trapped', 'spare')).toMatchObject({exitCode: 0})
+    expect((await rmqctl(...convert('trapped'))).stderr).toContain('Roll it back with convert_queues --abort')
+    expect(await rmqctl('apply', '--abort')).toMatchObject({exitCode: 0})
+    expect(await rmqctl(...convert('trapped'))).toMatchObject({exitCode: 0})
+    expect(await drainQueue(broker, 'trapped', 'orders')).toEqual(ids)
+  })
+
+  it('says in a log that it waits for a dead broker', async () => {
+    await createOrders('silent')
+    const pid = await findPid(broker)
+    let restart: Promise<void> | undefined
+    const {output} = await runUntil(
+      broker,
+      ['convert_queues', '-p', 'silent', 'orders'],
+      /^GET \/api\/parameters\/shovel\/silent/,
+      () => {
+        process.kill(pid, 'SIGKILL')
+        // The broker stays away for longer than the first line takes.
+        restart = sleep(7000).then(() => cluster.restart(broker))
+      },
+    )
+    await restart
+    expect(output).toMatch(/^Waiting for the broker, up to 120 seconds: .* \(\d+ s\)$/m)
+    expect(await rmqctl('convert_queues', '-p', 'silent', 'orders')).toMatchObject({exitCode: 0})
+    expect(new Set(await drainQueue(broker, 'silent', 'orders'))).toEqual(new Set(ids))
+  })
+})
