@@ -234,6 +234,8 @@ export const features = {
 const capabilities = {
   ...features,
 
+  /** Exported password hashes are MD5, and do not name their algorithm. */
+  md5Exports: {since: '3.0', before: '3.6', source: 'release notes of 3.6.0'},
   /** The 404 for an unknown path has the headers of other responses. */
   markedUnknownPaths: {since: '3.7', source: 'seen on 3.6.15 and 3.8.19'},
   /** A virtual host can be down on a running node. */

@@ -39,7 +39,8 @@ export default class ListQueues extends ListCommand<typeof ListQueues, queues.Qu
     const listed = await this.listFiltered(requiredFields)
     const [first, ...others] = listed.filter((queue) => !isAvailable(queue))
     const more = others.length > 0 ? `, and so are those of ${pluralize(others.length, 'other queue')}` : ''
-    if (first && !requiredFields.includes('state'))
+    const hasCounts = requiredFields.some((field) => /^(message|consumer|memory)/.test(field))
+    if (first && hasCounts && !requiredFields.includes('state'))
       this.warn(`${describeOutage({...first, vhost: this.flags.vhost})}, so its counts are unknown${more}.`)
     return queues.withLeaders(this.client, listed, requiredFields)
   }

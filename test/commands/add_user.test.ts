@@ -101,10 +101,9 @@ describe('add_user', () => {
     getUser().reply(404, notFound)
     put().reply(400, {error: 'bad_request', reason: 'minimum required password length: 8'})
     expect(await run('add_user', 'alice', 's3cret')).toEqual({
-      exitCode: 65,
+      exitCode: 69,
       stdout: banner,
-      stderr:
-        'Error: http://localhost:15672 answered 400 to PUT /api/users/alice: minimum required password length: 8.\n',
+      stderr: 'Error:\nminimum required password length: 8\n',
     })
   })
 

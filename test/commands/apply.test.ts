@@ -34,6 +34,18 @@ describe('apply', () => {
     api.done()
   })
 
+  it('keeps a virtual host named cluster apart from the cluster-wide objects', async () => {
+    new FakeBroker()
+    const definitions = `
+      vhosts: [{name: cluster}, {name: vhost cluster}]
+      global_parameters: [{name: region, value: eu}]
+      queues: [{name: a, vhost: cluster}, {name: b, vhost: vhost cluster}]`
+    const {stdout} = await run('apply', '--dry-run', writeDefinitionsFile(definitions))
+    expect(stdout).toMatch(/^vhost cluster\n( .*\n)* {2}\+ queue +a\b/m)
+    expect(stdout).toMatch(/^vhost vhost cluster\n( .*\n)* {2}\+ queue +b\b/m)
+    expect(stdout).toMatch(/^cluster\n( .*\n)* .* region\b/m)
+  })
+
   it('waits for a virtual host that is still starting', async () => {
     mockBroker([createClassicQueue('a')])
     const answerImport = () => management().post('/api/definitions', {queues: [wanted]})

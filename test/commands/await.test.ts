@@ -42,8 +42,12 @@ describe('await', () => {
       api.get('/api/overview').query(true).reply(200, {node: 'rabbit@one', rabbitmq_version: '4.3.6'})
       api
         .get('/api/queues/%2F')
-        .query(true)
+        .query((query) => 'page' in query)
         .reply(200, () => ({items: [{name: 'q', state: 'running', messages: messagesAt(elapsed())}]}))
+      api
+        .get('/api/queues/%2F')
+        .query(true)
+        .reply(200, [{name: 'q', state: 'running'}])
       return elapsed
     }
 

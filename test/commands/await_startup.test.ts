@@ -34,6 +34,7 @@ describe('await_startup', () => {
     getOverview().reply(200, listening('http', 'clustering', 'https'))
     getOverview().reply(200, listening('http', 'clustering', 'mqtt'))
     check().times(2).reply(404, notFound)
+    mockOverview('4.0.5')
     expect(await run('await_startup')).toEqual(silent)
   })
 

@@ -62,10 +62,9 @@ describe('change_password', () => {
       .put('/api/users/alice')
       .reply(400, {error: 'bad_request', reason: 'minimum required password length: 8'})
     expect(await run('change_password', 'alice', 's3cret')).toEqual({
-      exitCode: 65,
+      exitCode: 69,
       stdout: banner,
-      stderr:
-        'Error: http://localhost:15672 answered 400 to PUT /api/users/alice: minimum required password length: 8.\n',
+      stderr: 'Error:\nminimum required password length: 8\n',
     })
   })
 })

@@ -1,11 +1,22 @@
 import {describe, expect, it} from 'vitest'
 
 import {management, mockOverview, specialChars} from '../helpers/management.js'
+import {omittedQueues} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
 /** Mocks the request for one queue, which the broker finds by a pattern that ignores case. */
 function queue(columns: string, items: object[], {live = true, vhost = 'orders', pattern = '^q$'} = {}) {
   mockOverview()
+  management()
+    .get('/api/nodes')
+    .query({columns: 'name,being_drained', disable_stats: 'true'})
+    .optionally()
+    .reply(200, [])
+  management()
+    .get(`/api/queues/${vhost}`)
+    .query((query) => query.enable_queue_totals === 'true' && !('page' in query))
+    .optionally()
+    .reply(200, items)
   const query = {
     ...{columns, name: pattern, use_regex: 'true', page: '1', page_size: '500'},
     ...(live && {disable_stats: 'true', enable_queue_totals: 'true'}),
@@ -92,6 +103,25 @@ describe('check_queue', () => {
       expect(await check(condition)).toEqual(outcome)
     })
   }
+
+  const down = {name: 'q', type: 'classic', state: 'down', node: 'rabbit@two'}
+  const minority = {name: 'q', type: 'quorum', state: 'running', members: ['a', 'b', 'c'], online: ['a']}
+  const unavailable = (state: string) => ({
+    exitCode: 69,
+    stdout: '',
+    stderr: `Error: queue 'q' in vhost 'orders' ${state}.\n`,
+  })
+
+  it.each([
+    ['is down', [], 'name', down, unavailable('is down on node rabbit@two')],
+    ['is down', ['state=down'], 'name,state', down, passed],
+    ['has lost quorum', ['messages=0'], 'name,messages', minority, unavailable('has lost quorum (offline: b, c)')],
+    ['has lost quorum', ['state=running'], 'name,state', minority, failed('state is minority, not running')],
+  ])('checks a queue that %s with %j', async (_, conditions, columns, item, outcome) => {
+    omittedQueues.push(item)
+    queue(columns, [{...item, messages: 0}])
+    expect(await check(...conditions)).toEqual(outcome)
+  })
 
   it('names everything that is wrong, and asks for statistics if it needs them', async () => {
     queue('name,type,consumers', [{name: 'q', type: 'quorum', consumers: 0}], {live: false})

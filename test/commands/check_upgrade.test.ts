@@ -3,6 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {afterAll, describe, expect, it} from 'vitest'
 
+import {accessRefused, FakeBroker} from '../helpers/fake_broker.js'
 import {run} from '../helpers/run.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'upgrade-'))
@@ -108,5 +109,41 @@ describe('check_upgrade of a file with ha-mode', () => {
     expect(exitCode).toBe(69)
     expect(stdout).toContain(`stops    ${kind} "ha" has ha-mode`)
     expect(stdout).toContain('rmqctl remove_classic_queue_mirroring_from_policies\n')
+  })
+})
+
+describe('check_upgrade on a degraded cluster', () => {
+  function createBroker(version?: string): FakeBroker {
+    const broker = new FakeBroker(version)
+    broker.on(/^GET \/config\/effective/, () => accessRefused)
+    return broker
+  }
+
+  it('does not pass while a node is down, even if there is nothing to upgrade', async () => {
+    createBroker('4.3.6').on(/^GET \/nodes$/, () => [200, [{name: 'rabbit@two', running: false}]])
+    const {exitCode, stdout} = await run('check_upgrade')
+    expect(exitCode).not.toBe(0)
+    expect(stdout).toContain('rabbit@two does not run')
+    expect(stdout).not.toContain('nothing to upgrade')
+  })
+
+  it('starts from the version of the oldest node', async () => {
+    const nodes = ['4.3.6', '4.2.5'].map((version, i) => ({
+      name: `n${i}`,
+      running: true,
+      applications: [{name: 'rabbit', version}],
+    }))
+    createBroker('4.3.6').on(/^GET \/nodes$/, () => [200, nodes])
+    const {stdout} = await run('check_upgrade')
+    expect(stdout.split('\n')[0]).toMatch(/4\.2\.5.* 4\.3/)
+    expect(stdout).toContain('The nodes run different versions')
+  })
+
+  it('names the checks that it skips without statistics', async () => {
+    createBroker().on(/^GET \/overview/, () => [
+      200,
+      {cluster_name: 'mq', rabbitmq_version: '4.2.5', disable_stats: true},
+    ])
+    expect((await run('check_upgrade')).stdout).toMatch(/were not checked:\s+statistics\s+are\s+disabled/)
   })
 })

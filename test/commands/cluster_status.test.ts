@@ -105,6 +105,33 @@ Flag: quorum_queue, state: enabled
 
 const below = (stdout: string, heading: string) => stdout.split(`${heading}\n\n`)[1]?.split('\n\n')[0]
 
+describe('cluster_status without statistics', () => {
+  function arrangeWithoutStatistics() {
+    mockOverview('4.2.5')
+    arrange({...old, rabbitmq_version: '4.2.5', listeners: undefined}, [{name: one, type: 'disc', running: true}])
+    management()
+      .get('/api/health/checks/alarms')
+      .reply(503, {status: 'failed', reason: 'There are alarms', alarms: [{node: one, resource: 'memory'}]})
+  }
+
+  it('prints the alarms, and names the setting that hides the rest', async () => {
+    arrangeWithoutStatistics()
+    const {exitCode, stdout} = await run('cluster_status')
+    expect(exitCode).toBe(0)
+    expect(stdout).toContain(`Alarms\n\nMemory alarm on node ${one}\n`)
+    for (const heading of ['Network Partitions', 'Listeners'])
+      expect(stdout).toContain(
+        `${heading}\n\n(unknown: statistics are disabled by management_agent.disable_metrics_collector`,
+      )
+  })
+
+  it('does not claim in JSON that there are no partitions', async () => {
+    arrangeWithoutStatistics()
+    const {stdout} = await run('cluster_status', '--formatter', 'json')
+    expect(JSON.parse(stdout)).toMatchObject({running_nodes: [one], partitions: '', listeners: ''})
+  })
+})
+
 describe('cluster_status', () => {
   testBrokerCommand({
     argv: ['--url', origin, '-n', one, 'cluster_status'],

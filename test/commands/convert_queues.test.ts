@@ -19,6 +19,8 @@ function broker({release = '4.0.5', queues = [], consumers = [], policies = [], 
   const connection = (at: number) => `10.0.0.1:${at} -> 10.0.0.9:5672`
   answer('/api/overview', {cluster_name: 'mq', node: 'rabbit@one', rabbitmq_version: release})
   answer('/api/whoami', {name: 'guest', tags: ['administrator']})
+  answer('/api/users/guest/permissions', [{vhost: '/', configure: '.*', write: '.*', read: '.*'}])
+  answer('/api/users/web', {name: 'web', tags: []})
   answer('/api/vhosts', [{name: '/', default_queue_type: 'classic'}])
   answer(
     '/api/queues/%2F',

@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
+import {FakeBroker} from '../helpers/fake_broker.js'
 import {management} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
@@ -76,6 +77,18 @@ function serve() {
 }
 
 describe('describe_queue', () => {
+  it('shows the activity of a queue that is down as unknown, and names its node', async () => {
+    new FakeBroker().addQueue('remote').overrides = {state: 'down', node: 'rabbit@two', messages: 7}
+    const {stdout} = await run('describe_queue', 'remote')
+    expect(stdout).toMatch(/^ {2}messages +unknown/m)
+    expect(stdout).toMatch(/^ {2}per second +unknown$/m)
+    expect(stdout).toMatch(/^Consumers\n {2}unknown$/m)
+    expect(stdout).toContain('is down on node rabbit@two')
+    const json = JSON.parse((await run('describe_queue', 'remote', '--formatter', 'json')).stdout)
+    expect(json).toMatchObject({state: 'down', rates: '', consumers: ''})
+    expect(json.messages).not.toEqual(expect.any(Number))
+  })
+
   it('shows all about a queue to people', async () => {
     serve()
     expect(await run('describe_queue', '-p', vhost, name)).toEqual({

@@ -91,6 +91,15 @@ describe('doctor', () => {
     expect(detail(rows, 'vhost')).toBe('"/": configure ".*", write "^a", read ""')
   })
 
+  it('suspects a frozen peer if only the requests that involve all nodes time out', async () => {
+    const port = await servers.http((request, response) => {
+      if (!request.url?.startsWith('/api/overview')) api()(request, response)
+    })
+    const {exitCode, rows} = await doctor('--url', `http://127.0.0.1:${port}`, '--timeout', '3')
+    expect(exitCode).not.toBe(0)
+    expect(detail(rows, 'node')).toContain('another node may be frozen')
+  })
+
   it('checks each endpoint', async () => {
     const closed = `http://127.0.0.1:${await findUnusedPort()}`
     const open = await serve()
@@ -125,7 +134,34 @@ describe('doctor', () => {
     ['another server', {overview: '<html>'}, 69, 'http failed', /not a management API/],
     ['JSON of another server', {overview: {version: 1}}, 69, 'http failed', /not a management API/],
     ['a server that is busy', {status: 503, overview: {error: 'x', reason: 'y'}}, 69, 'http failed', /answered 503/],
-    ['an old release', {overview: {rabbitmq_version: '3.8.9'}}, 0, 'release warning', /^RabbitMQ 3\.8\.9$/],
+    [
+      'an old release',
+      {overview: {rabbitmq_version: '3.7.28'}},
+      0,
+      'release warning',
+      /^RabbitMQ 3\.7\.28 is untested$/,
+    ],
+    [
+      'a future release',
+      {overview: {rabbitmq_version: '5.0.0'}},
+      0,
+      'release warning',
+      /^RabbitMQ 5\.0\.0 is untested$/,
+    ],
+    [
+      'another patch of a tested series',
+      {overview: {rabbitmq_version: '3.8.9'}},
+      0,
+      'release ok',
+      /^RabbitMQ 3\.8\.9$/,
+    ],
+    [
+      'an external administrator',
+      {whoami: {name: 'alice', tags: ['administrator'], is_internal_user: false}},
+      0,
+      'vhost ok',
+      /another authorization backend$/,
+    ],
     ['a clock ahead', {aheadMs: 600_000}, 0, 'clock warning', /^is (59\d|60\d) s ahead of this machine$/],
     ['a gateway that decodes paths', {decodes: true}, 69, 'path failed', /alters encoded slashes in paths/],
     ['a clock behind', {aheadMs: -600_000}, 0, 'clock warning', /^is (59\d|60\d) s behind this machine$/],

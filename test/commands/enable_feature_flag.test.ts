@@ -140,10 +140,12 @@ describe('enable_feature_flag during an upgrade', () => {
     it('is refused if the nodes never report their versions', async () => {
       vi.useFakeTimers({toFake: ['hrtime']})
       onTestFinished(() => void vi.useRealTimers())
-      getNodes().reply(200, () => {
-        vi.advanceTimersByTime(31_000)
-        return [node('one'), node('two')]
-      })
+      getNodes()
+        .times(2)
+        .reply(200, () => {
+          vi.advanceTimersByTime(31_000)
+          return [node('one'), node('two')]
+        })
       expect(await enable()).toEqual(refusal('node rabbit@one reports no version in its statistics'))
     })
 

@@ -4,6 +4,7 @@ import {beforeEach, describe, expect, it} from 'vitest'
 import {testList} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
 import {management, mockOverview, mockWhoami, notFound, specialChars} from '../helpers/management.js'
+import {omittedQueues} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
 const statistics = {sort: ''}
@@ -166,14 +167,18 @@ describe('list_queues', () => {
       expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t2\t0\nold\t5\t1\n', stderr: ''})
     })
 
-    for (const [what, sign] of [
-      ['does not run', {state: 'down'}],
-      ['is exclusive', {state: 'running', exclusive: true}],
-      ['deletes itself', {state: 'running', auto_delete: true}],
+    for (const [what, sign, stderr] of [
+      [
+        'does not run',
+        {state: 'down'},
+        "Warning: queue 'fresh' in vhost 'orders' is down, so its counts are unknown.\n",
+      ],
+      ['is exclusive', {state: 'running', exclusive: true}, ''],
+      ['deletes itself', {state: 'running', auto_delete: true}, ''],
     ] as const) {
       it(`is printed at once with its messages if it ${what}`, async () => {
         answerQueues(sign)
-        expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t2\t\nold\t5\t1\n', stderr: ''})
+        expect(await list()).toEqual({exitCode: 0, stdout: 'fresh\t2\t\nold\t5\t1\n', stderr})
       })
     }
 
@@ -231,6 +236,26 @@ describe('list_queues', () => {
       const {exitCode, stdout, stderr} = await run(...words, 'zulu', 'name', 'constructor,name')
       expect({exitCode, stdout}).toEqual({exitCode: 64, stdout: ''})
       expect(stderr).toMatch(/^Error: Info key\(s\) constructor,zulu are not supported\nUsage: rmqctl list_queues /)
+    })
+  })
+
+  describe('an unavailable queue', () => {
+    const warning = (state: string) => `Warning: queue 'b' in vhost 'orders' ${state}, so its counts are unknown.\n`
+
+    it.each([
+      ['name,messages', 'a\t1\nb\t\n', warning('is down on node rabbit@two')],
+      ['name,messages,state', 'a\t1\trunning\nb\t\tdown\n', ''],
+    ])('of a killed node is listed with the columns %s', async (columns, stdout, stderr) => {
+      omittedQueues.push({name: 'b', type: 'classic', state: 'down', node: 'rabbit@two'})
+      getTotals(columns).reply(200, [{name: 'a', messages: 1, state: 'running'}])
+      expect(await run('-s', ...words, ...columns.split(','))).toEqual({exitCode: 0, stdout, stderr})
+    })
+
+    it('does not show the count from before it lost quorum', async () => {
+      omittedQueues.push({name: 'b', type: 'quorum', state: 'running', members: ['x', 'y', 'z'], online: ['x']})
+      getTotals().reply(200, [{name: 'b', messages: 7}])
+      const stderr = warning('has lost quorum (offline: y, z)')
+      expect(await run('-s', ...words)).toEqual({exitCode: 0, stdout: 'b\t\n', stderr})
     })
   })
 

@@ -19,7 +19,8 @@ const empty: Record<string, object> = {
 }
 
 /** Answers the requests of all parts. Paths in `failing` get that status instead. */
-function arrange(failing: Record<string, number> = {}) {
+function arrange(failing: Record<string, number> = {}, version = '4.3.6') {
+  const bodies: Record<string, object> = {...empty, '/overview': {...empty['/overview'], rabbitmq_version: version}}
   const asked: string[] = []
   management()
     .get(/^\/api/)
@@ -32,7 +33,7 @@ function arrange(failing: Record<string, number> = {}) {
       const status = failing[path] ?? 200
       if (path === '/config/effective' && status === 200)
         return [200, '[{rabbit,[{a,1}]}]\n', {'content-type': 'text/plain'}]
-      return [status, JSON.stringify(status === 200 ? (empty[path] ?? []) : notFound), json]
+      return [status, JSON.stringify(status === 200 ? (bodies[path] ?? []) : notFound), json]
     })
   return asked
 }
@@ -94,10 +95,10 @@ describe('report', () => {
   })
 
   it('does not count a part that the release lacks as a failure', async () => {
-    arrange({'/config/effective': 404})
+    arrange({'/config/effective': 404}, '3.10.8')
     const {exitCode, stderr} = await run('report')
     expect(exitCode).toBe(0)
-    expect(stderr).toMatch(/Warning: the report is without environment: RabbitMQ 4\.3\.6 does not have /)
+    expect(stderr).toMatch(/Warning: the report is without environment: RabbitMQ 3\.10\.8 does not have /)
   })
 
   it('fails if it cannot list the vhosts', async () => {

@@ -35,11 +35,10 @@ describe('set_vhost_tags', () => {
     })
   }
 
-  it('sends no old settings to a version that has none', async () => {
-    getVhost().reply(200, {})
-    mockOverview('3.7.28')
-    put({description: '', tags: ['a', 'b,c']}).reply(204)
-    expect(await run(...words)).toEqual({exitCode: 0, stdout: banner, stderr: ''})
+  it.each(['3.7.28', '3.8.19'])('sends nothing to %s, which would ignore the tags', async (version) => {
+    mockOverview(version)
+    const stderr = `Error: RabbitMQ ${version} does not have descriptions and tags of virtual hosts that can be changed, which came with 3.8.22.\n`
+    expect(await run(...words)).toEqual({exitCode: 69, stdout: banner, stderr})
   })
 
   it('clears the tags if none are given', async () => {
@@ -51,8 +50,7 @@ describe('set_vhost_tags', () => {
 
   it('refuses a tag that 3.10.8 would garble', async () => {
     mockOverview('3.10.8')
-    const stderr =
-      "Error: the management API of this release would garble the tag 'ä', so nothing was changed: use another tag.\n"
+    const stderr = "Error: the management API of this release would garble the tag 'ä': use another tag.\n"
     expect(await run('-q', 'set_vhost_tags', 'orders', 'ä')).toEqual({exitCode: 65, stdout: '', stderr})
   })
 
@@ -71,11 +69,7 @@ describe('set_vhost_tags', () => {
       if (!isHeld) put({description: 'kept', tags: [tag], default_queue_type: 'quorum'}).reply(204)
       const {exitCode, stderr} = await run('set_vhost_tags', 'orders', tag)
       expect(exitCode).toBe(isHeld ? 65 : 0)
-      expect(stderr).toBe(
-        isHeld
-          ? `Error: the management API would trim the tag '${tag}', so nothing was changed: use another tag.\n`
-          : '',
-      )
+      expect(stderr).toBe(isHeld ? `Error: the management API would trim the tag '${tag}': use another tag.\n` : '')
     })
   }
 

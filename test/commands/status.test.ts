@@ -7,8 +7,8 @@ import {run} from '../helpers/run.js'
 const [one, two] = ['rabbit@one', 'rabbit@two'] as const
 const columns = {
   overview:
-    'node,rabbitmq_version,product_name,product_version,erlang_full_version,crypto_lib_version,release_series_support_status,node_tags,object_totals.queues,listeners.node,listeners.protocol,listeners.ip_address,listeners.port',
-  node: 'name,type,running,being_drained,memory,os_pid,uptime,run_queue,proc_used,proc_total,net_ticktime,config_files,log_files,db_dir,disk_free,disk_free_limit,mem_limit,mem_calculation_strategy,mem_alarm,disk_free_alarm,fd_used,fd_total,sockets_used,sockets_total,applications.name,applications.version,applications.description',
+    'node,rabbitmq_version,product_name,product_version,erlang_full_version,crypto_lib_version,release_series_support_status,node_tags,disable_stats,object_totals.queues,listeners.node,listeners.protocol,listeners.ip_address,listeners.port',
+  node: 'name,type,running,being_drained,memory,os_pid,uptime,run_queue,proc_used,proc_total,net_ticktime,config_files,log_files,log_file,db_dir,disk_free,disk_free_limit,mem_limit,mem_calculation_strategy,mem_alarm,disk_free_alarm,fd_used,fd_total,sockets_used,sockets_total,applications.name,applications.version,applications.description',
 }
 const listener = (node: string, protocol: string, port: number, ip_address = '::') => ({
   node,
@@ -335,6 +335,31 @@ describe('status', () => {
     expect(stdout).toContain('Total memory used: (not available)\n')
     expect(stdout).toContain('Free disk space: (not available)\n')
     expect(stderr).toContain('does not tell its statistics, which a node that has just started does not have yet')
+  })
+
+  it('prints the alarms without statistics, and names the setting that hides the rest', async () => {
+    mockOverview('4.3.6')
+    management()
+      .get('/api/overview')
+      .query({columns: columns.overview})
+      .reply(200, cluster('4.3.6', {disable_stats: true, listeners: undefined}))
+      .get('/api/nodes/rabbit%40one')
+      .query(true)
+      .reply(200, {name: one, running: true})
+      .get('/api/health/checks/alarms')
+      .reply(503, {status: 'failed', reason: 'There are alarms', alarms: [{node: one, resource: 'memory'}]})
+      .get('/api/vhosts')
+      .query(true)
+      .reply(200, [{name: '/'}])
+      .get('/api/config/effective')
+      .reply(404, notFound)
+    const {exitCode, stdout, stderr} = await run('status')
+    expect(exitCode).toBe(0)
+    expect(below(stdout, 'Alarms')).toBe(`Memory alarm on node ${one}`)
+    expect(stdout).toContain('\nConnection count: \n')
+    for (const heading of ['Config files', 'Listeners'])
+      expect(stdout).toContain(`${heading}\n\n(unknown: statistics are disabled by`)
+    expect(stderr).toContain('management_agent.disable_metrics_collector')
   })
 
   it('exits with 77 if the user may not see nodes', async () => {

@@ -1,17 +1,21 @@
 import {describe, expect, it} from 'vitest'
 
 import {management} from '../helpers/management.js'
+import {omittedQueues} from '../helpers/network.js'
 import {run} from '../helpers/run.js'
 
 const queue = {vhost: 'orders', name: 'invoices', type: 'quorum', state: 'running', messages_ready: 1234}
 
-function broker() {
+function broker(nodes?: object[]) {
   const api = management()
   api
     .get('/api/overview')
     .query(({columns}) => /^cluster_name,/.test(`${columns}`))
     .reply(200, {cluster_name: 'prod', rabbitmq_version: '4.3.6', queue_totals: {messages_ready: 1234}})
-  api.get('/api/nodes').query(true).reply(401, {error: 'not_authorized', reason: 'Not monitor user'})
+  api
+    .get('/api/nodes')
+    .query(true)
+    .reply(nodes ? 200 : 401, nodes ?? {error: 'not_authorized', reason: 'Not monitor user'})
   api
     .get('/api/queues/orders')
     .query(
@@ -37,6 +41,19 @@ describe('top', () => {
     expect(stdout).toMatch(/^ prod . RabbitMQ 4\.3\.6 /)
     expect(stdout).toMatch(/^ orders +invoices +quorum +1,234 +12\.4 +2 +\S\S$/m)
     api.done()
+  })
+
+  it('shows the queues of a killed node first, as down', async () => {
+    omittedQueues.push(queue, {vhost: 'orders', name: 'remote', type: 'classic', state: 'down'})
+    broker([
+      {name: 'rabbit@one', running: true},
+      {name: 'rabbit@two', running: false},
+    ])
+    const {stdout} = await run('top', '-p', 'orders')
+    expect(stdout.match(/^ orders +\S+ +\S+ +\S+/gm)?.map((row) => row.trim().split(/ +/))).toEqual([
+      ['orders', 'remote', 'classic', 'down'],
+      ['orders', 'invoices', 'quorum', '1,234'],
+    ])
   })
 
   it('prints an object for each queue', async () => {

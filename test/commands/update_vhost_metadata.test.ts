@@ -53,7 +53,7 @@ describe('update_vhost_metadata', () => {
     })
   }
 
-  for (const release of ['3.8.9', '3.10.8', '3.11.9']) {
+  for (const release of ['3.8.22', '3.10.8', '3.11.9']) {
     it(`changes nothing if ${release} would ignore the default queue type`, async () => {
       mockOverview(release)
       const stderr = `Error: RabbitMQ ${release} does not have a default queue type that can be changed, which came with 3.11.17.\n`
@@ -81,7 +81,6 @@ describe('update_vhost_metadata', () => {
     })
 
     it(`changes nothing if the release has no protection, with ${option}`, async () => {
-      management()[method](protection).reply(405)
       mockOverview('4.0.5')
       const stderr =
         'Error: RabbitMQ 4.0.5 does not have deletion protection of virtual hosts, which came with 4.0.6.\n'

@@ -1,7 +1,7 @@
 import type nock from 'nock'
-import {expect, it} from 'vitest'
+import {expect, it, vi} from 'vitest'
 
-import {mockNodes, mockOverview, mockWhoami, notFound, origin} from './management.js'
+import {management, mockNodes, mockOverview, mockWhoami, notFound, origin} from './management.js'
 import {run, runAs} from './run.js'
 
 interface CommandSpec {
@@ -97,6 +97,19 @@ export function testList(
       expect(await run(...argv, ...flags.split(' ').filter(Boolean))).toEqual({exitCode: 0, stdout, stderr: ''})
     })
   }
+
+  // A command that needs the version mocks it in `arrange`, and nock prefers that mock.
+  it('sends no needless request for the version', async () => {
+    arrange()
+    const onRequest = vi.fn(() => ({node: 'rabbit@one', rabbitmq_version: '4.3.6'}))
+    management()
+      .get(/^\/api\/(overview|nodes)$/)
+      .query(({columns}) => /rabbitmq_version|applications\.version/.test(String(columns)))
+      .optionally()
+      .reply(200, onRequest)
+    expect(await run(...argv)).toMatchObject({exitCode: 0})
+    expect(onRequest).not.toHaveBeenCalled()
+  })
 }
 
 /** Tests a list command with an empty result, which `arrange` mocks. */

@@ -134,6 +134,8 @@ export class FakeBroker {
         return [{javascript: 'shovel.js'}]
       case 'whoami':
         return {name: 'guest', tags: ['administrator']}
+      case 'users':
+        return segments[0] === 'permissions' ? [{user: name, vhost: '/', configure: '.*', write: '.*', read: '.*'}] : []
       case 'vhosts':
         return name === undefined ? [{name: '/', cluster_state: {'rabbit@one': 'running'}}] : []
       case 'queues': {

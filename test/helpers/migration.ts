@@ -26,7 +26,14 @@ export function mockClusters(responses: Record<'blue' | 'green', Record<string, 
   for (const [name, overrides] of Object.entries(responses)) {
     const bodies: Record<string, unknown> = {
       '/api/whoami': {name: 'guest', tags: ['administrator']},
-      '/api/overview': {cluster_name: name, rabbitmq_version: '4.0.5', node: `rabbit@${name}`, exchange_types: []},
+      '/api/overview': {
+        cluster_name: name,
+        rabbitmq_version: '4.0.5',
+        node: `rabbit@${name}`,
+        exchange_types: [],
+        listeners: [{node: `rabbit@${name}`, protocol: 'amqp', port: 5672}],
+      },
+      '/api/extensions': [{javascript: 'shovel.js'}],
       ...overrides,
     }
     nock(`http://${name}:15672`)

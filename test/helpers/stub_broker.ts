@@ -17,6 +17,7 @@ export function writeTemporaryFile(name: string, content: string | Buffer): stri
 
 const defaultResponses = {
   'GET /overview': {node: 'rabbit@one', rabbitmq_version: '4.2.5', cluster_name: 'mq'},
+  'GET /nodes': [],
   'GET /whoami': {name: 'guest', tags: ['administrator']},
   'GET /global-parameters': [],
   'GET /vhosts': [{name: '/'}],

@@ -62,7 +62,7 @@ export function testTracing(name: string, tracing: boolean, banner: string, resu
   it('refuses a vhost with a tag that the API would change', async () => {
     mockOverview()
     getVhost().reply(200, {metadata: {...existingMetadata, tags: ['a', ' b']}})
-    const stderr = "Error: the management API would trim the tag ' b', so nothing was changed: use another tag.\n"
+    const stderr = "Error: the management API would trim the tag ' b': use another tag.\n"
     expect(await run(...argv)).toEqual({exitCode: 65, stdout: `${banner}\n`, stderr})
   })
 

@@ -30,7 +30,9 @@ export async function abortAndReport(
       io.warn(`Nothing was done, because of --dry-run: it would abort ${describeJournal(journal)}.`)
     if (selected.length > 0) return
   }
-  const {items, unblockedUsers} = await abortRuns(client, isSelected, context.signal)
+  // A run that has started since the listing must not be aborted, least of all in a dry run.
+  const {items, unblockedUsers} =
+    selected.length > 0 ? await abortRuns(client, isSelected, context.signal) : {items: [], unblockedUsers: []}
   const lines = items.map(formatItem)
   if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
   await command.printResultAs({

@@ -23,7 +23,8 @@ export async function createAll(client: HttpClient, definitions: Record<string, 
   await client.post('/definitions', definitions, {outcomeIfLost: 'undone'})
 }
 
-class ImportSkippedError extends ToolError {}
+/** The broker has accepted an import and skipped its queues or bindings. */
+export class ImportSkippedError extends ToolError {}
 
 /**
  * Whether an import may have failed because another client has just created the virtual host and it is still starting.

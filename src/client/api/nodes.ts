@@ -60,6 +60,10 @@ export const list = (client: HttpClient, fields: string[]) =>
 export const listStates = (client: HttpClient): Promise<ClusterNode[] | undefined> =>
   list(client, ['name', 'running', 'being_drained']).catch(ignoreStatus(401, 403))
 
+/** Whether all nodes are known to be running and not drained: `GET /api/nodes`. A cheap test before a costly one. */
+export const areAllInService = async (client: HttpClient): Promise<boolean> =>
+  (await listStates(client))?.every(({running, being_drained: isDrained}) => running && !isDrained) ?? false
+
 /**
  * Checks that a node is the serving node or is running in its cluster: `GET /api/overview`, then `GET /api/nodes`, or
  * `GET /api/vhosts` if the user may not list nodes.

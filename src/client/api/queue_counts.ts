@@ -33,6 +33,10 @@ const hasLostQuorum = ({type, members, online}: Availability): boolean =>
 export const isElecting = (queue: Availability): boolean =>
   queue.type === 'quorum' && queue.state === 'down' && Array.isArray(queue.online) && !hasLostQuorum(queue)
 
+/** Corrects the state of an unavailable queue that still reports `running`. */
+export const withOutageState = (queue: Queue): Queue =>
+  queue.state === 'running' ? {...queue, state: 'minority'} : queue
+
 type CountField = 'messages' | 'messages_ready' | 'message_bytes'
 
 /** Returns a count of a queue, or `'unknown'` if the field is absent or the queue is unavailable. */
@@ -59,7 +63,8 @@ export function describeState(queue: Availability): string {
   const location = node === undefined ? '' : ` on node ${node}`
   if (isAvailable(queue)) return `reports no message count${location}`
   if (state !== 'minority' && !hasLostQuorum(queue)) return `is ${state}${location}`
-  return `has lost quorum (offline: ${members.filter((member) => !online.includes(member)).join(', ')})`
+  const offline = members.filter((member) => !online.includes(member))
+  return offline.length > 0 ? `has lost quorum (offline: ${offline.join(', ')})` : 'has lost quorum'
 }
 
 /** An operation needs a queue that is unavailable, or a count that is unknown (exit code 69). */

@@ -6,7 +6,7 @@ import {countsFromStatistics} from '../old_responses.js'
 import {AmqpError, ignoreNotFound, QueueNotFound, rejectionError, VhostNotFound} from './broker_errors.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
-import {availabilityFields, countOf, isAvailable, QueueUnavailable} from './queue_counts.js'
+import {availabilityFields, countOf, isAvailable, QueueUnavailable, withOutageState} from './queue_counts.js'
 import {listQueueFeatures} from './required_features.js'
 import * as session from './session.js'
 import {assertStatistics, noStatistics, queueTotalsOnly} from './statistics.js'
@@ -98,8 +98,7 @@ export async function listWithTotals(client: HttpClient, path: string, columns: 
     !respondingKeys.has(keyOf(queue)) && !(isAvailable(queue) && (queue.exclusive || queue.auto_delete))
   const withOutage = (queue: Queue) => {
     const outage = unavailable.get(keyOf(queue))
-    // A quorum queue that has lost quorum may still report `running` and its last count (3.10.8, 4.0.5).
-    return outage ? {...outage, state: outage.state === 'running' ? 'minority' : outage.state} : queue
+    return outage ? withOutageState(outage) : queue
   }
   const queues = [...responding, ...declared.filter(isOmitted)]
   return unavailable.size === 0 ? queues : queues.map(withOutage)
@@ -221,8 +220,7 @@ export async function purge(client: HttpClient, vhost: string, name: string): Pr
  * @throws QueueUnavailable (69)
  */
 export async function assertNodeRunning(client: HttpClient, vhost: string, name: string): Promise<void> {
-  const members = await nodes.listStates(client)
-  if (members?.every(({running}) => running)) return
+  if (await nodes.areAllInService(client)) return
   const queue = await ignoreNotFound(
     findInListing(client, vhost, name, ['vhost', 'name', ...availabilityFields], noStatistics),
   )

@@ -53,8 +53,7 @@ export async function listWithUnknownBindings(client: HttpClient, vhost: string)
  */
 export async function assertAllBindingsListed(client: HttpClient, vhostNames: readonly string[]): Promise<void> {
   if (!(await treatsDownQueuesAsMissing(client))) return
-  const members = await nodes.listStates(client)
-  if (members?.every(({running}) => running)) return
+  if (await nodes.areAllInService(client)) return
   for (const vhost of vhostNames) {
     const [queue] = await listWithUnknownBindings(client, vhost)
     if (queue)

@@ -26,7 +26,7 @@ async function fetchVersions(client: HttpClient): Promise<string[]> {
   const [{rabbitmq_version: servingVersion}, nodes = []] = await Promise.all([
     overview.get(client),
     // The API responds with 500 if the statistics database of a node has stopped.
-    client.list<ClusterNode>('/nodes', query, {applications: 'list?'}).catch(ignoreStatus(401, 403, 500)),
+    client.list<ClusterNode>('/nodes', query, {applications: 'list?'}).catch(ignoreStatus(401, 403, 404, 500)),
   ])
   const applications = nodes.flatMap(({running, applications = []}) => (running ? applications : []))
   const versions = applications.filter(({name}) => name === 'rabbit').map(({version}) => version)

@@ -18,6 +18,12 @@ export class ChangeTracker {
     return this.completedCount > 0 || this.inFlight.size > 0
   }
 
+  /** Stops counting one successful write, which the broker turns out to have ignored. */
+  discardIgnored(): void {
+    this.completedCount--
+    this.effectiveCount--
+  }
+
   /**
    * Calls `send` and returns its result. Any request other than GET is tracked while in flight and counted if it
    * succeeds.

@@ -47,7 +47,7 @@ export function toResponseError(request: RequestLine, response: HttpResponse): T
   }
   const reason = body ? formatReason(body.reason ?? body.error) : ''
   if (status === 400 && reason.startsWith('Stats in management UI are disabled'))
-    return new StatisticsDisabled(/^\/api\/((?:stream\/)?[\w-]*)/.exec(path)?.[1]?.replace('/', ' ') ?? path)
+    return new StatisticsDisabled(describeResource(path))
   return new HttpError(status, reason, describeError(request, response, reason), body)
 }
 
@@ -148,3 +148,10 @@ function suggestCause(status: number): string {
 
 /** Replaces newlines and terminal control characters with spaces. */
 const toOneLine = (text: string) => text.replace(/[\p{Cc}\p{Cf}\s]+/gu, ' ').trim()
+
+/** Names what a path returns, such as `channels` or `stream consumers`. */
+function describeResource(path: string): string {
+  const [resource = path, streamResource] = path.replace(/^\/api\/|\?.*/g, '').split('/')
+  if (resource !== 'stream') return resource
+  return /\/tracking(\?|$)/.test(path) ? 'stream offsets' : `stream ${streamResource}`
+}

@@ -1,13 +1,14 @@
 import type {Count} from '../../client/api/queue_counts.js'
 import * as queues from '../../client/api/queues.js'
+import * as vhosts from '../../client/api/vhosts.js'
 import type {HttpClient} from '../../client/http/client.js'
-import {ToolError} from '../../lib/errors.js'
+import {isTimeoutOrRateLimit, ToolError} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
 import {fetchCountIfKnown, type ResourceRef} from '../messages/move/counts.js'
 import {unblockClients, usesItem} from './block_clients.js'
 import {abortExchange} from './exchange.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
-import {type JournalFilter, ReplacementRun} from './journal.js'
+import {type Journal, type JournalFilter, listJournals, ReplacementRun} from './journal.js'
 import {abortQueue} from './queue.js'
 import {LeaseLostError} from './rollback.js'
 
@@ -39,24 +40,58 @@ export async function abortRuns(
   signal: AbortSignal,
 ): Promise<AbortResult> {
   const result: AbortResult = {items: [], unblockedUsers: []}
-  await ReplacementRun.recoverInterrupted(client, isSelected, (run) => abortRun(run, result, signal))
+  for (const stored of (await listJournals(client)).filter(({journal}) => isSelected(journal))) {
+    let hasLease = false
+    const abort = (run: ReplacementRun) => {
+      hasLease = true
+      return abortRun(run, result, signal)
+    }
+    await ReplacementRun.recover(client, stored, abort).catch((error) => {
+      if (hasLease || !(error instanceof ToolError) || isTimeoutOrRateLimit(error)) throw error
+      return unblockWithoutLease(client, stored.journal, error, result)
+    })
+  }
   return result
+}
+
+/** The lease is a queue in the run's virtual host, which may be down or at its queue limit. Users need neither. */
+async function unblockWithoutLease(
+  client: HttpClient,
+  {items, keptOut}: Journal,
+  cause: ToolError,
+  result: AbortResult,
+) {
+  await unblockClients(client, {keptOut, shovels: []})
+  result.unblockedUsers.push(...keptOut.map(({user}) => user))
+  for (const item of items) {
+    const {kind, vhost, name} = item
+    result.items.push({
+      kind,
+      vhost,
+      name,
+      result: 'unfinished',
+      error: cause.message,
+      queues: await locateMessages(client, item),
+    })
+  }
 }
 
 async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortSignal) {
   const {client, journal, saveJournal} = run
   await saveJournal()
   const unfinished: ReplacementItem[] = []
+  let replacedCount = 0
   const abort = async (item: ReplacementItem) => {
     const outcome = await abortItem(client, item, {signal, saveJournal})
     if (outcome.result === 'unfinished') unfinished.push(item)
+    if (outcome.result === 'replaced') replacedCount++
     const {kind, vhost, name} = item
     result.items.push({
       kind,
       vhost,
       name,
       ...outcome,
-      queues: kind === 'queue' ? await locateMessages(client, item) : [],
+      queues: await locateMessages(client, item),
     })
   }
   try {
@@ -66,6 +101,9 @@ async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortS
       journal.items.filter(({kind}) => kind === 'queue'),
       abort,
     )
+    // With the old default, clients that omit the queue type could not declare the new queues.
+    if (journal.defaultType !== undefined && replacedCount === journal.items.length)
+      await vhosts.update(client, journal.vhost, {default_queue_type: journal.defaultType})
   } finally {
     await unblockClients(client, {keptOut: journal.keptOut, shovels: []})
     result.unblockedUsers.push(...journal.keptOut.map(({user}) => user))
@@ -97,9 +135,15 @@ async function abortItem(
 }
 
 async function locateMessages(client: HttpClient, item: ReplacementItem): Promise<AbortedItem['queues']> {
-  const locate = async (name: string) =>
-    (await queues.findWithCounts(client, item.vhost, name))
-      ? [{name, messages: await fetchCountIfKnown(client, {vhost: item.vhost, name})}]
-      : []
-  return (await Promise.all([item.name, temporaryObjectName(item)].map(locate))).flat()
+  const {kind, vhost} = item
+  const locate = async (name: string): Promise<AbortedItem['queues']> => {
+    try {
+      const exists = (await queues.findWithCounts(client, vhost, name)) !== undefined
+      return exists ? [{name, messages: await fetchCountIfKnown(client, {vhost, name})}] : []
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      return [{name, messages: 'unknown'}]
+    }
+  }
+  return kind === 'queue' ? (await Promise.all([item.name, temporaryObjectName(item)].map(locate))).flat() : []
 }

@@ -107,9 +107,13 @@ export class ReplacementRun {
    */
   static async recoverInterrupted(client: HttpClient, isSelected: JournalFilter, recover: Recover): Promise<boolean> {
     const storedJournals = (await listJournals(client)).filter(({journal}) => isSelected(journal))
-    for (const storedJournal of storedJournals)
-      while (!(await ReplacementRun.#recoverOne(client, storedJournal, recover)));
+    for (const storedJournal of storedJournals) await ReplacementRun.recover(client, storedJournal, recover)
     return storedJournals.length > 0
+  }
+
+  /** Like `recoverInterrupted`, for one run. */
+  static async recover(client: HttpClient, storedJournal: StoredJournal, recover: Recover): Promise<void> {
+    while (!(await ReplacementRun.#recoverOne(client, storedJournal, recover)));
   }
 
   /** @returns true if the run is finished, false if another process is recovering it */

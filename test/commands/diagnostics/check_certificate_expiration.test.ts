@@ -47,7 +47,7 @@ describe('check_certificate_expiration', () => {
     },
   })
   testOtherNode(words, 'the certificates that expire')
-  testMissingCheck(words, get, 'a health check for certificates', '3.8.10')
+  testMissingCheck(words, get, 'health checks in its management API', '3.8.10')
 
   it('sends the period in its unit, and prints the unit in the singular', async () => {
     mockOverview('4.0.5')

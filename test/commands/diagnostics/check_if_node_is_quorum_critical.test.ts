@@ -31,7 +31,7 @@ describe('check_if_node_is_quorum_critical', () => {
     },
   })
   testOtherNode(words, 'the queues with a minimum quorum')
-  testMissingCheck(words, get, 'a health check for quorums', '3.8.10')
+  testMissingCheck(words, get, 'health checks in its management API', '3.8.10')
 
   for (const [options, stdout] of [
     ['-q', `Node rabbit@one ${alone}\n`],

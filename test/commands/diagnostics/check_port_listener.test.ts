@@ -63,7 +63,7 @@ describe('check_port_listener', () => {
     [
       'administrator',
       69,
-      'Error: the management API hides the listeners while its statistics are disabled: enable them in the configuration of the broker.\n',
+      'Error: the management API does not report listeners, because statistics are disabled by management_agent.disable_metrics_collector or management.disable_stats.\n',
     ],
   ] as const) {
     it(`says why a user with the tag ${tags} cannot see the listeners`, async () => {

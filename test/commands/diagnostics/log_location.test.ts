@@ -10,7 +10,7 @@ const logs = ['<stdout>', '/var/log/rabbit@one.log', '/var/log/rabbit@one_upgrad
 const get = (log_files: string[], node = 'rabbit@one') =>
   management()
     .get(`/api/nodes/${encodeURIComponent(node)}`)
-    .query({columns: 'log_files'})
+    .query({columns: 'log_files,log_file'})
     .reply(200, {log_files})
 
 describe('log_location', () => {

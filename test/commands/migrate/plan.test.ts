@@ -28,6 +28,22 @@ describe('migrate plan', () => {
     )
   })
 
+  const itself = {
+    '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
+    '/api/nodes': [{name: 'rabbit@one', running: true, os_pid: '1', uptime: 5000}],
+  }
+  const monitor = {'/api/whoami': {name: 'guest', tags: ['monitoring']}}
+
+  it.each([
+    ['a missing plugin', {}, {'/api/extensions': []}, 69, /on the new cluster, .* enable rabbitmq_shovel_management/],
+    ['a missing tag', monitor, {}, 77, /on http:\/\/blue:15672, user 'guest' needs the tag administrator/],
+    ['the same cluster on both sides', itself, itself, 64, /is the new cluster itself/],
+  ])('refuses %s, as migrate start does', async (_, blue, green, exitCode, reason) => {
+    mockClusters({blue, green})
+    for (const step of ['plan', 'start'])
+      expect(await runMigrate(step)).toMatchObject({exitCode, stderr: expect.stringMatching(reason)})
+  })
+
   it('names streams, and queues that refuse messages', async () => {
     const queue = {vhost: '/', type: 'classic', durable: true, auto_delete: false, arguments: {}}
     const queues = [

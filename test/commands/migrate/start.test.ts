@@ -104,7 +104,7 @@ describe('migrate start', () => {
     mockClusters({
       blue: {
         '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
-        '/api/nodes': [{name: 'rabbit@staging'}],
+        '/api/nodes': [{name: 'rabbit@staging', running: true}],
       },
       green: {
         '/api/global-parameters': [{name: 'rmqctl-migrate-from', value}],
@@ -121,7 +121,7 @@ describe('migrate start', () => {
   it('refuses to connect a cluster with itself', async () => {
     const same = {
       '/api/global-parameters': [{name: 'internal_cluster_id', value: 'x'}],
-      '/api/nodes': [{name: 'rabbit@one', os_pid: '1', uptime: 5000}],
+      '/api/nodes': [{name: 'rabbit@one', running: true, os_pid: '1', uptime: 5000}],
     }
     mockClusters({blue: same, green: same})
     expect(await runMigrate('start')).toMatchObject({

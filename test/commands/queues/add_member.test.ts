@@ -124,8 +124,7 @@ describe('queues add_member', () => {
     nodes().reply(200, all)
     mockOverview('3.10.8')
     post().reply(405)
-    const stderr =
-      'Error: RabbitMQ 3.10.8 does not have changes to replicas over HTTP, which came with 3.11.19 and 3.12.1.\n'
+    const stderr = 'Error: RabbitMQ 3.10.8 does not have changes to replicas over HTTP, which came with 3.11.19.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

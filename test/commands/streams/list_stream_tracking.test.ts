@@ -55,7 +55,6 @@ describe('list_stream_tracking', () => {
   ] as const) {
     it(`says that ${text} when the broker answers ${status} for a queue of type ${queue}`, async () => {
       get().reply(status, notFound)
-      mockOverview()
       const asked = management().get('/api/queues/%2F/s').query({columns: 'type'})
       if (queue) asked.reply(200, {type: queue})
       else asked.reply(404, notFound)
@@ -75,8 +74,14 @@ describe('list_stream_tracking', () => {
     })
   }
 
-  it('prints other errors of the broker', async () => {
+  it('names the settings that disable statistics', async () => {
     get().reply(400, {error: 'bad_request', reason: 'Stats in management UI are disabled on this node'})
+    const stderr = expect.stringContaining('does not report stream offsets, because statistics are disabled by')
+    expect(await run(...words)).toMatchObject({exitCode: 69, stderr})
+  })
+
+  it('prints other errors of the broker', async () => {
+    get().reply(400, {error: 'bad_request', reason: 'invalid type'})
     mockOverview()
     expect(await run(...words)).toMatchObject({exitCode: 65})
   })

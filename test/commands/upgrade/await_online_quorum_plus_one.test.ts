@@ -79,7 +79,7 @@ describe('upgrade await_online_quorum_plus_one', () => {
     mockOverview('3.8.9')
     members('rabbit@one', 'rabbit@two')
     check().reply(404, notFound)
-    const stderr = 'Error: RabbitMQ 3.8.9 does not have a health check for quorums, which came with 3.8.10.\n'
+    const stderr = 'Error: RabbitMQ 3.8.9 does not have health checks in its management API, which came with 3.8.10.\n'
     expect(await run(...words, '-q')).toEqual({exitCode: 69, stdout: '', stderr})
   })
 

@@ -30,8 +30,8 @@ beforeEach(() => {
 const broker = async () => {
   const vhosts = ['a', 'b', 'c', 'd', 'e'].map((name) => ({name}))
   const port = await servers.http(({method, url = ''}, response) => {
-    if (method === 'GET')
-      return response.writeHead(200, brokerHeaders).end(JSON.stringify(url.includes('vhosts') ? vhosts : {}))
+    const body = url.includes('vhosts') ? vhosts : url.includes('overview') ? {rabbitmq_version: '4.3.6'} : []
+    if (method === 'GET') return response.writeHead(200, brokerHeaders).end(JSON.stringify(body))
     changes.push(url)
     return changes.length < stuckAt ? response.writeHead(201).end() : stuck.resolve()
   })

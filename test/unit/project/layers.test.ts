@@ -4,6 +4,8 @@ import {fileURLToPath} from 'node:url'
 
 import {describe, expect, it} from 'vitest'
 
+import {features} from '../../../src/client/capabilities.js'
+
 /** The directories of `src`, and what each may import. */
 const mayImport: Record<string, string[]> = {
   commands: ['cli', 'operations', 'config', 'output', 'client', 'lib'],
@@ -127,6 +129,31 @@ describe('src', () => {
     const paths = readFileSync(`${root}/../${page}`, 'utf8').match(/(?<=`)(src|test|scripts)\/[a-z_/.]+(?=`)/g) ?? []
     expect(paths.length).toBeGreaterThan(10)
     expect(paths.filter((path) => !existsSync(`${root}/../${path}`))).toEqual([])
+  })
+
+  it.each([
+    ['calls isAtLeast', /\bisAtLeast\b/],
+    ['parses a version', /\b(parseInt|parseFloat|Number|toNaturalSortKey|test|exec)\([^\n]*[vV]ersion\b(?!')/],
+    ['takes a version apart', /[vV]ersion\)?\??\.(split|slice|match|startsWith|localeCompare)\(/],
+    ['orders versions', /[vV]ersion [<>]=? | [<>]=? [\w.]*[vV]ersion\b/],
+    ['compares with a version', / ([<>]=?|[=!]==) '\d+\.\d/],
+  ])('%s only in the table of capabilities and the upgrade rules', (_, pattern) => {
+    const mayCompare = /^(client\/capabilities\.ts|operations\/diagnostics\/upgrade\/)/
+    expect(findSources(pattern).filter((file) => !mayCompare.test(file))).toEqual([])
+  })
+
+  it('uses every capability, by its name or its endpoint', () => {
+    const table = 'client/capabilities.ts'
+    const names = sources.get(table)?.match(/(?<=^ {2})\w+(?=: \{)/gm) ?? []
+    const withEndpoint = Object.entries(features).flatMap(([name, feature]) => ('endpoint' in feature ? [name] : []))
+    const isNamed = (name: string) => findSources(new RegExp(`'${name}'`)).some((file) => file !== table)
+    expect(names).toEqual(expect.arrayContaining([...Object.keys(features), 'nativeMqtt']))
+    expect(names.filter((name) => !withEndpoint.includes(name) && !isNamed(name))).toEqual([])
+  })
+
+  it('claims that nothing was changed only through NothingChanged', () => {
+    // Comments, and the help for exit code 2, may have the phrase.
+    expect(findSources(/^(?!\s*(\/?\*|\/\/|differs: )).*nothing was changed/im)).toEqual(['lib/errors.ts'])
   })
 
   it('has no variable at module level', () => {

@@ -180,7 +180,10 @@ async function importChanges(client: HttpClient, changes: readonly Change[]): Pr
     const items = changes.map(({item}) => toDefinition(kind, item))
     const send = async () => {
       await bulk.create(client, kind.category, items)
-      await bulk.assertCreated(client, kind.category, items)
+      await bulk.assertCreated(client, kind.category, items).catch((error) => {
+        if (error instanceof bulk.ImportSkippedError) client.changes.discardIgnored()
+        throw error
+      })
     }
     await pRetry(send, {retries: 3, minTimeout: 500, shouldRetry: ({error}) => bulk.isVhostPossiblyStarting(error)})
     for (const change of changes) change.result = 'done'

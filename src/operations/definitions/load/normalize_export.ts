@@ -1,8 +1,9 @@
+import {supports} from '../../../client/capabilities.js'
 import {isObject, type Json, type JsonObject} from '../../../lib/json.js'
 
 /** Returns a copy of a definitions export with version-specific quirks corrected. */
 export function normalizeExport(document: JsonObject): JsonObject {
-  const hasMd5Hashes = /^3\.[0-5]\b/.test(String(document.rabbit_version))
+  const hasMd5Hashes = supports(String(document.rabbit_version), 'md5Exports')
   const normalizers: Partial<Record<string, (item: JsonObject) => JsonObject>> = {
     // Up to 3.5, RabbitMQ supported only MD5 hashes, and exports do not name the algorithm.
     users: (user) => (hasMd5Hashes ? {hashing_algorithm: 'rabbit_password_hashing_md5', ...user} : user),

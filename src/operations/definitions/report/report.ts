@@ -45,7 +45,7 @@ export function groupPlanEntries({changes, losses}: Plan): Map<string, PlanEntry
   )
   return new Map(
     names.map((name) => [
-      escapeLineForTerminal(name.replace(/^vhost (?!cluster$)/, '')),
+      escapeLineForTerminal(name.replace(/^vhost (?!(vhost )*cluster$)/, '')),
       [
         ...(groups.get(name) as Change[]).map(toChangeEntry),
         ...losses.filter(({vhost}) => name === `vhost ${vhost}`).map(toLossEntry),

@@ -1,6 +1,6 @@
 import {afterEach, describe, expect, it, vi} from 'vitest'
-
 import {compareSections} from '../../../../src/cli/help/compatibility_pages.js'
+import {HttpClient} from '../../../../src/client/http/client.js'
 import {management} from '../../../helpers/management.js'
 import {mockNetwork} from '../../../helpers/network.js'
 import {run, runAs} from '../../../helpers/run.js'
@@ -443,8 +443,8 @@ describe('options without effect over HTTP', () => {
 
 describe('an internal error', () => {
   const fault = () =>
-    vi.spyOn(URL.prototype, 'origin', 'get').mockImplementation(() => {
-      throw new TypeError('no origin')
+    vi.spyOn(HttpClient, 'connect').mockImplementation(() => {
+      throw new TypeError('no client')
     })
   afterEach(() => void vi.restoreAllMocks())
 

@@ -25,11 +25,11 @@ describe('a connection', () => {
   })
 
   it('to a server that has answered before asks about neither the port nor https', async () => {
-    const answers = `${head}content-length: 2\r\nconnection: close\r\n\r\n[]`
+    const answers = `${head}content-length: 2\r\nconnection: close\r\n\r\n{}`
     let count = 0
     const port = await servers.tcp((socket) => socket.once('data', () => socket.end(count++ === 0 ? answers : '')))
     const client = open(`http://127.0.0.1:${port}`)
-    expect(await client.get('/overview')).toEqual([])
+    expect(await client.get('/overview')).toEqual({})
     const stopped = /(without an answer|refused the connection): it answered before, so the broker .* may have stopped/
     expect((await expectToolError(client.get('/overview'))).message).toMatch(stopped)
     await servers.close()

@@ -57,11 +57,37 @@ describe('the rules of doctor', () => {
     ])
   })
 
+  const node = (name: string, version: string, running = true) => ({
+    name,
+    running,
+    applications: [{name: 'rabbit', version}],
+  })
+
+  it.each<[string, Partial<Snapshot>, RegExp]>([
+    ['a drained node', {nodes: [{name: 'n1', running: true, being_drained: true}]}, /^node n1 is drained/],
+    ['mixed versions', {nodes: [node('n1', '3.13.7'), node('n2', '4.2.5')]}, /\(3\.13\.7 on n1, 4\.2\.5 on n2\)/],
+    [
+      'only the outage of a stopped node',
+      {nodes: [node('n1', '4.2.5'), {...node('n2', '3.13.7', false), being_drained: true}]},
+      /^node n2 does not run$/,
+    ],
+    ['disabled statistics', {lacksStatistics: true}, /not checked: .* management_agent\.disable_metrics_collector/],
+    ['an unsynchronised mirror', {unsynchronisedQueues: [queue('a')]}, /^queue "a" has a mirror that lacks messages/],
+  ])('find %s', (_, facts, sentence) => {
+    expect(say(facts)).toEqual([expect.stringMatching(sentence)])
+  })
+
   it('find queues that do not run', () => {
-    const queues = [queue('a', {state: 'minority'}), queue('b', {state: 'down'}), queue('c')]
+    const queues = [
+      queue('a', {state: 'minority'}),
+      queue('b', {state: 'down', node: 'n2'}),
+      queue('c'),
+      queue('d', {type: 'quorum', members: ['n1', 'n2', 'n3'], online: ['n1']}),
+    ]
     expect(say({queues})).toEqual([
-      'queue "a" has lost most of its members, and waits for them',
-      'queue "b" does not run (down)',
+      'queue "a" has lost quorum',
+      'queue "b" is down on node n2',
+      'queue "d" has lost quorum (offline: n2, n3)',
     ])
   })
 

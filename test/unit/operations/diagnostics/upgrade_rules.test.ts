@@ -71,8 +71,59 @@ interface Case {
   command?: string
 }
 
+/** The state of the nodes is reported even if the cluster already runs the target version. */
+const inAnyUpgrade = (expected: Omit<Case, 'from' | 'to'>): Case[] =>
+  ['4.2.5', '4.3.6'].map((from) => ({from, to: '4.3', ...expected}))
+
 /** For each rule, what it finds. */
 const found: Record<string, Case[]> = {
+  'node-down': inAnyUpgrade({
+    now: {nodes: [{name: 'n1', running: false}]},
+    says: /^node n1 does not run$/,
+    command: 'cluster_status',
+  }),
+  maintenance: inAnyUpgrade({
+    now: {nodes: [{name: 'n1', running: true, being_drained: true}]},
+    says: /^node n1 is drained/,
+    command: 'upgrade revive -n n1',
+  }),
+  partition: inAnyUpgrade({
+    now: {nodes: [{name: 'n1', running: true, partitions: ['n2']}]},
+    says: /^node n1 has lost contact with n2$/,
+    command: 'cluster_status',
+  }),
+  alarm: inAnyUpgrade({
+    now: {alarms: [{node: 'n1', resource: 'memory'}]},
+    says: /^node n1 has a memory alarm/,
+    command: 'diagnostics memory_breakdown -n n1',
+  }),
+  'mixed-versions': inAnyUpgrade({
+    now: {
+      nodes: ['4.2.5', '4.3.6'].map((version, i) => ({
+        name: `n${i + 1}`,
+        running: true,
+        applications: [{name: 'rabbit', version}],
+      })),
+    },
+    says: /different versions \(4\.2\.5 on n1, 4\.3\.6 on n2\)/,
+    command: 'cluster_status',
+  }),
+  'single-member': [
+    {
+      from: '4.1.3',
+      to: '4.2',
+      now: {
+        nodes: threeNodes,
+        queues: [
+          queue('alone', {type: 'quorum', members: ['n1']}),
+          queue('safe', {type: 'quorum', members: ['n1', 'n2', 'n3']}),
+          queue('classic', {members: ['n1']}),
+        ],
+      },
+      says: /^queue "alone" has one member/,
+      command: 'help queues grow',
+    },
+  ],
   'no-way': [
     {from: '4.0.5', to: '3.13', says: /^RabbitMQ cannot go back from 4\.0\.5 to 3\.13$/},
     {from: '3.8.9', to: '4.0', says: /upgrade to 3\.10 first/},

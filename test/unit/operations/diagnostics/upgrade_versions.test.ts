@@ -30,7 +30,7 @@ describe('the way from one release to another', () => {
 
   it('continues with the first release on the way to the newest one', () => {
     const next = ['3.10.8', '3.11.5', '3.13.7', '4.0.5', '4.2.0', '4.3.6', '3.8.9'].map(findNextVersion)
-    expect(next).toEqual(['3.11', '3.11.18', '4.2', '4.2', '4.3', undefined, undefined])
+    expect(next).toEqual(['3.11', '3.11.18', '4.2', '4.2', '4.3', undefined, '4.3'])
   })
 
   it('knows series and their patch releases', () => {

@@ -10,6 +10,7 @@ it('notes of a run are written again after a failure', async () => {
   let name = ''
   const port = await servers.http(({method, url = ''}, response) => {
     const [, parameter] = /global-parameters\/(.+)$/.exec(url) ?? []
+    if (method === 'GET' && url.includes('/queues/')) return response.writeHead(200, brokerHeaders).end('{"items":[]}')
     if (method === 'GET')
       return response.writeHead(200, brokerHeaders).end(JSON.stringify(name ? [{name, value: {}}] : []))
     if (method === 'PUT' && parameter) name = parameter
