@@ -244,6 +244,8 @@ const capabilities = {
   userTagLists: {since: '3.9', source: 'rabbit_auth_backend_internal.erl'},
   /** A quorum queue without a delivery limit requeues at its tail. */
   requeueAtTail: {since: '3.11', source: 'rabbit_fifo.erl'},
+  /** Tags of virtual hosts that are not ASCII are stored unchanged. */
+  unicodeVhostTags: {since: '3.11.5', source: 'rabbit_vhost.erl'},
   /** The header `X-Reason` is decoded as Latin-1 instead of UTF-8. */
   latin1CloseReason: {since: '3.12', source: 'seen on 3.10.8 and 4.0.5'},
   /** MQTT and stream clients count as connections, and MQTT queues are durable or exclusive. */
@@ -262,8 +264,6 @@ const capabilities = {
   defaultDeliveryLimit: {since: '4.0', source: 'release notes of 4.0.1'},
   /** Channels report their global prefetch limit. */
   globalPrefetchReport: {before: '4.0', source: 'seen on 3.13.7 and 4.0.5'},
-  /** Tags that are not ASCII are stored unchanged. */
-  unicodeTags: {since: '4.0', source: 'seen on 3.10.8 and 4.0.5'},
   /** A policy with `queue-leader-locator` applies to classic queues. */
   classicLeaderLocator: {since: '4.0', source: 'rabbit_classic_queue.erl'},
   /** The list of deprecated features says which are denied. */
@@ -284,43 +284,51 @@ const capabilities = {
   raftQueueTypes: {since: '4.3', source: 'seen on 4.3.6'},
 
   /** `cluster_status` shows CPU cores. */
-  cliCpuCores: {since: '3.10.18', source: 'deps/rabbitmq_cli'},
+  cliCpuCores: {since: ['3.10.18', '3.11.9'], source: 'deps/rabbitmq_cli'},
+  /** `report` lists the operator policy and the effective policy of queues. */
+  cliPolicyColumns: {since: ['3.9.27', '3.10.13', '3.11.5'], source: 'deps/rabbitmq_cli'},
+  /** The error for invalid JSON quotes the text. */
+  cliQuotesInvalidJson: {since: '3.11', source: 'rabbit_policy.erl'},
   /** The commands for super streams are not called experimental. */
   cliStableSuperStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
   /** `await_online_quorum_plus_one` names streams too. */
   cliWaitsForStreams: {since: '3.11', source: 'deps/rabbitmq_cli'},
+  /** An unknown queue is reported as `Object … was not found` (65). */
+  cliObjectNotFound: {since: '3.11.16', source: 'deps/rabbitmq_cli'},
+  /** `import_definitions` refers to the logs. */
+  cliImportAdvice: {since: ['3.11.27', '3.12.11'], source: 'deps/rabbitmq_cli'},
   /** `check_if_node_is_quorum_critical` names streams too. */
   cliChecksStreams: {since: '3.12', source: 'deps/rabbitmq_cli'},
   /** `check_port_connectivity` explains how it resolves the address. */
   cliNamesAddress: {since: '3.12', source: 'deps/rabbitmq_cli'},
   /** Deleting an unknown user, or its permissions, is not an error. */
-  cliIgnoresMissingUsers: {since: '3.13', source: 'deps/rabbitmq_cli'},
-  /** An unknown queue is reported as `Object … was not found` (65). */
-  cliObjectNotFound: {since: '3.13', source: 'deps/rabbitmq_cli'},
-  /** The errors of super streams quote text as `~c"text"`. */
-  cliSuperStreamSigils: {since: '3.13', source: 'deps/rabbitmq_cli'},
+  cliIgnoresMissingUsers: {since: '3.12', source: 'rabbit_auth_backend_internal.erl'},
+  /** Errors quote text as `~c"text"`. This follows the version of Elixir that a package was built with. */
+  cliSigils: {since: '3.12', source: 'seen on 3.10.8 and 3.12.13'},
+  /** An unmet condition of `delete_queue` is an AMQP error instead of a usage error. */
+  cliAmqpErrors: {since: '3.12.5', source: 'deps/rabbitmq_cli'},
+  /** The lists of stream clients have the column `node`. */
+  cliStreamNodeColumn: {since: '3.12.7', source: 'deps/rabbitmq_stream'},
   /** `node_health_check` does nothing. */
   cliNoNodeHealthCheck: {since: '3.13', source: 'deps/rabbitmq_cli'},
-  /** Other errors quote text as `~c"text"`. */
-  cliSigils: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** Invalid JSON is reported with advice on quoting. */
-  cliQuotingAdvice: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** An unmet condition of `delete_queue` is an AMQP error instead of a usage error. */
-  cliAmqpErrors: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** `status` names the units mib, gib and tib. */
+  cliBinaryUnits: {since: '3.13', source: 'deps/rabbitmq_cli'},
+  /** `shovel_status` lists the shovels of all nodes. */
+  cliClusterWideShovels: {since: '3.13.2', source: 'deps/rabbitmq_shovel'},
+  /** `delete_shovel` says that it deletes the parameter of a shovel that it does not find. */
+  cliDeletesShovelParameter: {since: '3.13.3', source: 'deps/rabbitmq_shovel'},
+  /** `status` links to the support policy instead of saying whether the series is supported. */
+  cliSupportLink: {since: '3.13.4', source: 'deps/rabbitmq_cli'},
+  /** The errors of `enable_feature_flag` name the option `--experimental` instead of `--opt-in`. */
+  cliExperimentalOption: {since: '3.13.7', before: '4.0', source: 'deps/rabbitmq_cli'},
   /** A classic queue has a leader and a member. */
   cliClassicLeaders: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** `report` lists the operator policy and the effective policy of queues. */
-  cliPolicyColumns: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** The lists of plugins have their present columns. */
-  cliCurrentPluginColumns: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** The commands for shovels act on all nodes. */
-  cliClusterWideShovels: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** `status` shows node tags and a link to the support policy, and no sockets. */
-  cliNodeTags: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** `status` names the units mib, gib and tib. */
-  cliBinaryUnits: {since: '4.0', source: 'deps/rabbitmq_cli'},
-  /** `import_definitions` refers to the logs. */
-  cliImportAdvice: {since: '4.0', source: 'deps/rabbitmq_cli'},
+  /** `list_connections` has replaced the list of the plugin for AMQP 1.0. */
+  cliNativeAmqp10: {since: '4.0', source: 'release notes of 4.0.1'},
+  /** `status` shows sockets. */
+  cliSockets: {before: '4.0', source: 'deps/rabbitmq_cli'},
+  /** `status` shows node tags. */
+  cliNodeTags: {since: '4.0.4', source: 'deps/rabbitmq_cli'},
   /** `delete_member` has its own message for a classic queue. */
   cliDeleteMemberMessage: {since: '4.0.8', source: 'deps/rabbitmq_cli'},
   /** `delete_queue` reports an unknown queue as `No such queue was found`. */

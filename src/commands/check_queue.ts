@@ -4,7 +4,6 @@ import {repeatable, timeout, vhost} from '../cli/parser/flags.js'
 import {parseCondition, Selection} from '../cli/views/conditions.js'
 import {queueColumns} from '../cli/views/queues.js'
 import {ignoreNotFound} from '../client/api/broker_errors.js'
-import * as nodes from '../client/api/nodes.js'
 import {describeOutage, withOutageState} from '../client/api/queue_counts.js'
 import * as queues from '../client/api/queues.js'
 import {listUnavailable} from '../client/api/unavailable_queues.js'
@@ -64,9 +63,7 @@ export default class CheckQueue extends CheckCommand<typeof CheckQueue> {
     const fields = [...new Set(['name', ...this.expected.requiredFields])]
     const queue = await ignoreNotFound(queues.find(this.client, vhost, name, fields))
     if (!queue) return fail(`there is no queue '${name}' in vhost '${vhost}'.`)
-    const outage = (await nodes.areAllInService(this.client))
-      ? undefined
-      : (await listUnavailable(this.client, vhost)).find((each) => each.name === name)
+    const outage = (await listUnavailable(this.client, vhost)).find((each) => each.name === name)
     if (outage && !fields.includes('state')) return fail(`${describeOutage(outage)}.`)
     const violations = this.expected.listViolations(outage ? withOutageState(outage) : queue)
     return violations.length > 0

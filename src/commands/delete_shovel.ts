@@ -37,8 +37,8 @@ export default class DeleteShovel extends ApiCommand<typeof DeleteShovel> {
       if (force && HttpError.is(error, 400, 401, 403))
         this.io.error('Note: the management API cannot force a deletion: set --via to do so.')
       if (!(error instanceof ShovelNotFound)) throw error
-      const isNew = await nodeSupports(this.client, 'cliClusterWideShovels')
-      throw ToolError.block(formatShovelNotFound(await this.node(), vhost, isNew), 'unavailable')
+      const mentionsParameter = await nodeSupports(this.client, 'cliDeletesShovelParameter')
+      throw ToolError.block(formatShovelNotFound(await this.node(), vhost, mentionsParameter), 'unavailable')
     }
   }
 }

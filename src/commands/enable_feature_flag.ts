@@ -4,6 +4,7 @@ import {ActionCommand} from '../cli/base/action.js'
 import {FeatureFlagUnsupported} from '../client/api/broker_errors.js'
 import * as features from '../client/api/features.js'
 import * as nodeVersions from '../client/api/node_versions.js'
+import {nodeSupports} from '../client/api/versions.js'
 import {ignoreError, ToolError, UsageError} from '../lib/errors.js'
 
 export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatureFlag> {
@@ -37,7 +38,10 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
   protected override async perform() {
     const {feature_flag: name} = this.args
     const hasOptedIn = this.flags['opt-in'] || this.flags.experimental
-    if (name === 'all' && hasOptedIn) throw ToolError.block(optInMessage, 'usage')
+    if (name === 'all' && hasOptedIn) {
+      const isOldOption = !this.flags['opt-in'] && (await nodeSupports(this.client, 'cliExperimentalOption'))
+      throw ToolError.block(isOldOption ? experimentalMessage : optInMessage, 'usage')
+    }
     try {
       await (name === 'all' ? this.enableAll() : features.enableFlag(this.client, name, hasOptedIn))
     } catch (error) {
@@ -59,6 +63,9 @@ export default class EnableFeatureFlag extends ActionCommand<typeof EnableFeatur
       )
   }
 }
+
+const experimentalMessage =
+  '`--experimental` flag is not allowed when enabling all feature flags.\nUse --experimental with a specific feature flag if you want to enable an experimental feature.'
 
 /** "if to enable" is a typo in rabbitmqctl. */
 const optInMessage =

@@ -13,7 +13,7 @@ const commonColumns = splitNames(
 )
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: ['pid', ...commonColumns], defaults: ['pid']},
+  legacy: {without: 'cliNativeAmqp10', all: ['pid', ...commonColumns], defaults: ['pid']},
   current: {all: ['conn_name', ...commonColumns], defaults: ['conn_name', 'user']},
 }
 

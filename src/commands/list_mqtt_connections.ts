@@ -12,7 +12,7 @@ const legacyColumns = splitNames(
 )
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: legacyColumns, defaults: ['client_id', 'conn_name']},
+  legacy: {without: 'nativeMqtt', all: legacyColumns, defaults: ['client_id', 'conn_name']},
   current: nativeMqttColumnSet,
 }
 

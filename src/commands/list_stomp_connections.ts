@@ -13,9 +13,8 @@ const all = splitNames(
   'peer_addr host port peer_host peer_port protocol channels channel_max frame_max client_properties ssl ssl_protocol',
   'ssl_key_exchange ssl_cipher ssl_hash',
 )
-const set = {all, defaults: ['session_id', 'conn_name']}
 
-const columnSets: PluginColumnSets = {legacy: set, current: set}
+const columnSets: PluginColumnSets = {current: {all, defaults: ['session_id', 'conn_name']}}
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections, Connection> {
   static override summary = 'List STOMP connections'

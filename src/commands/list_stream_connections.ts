@@ -16,7 +16,11 @@ const all = splitNames(
 )
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: all.filter((name) => !['pid', 'node'].includes(name)), defaults: ['conn_name']},
+  legacy: {
+    without: 'cliStreamNodeColumn',
+    all: all.filter((name) => !['pid', 'node'].includes(name)),
+    defaults: ['conn_name'],
+  },
   current: {all, defaults: ['node', 'conn_name']},
 }
 

@@ -14,7 +14,7 @@ const legacyColumns = ['connection_pid', ...commonColumns, 'properties']
 const current = [...commonColumns, 'active', 'activity_status', 'properties']
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: legacyColumns, defaults: legacyColumns},
+  legacy: {without: 'cliStreamNodeColumn', all: legacyColumns, defaults: legacyColumns},
   current: {all: ['connection_pid', 'node', ...current], defaults: current},
 }
 

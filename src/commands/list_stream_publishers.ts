@@ -20,7 +20,7 @@ const commonColumns = [
 const legacyColumns = ['connection_pid', ...commonColumns]
 
 const columnSets: PluginColumnSets = {
-  legacy: {all: legacyColumns, defaults: legacyColumns},
+  legacy: {without: 'cliStreamNodeColumn', all: legacyColumns, defaults: legacyColumns},
   current: {all: ['connection_pid', 'node', ...commonColumns], defaults: commonColumns},
 }
 

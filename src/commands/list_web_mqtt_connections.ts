@@ -4,7 +4,7 @@ import {mqttColumns, nativeMqttColumnSet} from '../cli/views/mqtt.js'
 import * as connections from '../client/api/connections.js'
 import {toNaturalSortKey} from '../lib/byte_order.js'
 
-const columnSets: PluginColumnSets = {legacy: nativeMqttColumnSet, current: nativeMqttColumnSet}
+const columnSets: PluginColumnSets = {current: nativeMqttColumnSet}
 
 export default class ListWebMqttConnections extends ListCommand<typeof ListWebMqttConnections, connections.Connection> {
   static override summary = 'List MQTT connections over WebSockets'

@@ -26,7 +26,7 @@ export default class ShovelStatus extends ApiCommand<typeof ShovelStatus> {
 
   protected override async work() {
     const all = await shovels.list(this.client)
-    // Up to 3.x rabbitmqctl lists only the shovels of the node itself.
+    // Before 3.13.2 rabbitmqctl lists only the shovels of the node itself.
     const isNodeLocal = all.length > 0 && !(await nodeSupports(this.client, 'cliClusterWideShovels'))
     const listed = isNodeLocal ? all.filter(({node}) => node === this.flags.node) : all
     await this.warnOfHiddenShovels()

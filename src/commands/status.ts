@@ -35,7 +35,7 @@ export default class Status extends ApiCommand<typeof Status> {
     if (!isUnit(this.flags.unit)) throw this.createUnitError('bytes, mb, mib, gb, gib, tb, tib')
   }
 
-  /** Up to 3.x rabbitmqctl names fewer units in this error; without a broker the newest text is used. */
+  /** Up to 3.12 rabbitmqctl names fewer units in this error; without a broker the newest text is used. */
   override async catch(error: Error) {
     const isUnknown = error instanceof UsageError && !this.recording && this.flags && !isUnit(this.flags.unit)
     const hasBinaryUnits = !isUnknown || (await this.hasBinaryUnits().catch(() => true))

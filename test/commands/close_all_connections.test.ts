@@ -136,6 +136,10 @@ describe('close_all_connections', () => {
     list().reply(200, open)
     remove('a').reply(204)
     remove('c').reply(500, {error: 'Internal Server Error', reason: 'noproc'})
+    management()
+      .get('/api/connections')
+      .query({disable_stats: 'true', columns: 'name'})
+      .reply(200, [{name: 'c'}])
     remove('d').reply(204)
     expect(await run(...words)).toEqual({
       exitCode: 3,

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest'
 
-import {management, mockOverview, mockWhoami} from '../helpers/management.js'
+import {management, mockWhoami} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
 
 const get = (columns?: string) =>
@@ -20,7 +20,6 @@ const words = ['list_stomp_connections', '--formatter', 'json']
 
 describe('list_stomp_connections', () => {
   it('lists only STOMP connections, without their sessions', async () => {
-    mockOverview()
     get('name').reply(200, [{name: 'x', protocol: 'MQTT 5-0'}, {name: 'z'}, connection])
     expect(await run('list_stomp_connections')).toEqual({
       exitCode: 0,
@@ -43,7 +42,6 @@ describe('list_stomp_connections', () => {
   }
 
   it('prints all columns with -V', async () => {
-    mockOverview()
     get().reply(200, [connection])
     const {stdout} = await run(...words, '-V')
     expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(24)

@@ -35,9 +35,12 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
   ]
   const argv = [command, '--formatter', 'json']
 
+  // list_web_mqtt_connections has the same columns on all versions, so it does not ask for the version.
+  const hasLegacyColumns = command === 'list_mqtt_connections'
+
   for (const version of ['3.10.8', '4.3.6']) {
     it(`lists only connections of its protocol, with their clients, on ${version}`, async () => {
-      mockOverview(version)
+      if (hasLegacyColumns) mockOverview(version)
       get('name,client_properties').reply(200, [...otherConnections, {...connection, protocol: protocols[1]}])
       expect(await run(command)).toEqual({
         exitCode: 0,
@@ -79,7 +82,7 @@ export function testMqttList({command, banner, protocols, otherProtocol}: MqttLi
     ['4.3.6', 30],
   ] as const) {
     it(`prints the columns of ${version} with -V`, async () => {
-      mockOverview(version)
+      if (hasLegacyColumns) mockOverview(version)
       get().reply(200, [connection])
       const {stdout} = await run(...argv, '-V')
       expect(Object.keys(JSON.parse(stdout)[0]).length).toBe(count)

@@ -14,10 +14,11 @@ import {
 import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
-const isOld = release.startsWith('3.')
-const hasProtection = !isOld && release !== '4.0.5'
+const isOld = release === '3.10.8'
+const hasProtection = isVersionAtLeast('4.0.6')
 const {create, prepare, state, clear} = createAccessFixture(broker)
 
 beforeAll(create)
@@ -249,7 +250,7 @@ describe.runIf(isOld)('on a release without the command', () => {
       const {exitCode, stderr} = await runRmqctl(broker, args)
       expect(exitCode).toBe(65)
       expect(stderr).toMatch(
-        /^Error: the management API of this release would garble the tag '[äö]', so nothing was changed: use another tag\.\n$/,
+        /^Error: the management API of this release would garble the tag '[äö]': use another tag\.\n$/,
       )
       expect(await state()).toEqual(before)
     }
@@ -281,7 +282,7 @@ it('does not send a tag that the API trims', async () => {
   const {exitCode, stderr} = await runRmqctl(broker, ['set_vhost_tags', vhost, 'a', ' b'])
   expect({exitCode, stderr}).toEqual({
     exitCode: 65,
-    stderr: "Error: the management API would trim the tag ' b', so nothing was changed: use another tag.\n",
+    stderr: "Error: the management API would trim the tag ' b': use another tag.\n",
   })
   expect(await state()).toEqual(before)
 })

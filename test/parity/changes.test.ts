@@ -8,7 +8,7 @@ import {broker} from '../helpers/live/shared_broker.js'
 import {clearState, namePrefix, snapshotState} from '../helpers/live/state.js'
 import {runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const isOld = inject('release').startsWith('3.')
+const isOld = inject('release') === '3.10.8'
 
 const user = `${namePrefix} ä/b "c"`
 const vhost = `${namePrefix} v/ä "1"`
@@ -47,7 +47,7 @@ const cases: ParityCase[] = [
     args: ['add_vhost', `${namePrefix}_v`, '--default-queue-type', 'bogus'],
     differs: {
       reason: 'rmqctl checks it before the banner, as 4.3 does',
-      on: ['3.10.8', '4.0.5', '4.2.5'],
+      on: ['3.10.8', '3.13.7', '4.0.5', '4.2.5'],
       exitCode: 65,
       stdout: '',
       stderr: /Default queue type must be one of/,
@@ -128,7 +128,7 @@ const cases: ParityCase[] = [
   {args: ['clear_permissions', '-p', nowhere, nobody]},
 ]
 
-/** The script of 4.x decides by the number of words, including options, whether the tool needs stdin. */
+/** From 3.13.7 on, the script decides by the number of words, including options, whether the tool needs stdin. */
 const quietWithInput: ParityCase[] = [
   {args: ['add_user', `${namePrefix}_u`, '-q'], stdin: 's3cret'},
   {args: ['authenticate_user', user, '-q'], stdin: 's3cret\n'},
@@ -142,11 +142,11 @@ describe('side by side: changes', () => {
 describe('tags that the API would change', () => {
   beforeAll(prepare)
 
-  const trimmed = "Error: the management API would trim the tag ' x', so nothing was changed: use another tag.\n"
-  const garbled =
-    "Error: the management API of this release would garble the tag 'ä', so nothing was changed: use another tag.\n"
+  const trimmed = "Error: the management API would trim the tag ' x': use another tag.\n"
+  const garbled = "Error: the management API of this release would garble the tag 'ä': use another tag.\n"
   for (const [args, stderr] of [
     [['set_user_tags', user, 'a', ' x'], trimmed],
+    [['set_user_tags', user, 'ä'], "Error: the management API would garble the tag 'ä': use another tag.\n"],
     ...(isOld ? [[['add_vhost', `${namePrefix}_v`, '--tags', 'a, ä'], garbled] as const] : []),
   ] as const) {
     it(`refuses ${args.join(' ')}`, async () => {
@@ -155,6 +155,12 @@ describe('tags that the API would change', () => {
       expect(await snapshotState(broker)).toEqual(before)
     })
   }
+
+  it('has a reason to refuse a non-ASCII tag of a user', async () => {
+    const path = `/users/${namePrefix}_nopassword`
+    await callApi(broker, 'PUT', path, {password_hash: '', tags: 'ä'})
+    expect((await callApi(broker, 'GET', path)).body.tags).toEqual(['Ã¤'])
+  })
 
   it('refuses to change the password of a user who has such a tag', async () => {
     await runRabbitmqctl(broker, ['set_user_tags', user, ' x'])

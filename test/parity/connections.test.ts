@@ -8,7 +8,14 @@ import {callApi} from '../helpers/broker/api.js'
 import {startBroker} from '../helpers/broker/index.js'
 import {openStreamConnection, waitForBroker, waitForNoConnections} from '../helpers/live/clients.js'
 import {compareChanges, compareOutcomes, type ParityCase} from '../helpers/live/compare.js'
-import {asRmqctl, normalizeStderr, runRabbitmqctl, runRmqctl, spawnRmqctl} from '../helpers/live/tools.js'
+import {
+  asRmqctl,
+  normalizeStderr,
+  recordDifference,
+  runRabbitmqctl,
+  runRmqctl,
+  spawnRmqctl,
+} from '../helpers/live/tools.js'
 
 // These tests count all connections of a node. On the shared broker, 3.10.8 sometimes goes on listing an internal connection of an
 // earlier test, even after its virtual host was deleted.
@@ -111,15 +118,34 @@ describe('side by side: close_connection', () => {
     })
   }
 
-  it('tells the client all characters on 3.10.8, and only Latin-1 on later releases', async () => {
-    const {own, original, stderr} = await closed('schön ключ 🐰')
-    expect(original).toContain('schön ключ 🐰')
-    if (isOld) expect(own).toBe(original)
-    else {
-      expect(own).toBe(original?.replace('ключ 🐰', '???? ?'))
-      expect(stderr).toBe('Warning: the management API cannot carry this reason; clients are told "schön ???? ?".\n')
-    }
-  })
+  const warning = 'Warning: the management API cannot carry this reason; clients are told "schön ???? ?".\n'
+  const failsBeyondLatin1 = inject('release') === '3.13.7'
+
+  it.runIf(failsBeyondLatin1)(
+    'tells the client the Latin-1 characters of a reason at which the original fails',
+    async () => {
+      recordDifference('the original of 3.13.7 fails at a reason that is not Latin-1')
+      const [one, other] = [await Client.open(), await Client.open()]
+      const original = await runRabbitmqctl(broker, ['close_connection', await pidOf(other.name), 'schön ключ 🐰'])
+      expect(original.exitCode).toBe(69)
+      const own = await runRmqctl(broker, ['close_connection', one.name, 'schön ключ 🐰'], asRmqctl)
+      expect(own).toMatchObject({exitCode: 0, stderr: warning})
+      expect(await one.state()).toMatch(/CONNECTION_FORCED - sch.n \?{4} \?/)
+    },
+  )
+
+  it.skipIf(failsBeyondLatin1)(
+    'tells the client all characters on 3.10.8, and only Latin-1 on later releases',
+    async () => {
+      const {own, original, stderr} = await closed('schön ключ 🐰')
+      expect(original).toContain('schön ключ 🐰')
+      if (isOld) expect(own).toBe(original)
+      else {
+        expect(own).toBe(original?.replace('ключ 🐰', '???? ?'))
+        expect(stderr).toBe(warning)
+      }
+    },
+  )
 
   it('tells the client the reason in one line', async () => {
     const {own, original, stderr} = await closed('one\ntwo ')

@@ -8,6 +8,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {type StartedBroker, startBroker} from '../helpers/broker/index.js'
 import {compareOutcomes} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {omitUndefinedQueueTypes} from '../helpers/live/state.js'
 import {createToolLink, normalizeStderr, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
 const release = inject('release')
@@ -82,7 +83,7 @@ const textOf = (value: unknown) =>
 
 async function state() {
   const {body: definitions} = await callApi(own, 'GET', '/definitions')
-  const {body: vhosts} = await callApi(own, 'GET', '/vhosts')
+  const vhosts = omitUndefinedQueueTypes((await callApi(own, 'GET', '/vhosts')).body)
   const categories = Object.entries(definitions).filter(([name, items]) => name !== 'vhosts' && Array.isArray(items))
   return {
     ...Object.fromEntries(categories.map(([name, items]) => [name, (items as unknown[]).sort(byText)])),

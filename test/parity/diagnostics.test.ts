@@ -9,13 +9,14 @@ import {
 } from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
 const tool = 'rabbitmq-diagnostics'
 const variations = [[], ['-q'], ['-s'], ['--formatter', 'json'], ['--formatter', 'table']]
 
 const isOld = release === '3.10.8'
-const lacksChecks = isOld || release === '4.0.5'
+const lacksChecks = !isVersionAtLeast('4.2')
 
 /** On 4.x the tools print extra text between the results. */
 const unlessOld = (differs: KnownDifference) => (isOld ? {} : {differs})

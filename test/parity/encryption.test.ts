@@ -19,11 +19,13 @@ import {
   runRabbitmqctl,
   runRmqctl,
 } from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 import {mainBundle} from '../helpers/paths.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
-const hasConfValues = !isOld
+/** 4.0 added commands for rabbitmq.conf, and changed the banners and errors of the others. */
+const hasConfValues = isVersionAtLeast('4.0')
 
 /** Runs many command lines in one process of rmqctl, with all algorithms that OpenSSL calls legacy. */
 async function oursLegacy(lines: string[][]): Promise<string[]> {
@@ -111,7 +113,7 @@ describe('each tool decrypts what the other has encrypted', {timeout: 300_000}, 
 
 describe('lists', () => {
   // The list of ciphers is complete from 4.x on, that of hashes from a later release on.
-  const hasSame = {list_ciphers: !isOld, list_hashes: release === '4.3'}
+  const hasSame = {list_ciphers: isVersionAtLeast('4.0'), list_hashes: release === '4.3'}
   for (const [command, isSame] of Object.entries(hasSame).filter(([command]) => !isOld || command === 'list_hashes')) {
     it(`${command} prints the names of the newest release`, async () => {
       const [mine] = (await oursLegacy([[command]])) as [string]
@@ -213,11 +215,11 @@ describe('encode and decode', () => {
       args: ['decode', `<<"${base64}">>`, 'pw'],
       differs: {
         reason: 'the banners are those of newer releases',
-        on: '3.10.8',
+        on: ['3.10.8', '3.13.7'],
         stdout: 'Decrypting an advanced.config (Erlang term) value...\n<<"guest">>\n',
       },
     },
-    ...(isOld ? named.flatMap(([, lines]) => lines.map((args): ParityCase => ({args}))) : []),
+    ...(hasConfValues ? [] : named.flatMap(([, lines]) => lines.map((args): ParityCase => ({args})))),
     {args: ['decode']},
     {args: ['decode', '--iterations', '0']},
     // Without other words there are no secrets to repeat, and stdin is not read before the options are checked.
@@ -227,13 +229,13 @@ describe('encode and decode', () => {
     {args: ['encode', '--iterations', '0'], stdin: 'foo\npw\n'},
     ...[['encode', 'foo'], ['encode']].flatMap((args): ParityCase[] => [
       {args: ['-q', ...args], stdin: ''},
-      ...(isOld ? [] : [{args, stdin: ''}]),
+      ...(hasConfValues ? [{args, stdin: ''}] : []),
     ]),
     {args: ['-q', 'encode'], stdin: 'foo\npw\n', normalize: (text) => text.replace(/<<"[\w+/=]{64}">>/, '<<...>>')},
     {args: ['list_ciphers', 'x']},
     {args: ['list_hashes', 'x']},
   ])
-  if (!isOld) describeTraces()
+  if (hasConfValues) describeTraces()
   describeMasks()
 })
 

@@ -14,9 +14,11 @@ import {
   runRmqctl,
   toSortedRows,
 } from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
+const hasOptIn = isVersionAtLeast('4.0')
 
 const json = ['--formatter', 'json']
 const table = ['--formatter', 'table']
@@ -39,13 +41,10 @@ describe('feature flags', () => {
     ...['bogus', 'ä/b "c"', '..', '日本'].map((name) => ({args: ['enable_feature_flag', name]})),
     {args: ['enable_feature_flag', 'bogus', ...json]},
     // Usage and options are those of the newest release.
-    ...(isOld
-      ? []
-      : [
-          ['enable_feature_flag', ''],
-          ...['--opt-in', '--experimental', '-o', '-e'].map((option) => ['enable_feature_flag', 'all', option]),
-        ]
-    ).map((args) => ({args})),
+    ...(hasOptIn ? [{args: ['enable_feature_flag', '']}] : []),
+    ...[...(isOld ? [] : ['--experimental', '-e']), ...(hasOptIn ? ['--opt-in', '-o'] : [])].map((option) => ({
+      args: ['enable_feature_flag', 'all', option],
+    })),
   ])
 })
 
@@ -108,9 +107,18 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
     await expectAlike(['list_deprecated_features', '--used', ...json])
   })
 
+  /** 3.13 does not detect the use of transient queues. */
+  const used = isVersionAtLeast('4.0')
+    ? {name: 'transient_nonexcl_queues', path: '/queues/%2F/ftr', body: {durable: false}}
+    : {
+        name: 'classic_queue_mirroring',
+        path: '/policies/%2F/ftr',
+        body: {pattern: '^ftr', definition: {'ha-mode': 'all'}},
+      }
+
   it('reports that a deprecated feature is in use', async () => {
     // 4.3 refuses to declare such a queue, unless its settings allow it.
-    const {status} = await callApi(own, 'PUT', '/queues/%2F/ftr', {durable: false})
+    const {status} = await callApi(own, 'PUT', used.path, used.body)
     expect(status).toBe(201)
     for (const more of [[], ['-q'], ['-s'], json]) {
       expect(await expectAlike([check, ...more], tool)).toMatchObject({exitCode: 69})
@@ -120,8 +128,8 @@ describe.skipIf(isOld)('a broker with features of its own', () => {
   it('lists the deprecated feature in use', async () => {
     recordDifference('the original calls a function that the node lacks, and lists nothing')
     const {stdout} = await expectAlike(['list_deprecated_features', '--used', '-s', 'name', ...table], tool, false)
-    expect(stdout).toBe('transient_nonexcl_queues\n')
-    await callApi(own, 'DELETE', '/queues/%2F/ftr')
+    expect(stdout).toBe(`${used.name}\n`)
+    await callApi(own, 'DELETE', used.path)
   })
 
   it('enables a stable flag', async () => {

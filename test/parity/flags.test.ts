@@ -11,6 +11,7 @@ import {
 } from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const isOld = inject('release') === '3.10.8'
 
@@ -48,15 +49,15 @@ const one: [tool: string, ...words: string[]][] = [
   ['rabbitmqctl', 'close_all_user_connections', 'nosuch', 'why'],
   [streams, 'delete_super_stream', 'nosuch'],
   [queues, 'quorum_status', 'nope'],
-  ...(isOld
-    ? [
-        ['rabbitmqctl', 'sync_queue', 'nosuch'] as [string, string, string],
-        ['rabbitmqctl', 'cancel_sync_queue', 'nosuch'] as [string, string, string],
-      ]
-    : [[streams, 'list_stream_tracking', 'nosuch'] as [string, string, string]]),
+  ...(isVersionAtLeast('4.0') ? [] : ['sync_queue', 'cancel_sync_queue']).map((name): [string, string, string] => [
+    'rabbitmqctl',
+    name,
+    'nosuch',
+  ]),
+  ...(isOld ? [] : [[streams, 'list_stream_tracking', 'nosuch'] as [string, string, string]]),
 ]
 
-/** JSON keys have no order from 4.x on, and usage lines differ between releases. */
+/** JSON keys have no order after 3.10.8, and usage lines differ between releases. */
 const steady = (text: string) => sortJsonKeys(stripUsage(text))
 
 const withOptions = (lines: typeof one): ParityCase[] =>

@@ -1,16 +1,20 @@
-import {afterAll, beforeAll, describe, expect, inject, it} from 'vitest'
+import {afterAll, beforeAll, describe, expect, it} from 'vitest'
 
 import {callApi} from '../helpers/broker/api.js'
+import {compareOutcomes, compareRows} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
-const isOld = inject('release') === '3.10.8'
-const link = createToolLink('rabbitmq-diagnostics')
+const hasMirroring = !isVersionAtLeast('4.0')
+/** Only 3.13 has both the commands and policies that mirror. */
+const isComparable = hasMirroring && isVersionAtLeast('3.13')
+const tool = 'rabbitmq-diagnostics'
+const link = createToolLink(tool)
 const check = 'check_if_cluster_has_classic_queue_mirroring_policy'
 const lists = ['list_policies_with_classic_queue_mirroring', 'list_operator_policies_with_classic_queue_mirroring']
 
-/** The releases that have these commands, 3.13 and later, cannot run here with policies that mirror. */
-describe.runIf(isOld)('policies that mirror classic queues', () => {
+describe.runIf(hasMirroring)('policies that mirror classic queues', () => {
   const vhost = 'mip a/ä'
   const segment = encodeURIComponent(vhost)
   beforeAll(async () => {
@@ -23,6 +27,18 @@ describe.runIf(isOld)('policies that mirror classic queues', () => {
     })
   })
   afterAll(() => callApi(broker, 'DELETE', `/vhosts/${segment}`))
+
+  if (isComparable) {
+    const differs = {reason: 'the original prints a definition as lists of two', stdout: /"definition":\{"ha-mode":/}
+    compareRows(broker, [
+      ...lists.flatMap((name) => [
+        {tool, args: [name]},
+        {tool, args: [name, '--formatter', 'table']},
+      ]),
+      {tool, args: [lists[0] as string, '--formatter', 'json'], differs},
+    ])
+    compareOutcomes(broker, [{tool, args: [check]}])
+  }
 
   it('are listed, and removed without other settings', async () => {
     const listed = await runRmqctl(broker, ['-s', lists[0] as string], {link})
@@ -42,6 +58,12 @@ describe.runIf(isOld)('policies that mirror classic queues', () => {
 })
 
 describe('without such policies', () => {
+  if (isComparable)
+    compareOutcomes(
+      broker,
+      [...lists, check].map((name) => ({tool, args: [name]})),
+    )
+
   for (const name of lists)
     it(`${name} prints an empty list`, async () => {
       expect(await runRmqctl(broker, ['-q', name], {link})).toEqual({exitCode: 0, stdout: '\n', stderr: ''})
@@ -52,8 +74,8 @@ describe('without such policies', () => {
     expect(await runRmqctl(broker, ['-q', check], {link})).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
-  it.skipIf(isOld)('the check of the original fails, because the node lacks its function', async () => {
-    const {exitCode, stderr} = await broker.tool('rabbitmq-diagnostics', [check])
+  it.skipIf(hasMirroring)('the check of the original fails, because the node lacks its function', async () => {
+    const {exitCode, stderr} = await broker.tool(tool, [check])
     expect(exitCode).toBe(69)
     expect(stderr).toContain('undef')
   })

@@ -8,6 +8,7 @@ import {callApi} from '../helpers/broker/api.js'
 import {skipRedundantPrepare} from '../helpers/live/compare.js'
 import {emptyVhost} from '../helpers/live/empty_vhost.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {omitUndefinedQueueTypes} from '../helpers/live/state.js'
 import {
   expectSame,
   formatTitle,
@@ -67,7 +68,7 @@ async function countMessages() {
 
 /** Reads everything that a command may have changed. Hashes of passwords have a salt, so their user logs in instead. */
 async function state() {
-  const definitions = (await get('/definitions')) as Record<string, Item[]>
+  const definitions: Record<string, Item[]> = omitUndefinedQueueTypes(await get('/definitions'))
   const isOwn = (item: Item) => [item.vhost, item.name, item.user].some((name) => String(name).startsWith('adm'))
   const kept = Object.entries(definitions).filter(([, items]) => Array.isArray(items))
   const loggedIn = await Promise.all(

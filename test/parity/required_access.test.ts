@@ -255,7 +255,7 @@ it('has a line for each command that needs a tag', () => {
 
 /** Some releases answer these requests for every user; others do not. */
 const isLenient = (args: string[]) =>
-  isVersionAtLeast('4.0') &&
+  isVersionAtLeast('3.13') &&
   !isVersionAtLeast('4.3') &&
   args.some((word) => word === 'quorum_status' || word === 'list_stream_tracking')
 

@@ -8,14 +8,16 @@ import {closeAllConnections, waitForBroker} from '../helpers/live/clients.js'
 import {compareOutcomes, type KnownDifference, type ParityCase, pollComparison} from '../helpers/live/compare.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {createToolLink, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
+const hasTags = isVersionAtLeast('4.0.4')
 
 /** Lines and members that the API lacks. */
 const beyond = isOld
   ? /^(OS|Crypto library|Enabled plugin file|Raft data directory): .*$/
-  : release.startsWith('4.0')
+  : !isVersionAtLeast('4.2')
     ? /^(OS|Crypto library): .*$/
     : /^(OS): .*$/
 const ofObject = ['os', 'vm_memory_high_watermark_setting', 'file_descriptors', 'release_series_support_status']
@@ -70,7 +72,7 @@ beforeAll(async () => {
   await closeAllConnections(broker)
   await waitForBroker('have statistics', async () => {
     const [{uptime, sockets_used}] = (await callApi(broker, 'GET', '/nodes')).body
-    if (uptime === undefined || !isOld) return uptime !== undefined
+    if (uptime === undefined || isVersionAtLeast('4.0')) return uptime !== undefined
     return (await runRabbitmqctl(broker, ['status', '-q'])).stdout.includes(`Sockets: ${sockets_used}, `)
   })
 })
@@ -101,7 +103,7 @@ describe('status', () => {
         const [mine, its] = [one, other].map(({stdout}) => sectionsOf(steady(stdout))) as [Section[], Section[]]
         const whole = (sections: Section[]) => sections.filter(([name]) => name === '' || inFull.has(name))
         expect(whole(mine)).toEqual(whole(its))
-        expect(whole(mine).length).toBeGreaterThan(isOld ? 6 : 9)
+        expect(whole(mine).length).toBeGreaterThan(isOld ? 6 : hasTags ? 9 : 8)
         expect(mine.map(([name]) => name)).toEqual(its.map(([name]) => name))
         expect(one.exitCode).toBe(other.exitCode)
       }))

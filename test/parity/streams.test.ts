@@ -119,13 +119,13 @@ describe('side by side: clients of streams', () => {
     'messages_errored',
   ]
   const crashes = {
-    reason: 'the original of 4.x crashes if a cell contains a map',
-    on: ['4.0.5', '4.2.5', '4.3'],
+    reason: 'the original of 3.13 and later crashes if a cell contains a map',
+    on: ['3.13.7', '4.0.5', '4.2.5', '4.3'],
     exitCode: 0,
     stdout: /#\{name => group ä, x => y\}/,
   }
 
-  /** With other formatters 4.x crashes at a map, or prints its keys in another order. */
+  /** With other formatters later releases crash at a map, or print its keys in another order. */
   const hasProperties = (formatter: string) => isOld || formatter.startsWith('json')
 
   compareRows(

@@ -8,7 +8,7 @@ import {createVhost, sendRequest} from '../helpers/live/requests.js'
 import {broker} from '../helpers/live/shared_broker.js'
 import {exportWithRabbitmqctl, recordDifference, runRabbitmqctl, runRmqctl} from '../helpers/live/tools.js'
 
-const isOld = inject('release').startsWith('3.')
+const isOld = inject('release') === '3.10.8'
 
 const vhost = 'tpc a/b "c"'
 const segment = encodeURIComponent(vhost)
@@ -109,7 +109,7 @@ const policyCases: ParityCase[] = [
   {args: set(one, '--priority=+7')},
   {args: set(' {"overflow" : "reject-publish",\n "max-length": 9007199254740993 } ')},
   {args: set('{"max-length":123456789012345678901234567890}')},
-  // If a key is there twice, 4.x uses the first one.
+  // If a key is there twice, later releases use the first one.
   ...(isOld ? [{args: set('{"max-length":1,"max-length":2}')}] : []),
   {args: set('{"dead-letter-exchange":"ä \\u00e9 \\n \\"","dead-letter-routing-key":""}')},
   {args: set('{"federation-upstream-set":"all"}', '--apply-to', 'all')},

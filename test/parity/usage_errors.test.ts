@@ -33,6 +33,7 @@ const late: Partial<Record<BrokerVersion, string[]>> = {
     ...['add_member', 'add_super_stream', 'add_user', 'check_port_connectivity', 'delete_queue', 'enable_feature_flag'],
     ...['grow', 'import_definitions', 'rebalance'],
   ],
+  '3.13.7': ['delete_queue', 'enable_feature_flag', 'import_definitions', 'rebalance', 'update_vhost_metadata'],
   '4.0.5': ['delete_queue', 'import_definitions', 'update_vhost_metadata'],
 }
 /** These commands mask a password on the command line. */

@@ -1,15 +1,16 @@
-import {expect, inject, it} from 'vitest'
+import {expect, it} from 'vitest'
 
 import {queue} from '../../src/operations/definitions/kinds/index.js'
 import {policySettings, queueArguments} from '../../src/operations/definitions/kinds/known_settings.js'
 import {findSchemaViolations} from '../../src/operations/definitions/load/schema.js'
 import {callApi} from '../helpers/broker/api.js'
 import {broker} from '../helpers/live/shared_broker.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const values = [-1, 0, 1, 255, 256, 3_000_000_001, 1.5, '', '5', 'x', '7D', '7d', '0D', true, null, [], 'lazy', 'all']
 
-// RabbitMQ 3.10.8 never answers if this is no string.
-const isAnswered = (name: string) => inject('release') !== '3.10.8' || !name.endsWith('queue-master-locator')
+// RabbitMQ 3.x never answers if this is no string.
+const isAnswered = (name: string) => isVersionAtLeast('4.0') || !name.endsWith('queue-master-locator')
 
 const isWrong = (definitions: object) => findSchemaViolations(definitions as never).length > 0
 

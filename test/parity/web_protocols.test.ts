@@ -16,11 +16,12 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const release = inject('release')
 const isOld = release === '3.10.8'
+const hasAmqp10Plugin = !isVersionAtLeast('4.0')
 const [ports] = await findFreePorts(1)
 const webMqtt = ports?.stream ?? 0
 const broker = await startBroker({
   version: release,
-  plugins: ['rabbitmq_web_mqtt', ...(isOld ? ['rabbitmq_amqp1_0'] : [])],
+  plugins: ['rabbitmq_web_mqtt', ...(hasAmqp10Plugin ? ['rabbitmq_amqp1_0'] : [])],
   config: ['web_mqtt.tcp.ip = 127.0.0.1', `web_mqtt.tcp.port = ${webMqtt}`],
 })
 const sockets: Socket[] = []
@@ -78,9 +79,9 @@ describe('side by side: list_web_mqtt_connections', () => {
 
 describe('side by side: list_amqp10_connections', () => {
   const command = 'list_amqp10_connections'
-  if (isOld) {
-    const reason = 'the original of 3.10.8 finds no connections'
-    compareRows(broker, [{args: [command, 'user', 'ssl'], differs: {reason, stdout: /guest/}}])
+  if (hasAmqp10Plugin) {
+    const differs = {reason: 'the original of 3.10.8 finds no connections', on: '3.10.8', stdout: /guest/}
+    compareRows(broker, [{args: [command, 'user', 'ssl'], differs, contains: 'guest'}])
     compareOutcomes(broker, [
       {args: [command, '--dry-run']},
       {args: [command, 'nosuch']},
@@ -90,6 +91,8 @@ describe('side by side: list_amqp10_connections', () => {
 
   it('prints only the connections of this protocol', async () => {
     const {stdout} = await runRmqctl(broker, ['-s', command, 'conn_name', 'user'])
-    expect(stdout).toMatch(/^(127\.0\.0\.1:\d+ -> 127\.0\.0\.1:\d+\tguest\n){2}$/)
+    // 3.13.7 has a connection for each session, and appends the number of its channel.
+    const names = release === '3.13.7' ? stdout.replaceAll(' (0)\t', '\t') : stdout
+    expect(names).toMatch(/^(127\.0\.0\.1:\d+ -> 127\.0\.0\.1:\d+\tguest\n){2}$/)
   })
 })

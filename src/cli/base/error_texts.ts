@@ -50,8 +50,8 @@ export const missingPasswordError = (exit: ExitName) =>
   ToolError.block('Password is not provided via argument or stdin', exit)
 
 /**
- * Converts an error of delete_queue to that of rabbitmqctl. Up to 3.x, an unmet condition is a usage error. From 4.1
- * on, an unknown queue has a different message.
+ * Converts an error of delete_queue to that of rabbitmqctl. Before 3.12.5, an unmet condition is a usage error. From
+ * 4.1 on, an unknown queue has a different message.
  */
 export async function toDeletionError(client: HttpClient, error: unknown): Promise<unknown> {
   if (error instanceof QueueNotFound)

@@ -22,7 +22,7 @@ export async function parseJsonArgument(io: Io, text: string): Promise<Json> {
 }
 
 /**
- * Parses an argument that must be a JSON object. Do not use it for secrets: from 4.0 on, the error quotes the text.
+ * Parses an argument that must be a JSON object. Do not use it for secrets: from 3.11 on, the error quotes the text.
  *
  * @param subject a noun phrase, such as `The definition of a policy`
  * @throws ToolError (69) with the message of the broker's version
@@ -35,7 +35,7 @@ export async function parseObjectArgument(
 ): Promise<JsonObject> {
   const value = await parseJsonArgument(io, text).catch(async (error) => {
     if (!io.options.isCompatibilityMode) throw error
-    throw (await nodeSupports(client, 'cliQuotingAdvice')) ? createQuotingError(text) : createDecodingError()
+    throw (await nodeSupports(client, 'cliQuotesInvalidJson')) ? createQuotingError(text) : createDecodingError()
   })
   if (value && Object.getPrototypeOf(value) === Object.prototype) return value as JsonObject
   throw createJsonError(`${subject} must be a JSON object`)

@@ -1,7 +1,8 @@
-import {nodeSupports} from '../../client/api/versions.js'
 /** Column selection for the list commands of plugins: connections, publishers and consumers of other protocols. */
 
 import * as Flags from '@oclif/core/flags'
+import {nodeSupports} from '../../client/api/versions.js'
+import type {Capability} from '../../client/capabilities.js'
 import type {HttpClient} from '../../client/http/client.js'
 
 export const verboseFlag = {verbose: Flags.boolean({char: 'V', summary: 'Print all columns'})}
@@ -12,9 +13,9 @@ interface ColumnSet {
   defaults: readonly string[]
 }
 
-/** `legacy` applies up to 3.x, `current` from 4.0 on. */
 export interface PluginColumnSets {
-  legacy: ColumnSet
+  /** Applies to the versions that lack the capability `without`. */
+  legacy?: ColumnSet & {without: Capability}
   current: ColumnSet
 }
 
@@ -26,6 +27,6 @@ export async function choosePluginColumns(
   requestedColumns: string[] | undefined,
 ): Promise<string[]> {
   if (requestedColumns && !isVerbose) return requestedColumns
-  const {all, defaults} = (await nodeSupports(client, 'cliCurrentPluginColumns')) ? current : legacy
+  const {all, defaults} = legacy && !(await nodeSupports(client, legacy.without)) ? legacy : current
   return [...(isVerbose ? all : defaults)]
 }

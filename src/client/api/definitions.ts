@@ -135,7 +135,9 @@ async function assertImportable(client: HttpClient, definitions: JsonObject, new
   // Only an import has this gap; `apply` sets the limits with requests of their own.
   if (names.includes('userLimits')) names.push('userLimitsImport')
   await assertSupported(client, [...new Set(names)])
-  const existingItems = getItems(definitions, 'vhosts').filter((item) => !newVhosts.includes(item))
+  const existingItems = getItems(definitions, 'vhosts').filter(
+    (item) => !newVhosts.includes(item) && Object.keys(item).length > 1,
+  )
   if (existingItems.length === 0 || (await clusterSupports(client, 'defaultQueueTypeUpdate'))) return
   const liveVhosts = await vhosts.list(client, ['name', 'description', 'tags', 'default_queue_type'])
   const updates = existingItems.flatMap((item) => {

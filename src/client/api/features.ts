@@ -2,7 +2,7 @@ import {type HttpError, ToolError, translateStatus} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import {emptyIfUnsupported, FeatureFlagUnsupported, rejectionError} from './broker_errors.js'
 import * as nodeVersions from './node_versions.js'
-import {assertSupported} from './versions.js'
+import {assertSupported, nodeSupports} from './versions.js'
 
 export interface FeatureFlag {
   name: string
@@ -42,12 +42,11 @@ export async function enableFlag(client: HttpClient, name: string, hasOptedIn: b
   if (!flag) await assertSupported(client, ['featureFlags'])
   if (!flag) throw new FeatureFlagUnsupported(name)
   if (flag.stability === 'experimental' && !hasOptedIn) {
-    throw new ToolError(
-      // "if to enable" reproduces a typo in rabbitmqctl.
-      `Feature flag ${name} requires the user to explicitly opt-in.\nUse --opt-in with a specific feature flag name if to enable an opt-in flag`,
-      'usage',
-      {layout: 'block'},
-    )
+    // "if to enable" reproduces a typo in rabbitmqctl.
+    const message = (await nodeSupports(client, 'cliExperimentalOption'))
+      ? `Feature flag ${name} is experimental. If you understand the risk, use --experimental to enable it.`
+      : `Feature flag ${name} requires the user to explicitly opt-in.\nUse --opt-in with a specific feature flag name if to enable an opt-in flag`
+    throw ToolError.block(message, 'usage')
   }
   if (name === khepriFlag && flag.state !== 'enabled') await assertSameVersion(client, `feature flag ${name}`)
   await enable(client, name)

@@ -2,10 +2,11 @@ import {ToolError} from '../../lib/errors.js'
 import {poll} from '../../lib/poll.js'
 import {supports} from '../capabilities.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ignoreNotFound, rejectionError} from './broker_errors.js'
+import {ignoreNotFound, objectNotFoundError, rejectionError} from './broker_errors.js'
 import * as overview from './overview.js'
 import type {Queue} from './queue.js'
 import {assertStatistics} from './statistics.js'
+import {nodeSupports} from './versions.js'
 
 /** Lists the mirrored queues that have an unsynchronised mirror: `GET /api/queues`. Requires statistics. */
 export async function listUnsynchronised(client: HttpClient): Promise<Queue[]> {
@@ -28,8 +29,8 @@ const idleTimeoutMs = 10_000
  * `POST /api/queues/{vhost}/{name}/actions`, then polls `GET /api/queues/{vhost}/{name}`. The API responds immediately,
  * even if it cannot synchronise the queue.
  *
- * @throws ToolError (69) with the message of rabbitmqctl 3.10.8 if the queue is missing or not mirrored, or if
- *   synchronisation stops before it is complete
+ * @throws ToolError (69) with the message of rabbitmqctl if the queue is missing (65 from 3.11.16 on) or not mirrored,
+ *   or if synchronisation stops before it is complete
  */
 export async function synchronise(client: HttpClient, vhost: string, name: string): Promise<void> {
   const queue = await getClassicQueue(client, vhost, name)
@@ -42,7 +43,7 @@ export async function synchronise(client: HttpClient, vhost: string, name: strin
  * Cancels the synchronisation of a queue: `POST /api/queues/{vhost}/{name}/actions`.
  *
  * @returns whether the queue was synchronising, according to the statistics
- * @throws ToolError (69) if the queue is missing or cannot have mirrors
+ * @throws ToolError (69) if the queue is missing (65 from 3.11.16 on) or cannot have mirrors
  */
 export async function cancel(client: HttpClient, vhost: string, name: string): Promise<boolean> {
   const {slave_nodes, state} = await getClassicQueue(client, vhost, name)
@@ -88,7 +89,8 @@ async function getClassicQueue(client: HttpClient, vhost: string, name: string):
   const queue = await ignoreNotFound(client.get<Queue>(path`/queues/${vhost}/${name}`, {columns}))
   if (queue?.slave_nodes) return queue
   await assertMirroringSupported(client)
-  if (!queue) throw rejectionError('not_found')
+  if (!queue)
+    throw (await nodeSupports(client, 'cliObjectNotFound')) ? objectNotFoundError() : rejectionError('not_found')
   if (queue.type !== 'classic') throw rejectionError(`${queue.type}_queue_not_supported`)
   await assertStatistics(client, 'mirrors')
   return queue

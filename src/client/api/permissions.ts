@@ -159,7 +159,7 @@ async function toInvalidRegexp(
   return new InvalidRegexp(formatPattern(pattern), formatCharlist(problem), position)
 }
 
-/** Elixir prints a charlist as `~c"text"` in the CLI tools of 4.x, and as `'text'` before. */
+/** Elixir prints a charlist as `~c"text"` in the CLI tools from 3.12 on, and as `'text'` before. */
 const formatSigilCharlist = (text: string) => `~c${quote(text, '"')}`
 const formatLegacyCharlist = (text: string) => quote(text, "'")
 
@@ -249,7 +249,7 @@ async function revoke(client: HttpClient, path: string, vhost: string, username:
   await client.delete(path).catch(onStatus([404], () => assertExistsIfRequired(client, vhost, username)))
 }
 
-/** Up to 3.12 it is an error if the user or the virtual host does not exist. */
+/** Up to 3.11 it is an error if the user or the virtual host does not exist. */
 async function assertExistsIfRequired(client: HttpClient, vhost: string, username: string): Promise<void> {
   if (await nodeSupports(client, 'cliIgnoresMissingUsers')) return
   const error = await findNotFoundError(client, vhost, username)

@@ -173,7 +173,7 @@ async function hasStableMembership(client: HttpClient, {vhost, name}: QuorumQueu
     // A user without access to the virtual host can change its queues but not read them. The check is then left to the
     // broker.
     if (HttpError.is(error, 401, 403)) return true
-    if (HttpError.is(error, 404, 500, 503)) return false
+    if (HttpError.is(error, 404, 503)) return false
     throw error
   }
 }

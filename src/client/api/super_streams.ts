@@ -48,7 +48,7 @@ export async function create(
   await assertSupported(client, ['streams'])
   const isDecimal = await nodeSupports(client, 'decimalSizeUnits')
   const isBalanced = await nodeSupports(client, 'balancedStreamLeaders')
-  const useLegacyQuotes = !(await nodeSupports(client, 'cliSuperStreamSigils'))
+  const useLegacyQuotes = !(await nodeSupports(client, 'cliSigils'))
   const args = toStreamArguments(options, {isDecimal, isBalanced})
   const exchangePath = path`/exchanges/${vhost}/${name}`
   const streamPaths = partitions.map((partition) => path`/queues/${vhost}/${partition.name}`)

@@ -9,9 +9,10 @@ const whitespace = String.raw`[\t-\r \x85\u200e\u200f\u2028\u2029]`
 const outerWhitespacePatterns = {user: /^ | $/, vhost: new RegExp(`^${whitespace}|${whitespace}$`)}
 
 /**
- * Checks that the API would store tags unchanged. Non-ASCII tags need the version from `GET /api/overview`.
+ * Checks that the API would store tags unchanged. Non-ASCII tags of a virtual host need the version from
+ * `GET /api/overview`.
  *
- * @throws ToolError (65) for a tag that the API would trim or, before 4.0, corrupt
+ * @throws ToolError (65) for a tag that the API would trim or corrupt
  */
 export async function assertStorableTags(
   client: HttpClient,
@@ -22,8 +23,11 @@ export async function assertStorableTags(
     throw new ToolError(`the management API ${effect} the tag '${tag}': use another tag.`, 'dataError')
   }
   for (const tag of [tags].flat()) {
-    if (/[^\0-\x7f]/.test(tag) && !(await nodeSupports(client, 'unicodeTags')))
-      throwTagError(tag, 'of this release would garble')
+    if (/[^\0-\x7f]/.test(tag)) {
+      // Every version up to 4.3 stores each UTF-8 byte of a user's tag as a character.
+      if (owner === 'user') throwTagError(tag, 'would garble')
+      if (!(await nodeSupports(client, 'unicodeVhostTags'))) throwTagError(tag, 'of this release would garble')
+    }
     if (outerWhitespacePatterns[owner].test(tag)) throwTagError(tag, 'would trim')
   }
 }

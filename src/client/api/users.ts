@@ -104,7 +104,9 @@ export async function create(client: HttpClient, name: string, password: Passwor
     if (!(await exists(client, name))) return 'undone'
     return (await hasSamePassword(client, name, password)) ? 'done' : 'unknown'
   }
-  const status = await client.put(userPath, {...password, tags: ''}, {outcomeIfLost}).catch(explainRejectedPassword)
+  const status = await client
+    .put(userPath, {...password, tags: ''}, {outcomeIfLost})
+    .catch(explainRejectedPassword(client))
   if (status !== 201) {
     throw new ToolError(
       `somebody else created user '${name}' at the same time: the user now has the password given here and no tags.`,
@@ -122,14 +124,20 @@ export async function create(client: HttpClient, name: string, password: Passwor
  */
 export async function put(client: HttpClient, name: string, password: Password, tags: string): Promise<void> {
   await assertStorableTags(client, 'user', parseTags(tags))
-  await client.put(path`/users/${name}`, {...password, tags}).catch(explainRejectedPassword)
+  await client.put(path`/users/${name}`, {...password, tags}).catch(explainRejectedPassword(client))
 }
 
-/** @see https://www.rabbitmq.com/docs/passwords#credential-validation */
-function explainRejectedPassword(error: unknown): never {
-  if (HttpError.is(error, 400) && /password|credential/i.test(error.reason)) throw rejectionError(error.reason)
-  throw error
-}
+/** Gives a password that `credential_validator` rejects the exit code (69) and, if possible, the text of rabbitmqctl. */
+const explainRejectedPassword =
+  (client: HttpClient) =>
+  async (error: unknown): Promise<never> => {
+    if (!HttpError.is(error, 400) || error.reason !== 'credential_validation_failed') throw error
+    // Most commands load this module, and few need the parser for Erlang terms.
+    const {findRejectionMessage} = await import('./credential_validator.js')
+    // A request that only improves the text must not hide the rejection.
+    const message = await findRejectionMessage(client).catch(() => undefined)
+    throw rejectionError(message ?? "the broker's credential_validator rejects the password")
+  }
 
 const hasSamePassword = async (client: HttpClient, name: string, password: Password) =>
   'password' in password
@@ -169,7 +177,8 @@ export async function setTags(client: HttpClient, name: string, tags: string[]):
 }
 
 async function update(client: HttpClient, name: string, buildBody: () => Promise<JsonObject>): Promise<void> {
-  if ((await readModifyWrite(client, path`/users/${name}`, buildBody).catch(explainRejectedPassword)) !== 201) return
+  if ((await readModifyWrite(client, path`/users/${name}`, buildBody).catch(explainRejectedPassword(client))) !== 201)
+    return
   throw new ToolError(
     `somebody else deleted user '${name}' at the same time: the user exists again, but has no permissions.`,
     'software',

@@ -60,7 +60,7 @@ export default class AddSuperStream extends ActionCommand<typeof AddSuperStream>
   protected override async perform() {
     const {name} = this.args
     const bindingKeys = getBindingKeys(this.flags)
-    const useLegacyQuotes = !(await nodeSupports(this.client, 'cliSuperStreamSigils'))
+    const useLegacyQuotes = !(await nodeSupports(this.client, 'cliSigils'))
     const partitions = superStreams.buildPartitions(name, bindingKeys, useLegacyQuotes)
     await superStreams.create(this.client, this.flags.vhost, name, partitions, this.flags)
     return `Super stream ${name} has been created`

@@ -32,6 +32,15 @@ function findPassword({password_hash: hash}: User): string {
   return match === undefined ? 'unknown' : JSON.stringify(match)
 }
 
+/**
+ * Removes each default queue type that is `undefined`, which means none. 3.13.7 stores that when a virtual host without
+ * one is updated or imported.
+ */
+export const omitUndefinedQueueTypes = <State>(state: State): State =>
+  JSON.parse(JSON.stringify(state), (key, value) =>
+    key === 'default_queue_type' && value === 'undefined' ? undefined : value,
+  )
+
 /** rabbitmqctl 3.10.8 stores the tags of a new virtual host as one string, whereas the API splits it. */
 const normalizeTags = ({metadata, ...vhost}: Vhost) => ({
   ...vhost,
@@ -54,7 +63,7 @@ export async function snapshotState(broker: Broker) {
     users: users
       .map(({password_hash: _, ...user}, i) => ({...user, password: findPassword(users[i] as User)}))
       .sort(compareAsJson),
-    vhosts: vhosts.sort(compareAsJson),
+    vhosts: omitUndefinedQueueTypes(vhosts).sort(compareAsJson),
     permissions: permissions.sort(compareAsJson),
   }
 }

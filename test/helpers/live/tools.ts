@@ -14,7 +14,8 @@ import {program} from '../paths.js'
 import {PersistentProcess} from '../persistent_process.js'
 import {assertQuietSuccess, scanOutcome, traceEnv} from '../secret_scan.js'
 
-const isVersion3 = inject('release').startsWith('3.')
+/** Erlang 26, which the tools of later versions run on, does not order the keys of a map. */
+const hasOrderedKeys = inject('release') === '3.10.8'
 
 const linkDirectory = join(tmpdir(), `rmqctl-links-${process.pid}`)
 
@@ -167,8 +168,9 @@ export const normalizeStderr = (stderr: string) =>
     .replace(/^\n?\d\d:\d\d:\d\d\.\d+ \[\w+\].*\n/gm, '')
     .replace(/^warning: .*\n( +\((elixir|rabbitmqctl) .*\n)+\n/gm, '')
 
-/** Sorts the keys of JSON objects from 4.x on, where they are unordered. The output of 3.x is returned unchanged. */
-export const normalizeKeyOrder = (text: string) => (isVersion3 ? text : text.split('\n').map(sortKeysInLine).join('\n'))
+/** Sorts the keys of JSON objects where they are unordered. The output of 3.10.8 is returned unchanged. */
+export const normalizeKeyOrder = (text: string) =>
+  hasOrderedKeys ? text : text.split('\n').map(sortKeysInLine).join('\n')
 
 function sortKeysInLine(line: string) {
   if (!/^[[{].*[\]}]$/.test(line)) return line

@@ -42,7 +42,7 @@ const formatListItem = (text: string) => ` * ${text}`
 
 function formatRuntime(values: StatusValues): string[] {
   const {os_pid, run_queue, net_ticktime, proc_used, proc_total} = values.node
-  const supportStatus = values.hasNodeTags
+  const supportStatus = values.hasSupportLink
     ? 'see https://www.rabbitmq.com/release-information'
     : orEmpty(values.overview.release_series_support_status)
   return [
@@ -75,11 +75,11 @@ function formatMemory({node}: StatusValues, unit: string): string[] {
   ]
 }
 
-function formatFileDescriptors({hasNodeTags, fileDescriptors}: StatusValues): string[] {
+function formatFileDescriptors({showsSockets, fileDescriptors}: StatusValues): string[] {
   const {total_used, total_limit, sockets_used, sockets_limit} = fileDescriptors
   return [
     `Total: ${orEmpty(total_used)}, limit: ${orEmpty(total_limit)}`,
-    ...(hasNodeTags ? [] : [`Sockets: ${orEmpty(sockets_used)}, limit: ${orEmpty(sockets_limit)}`]),
+    ...(showsSockets ? [`Sockets: ${orEmpty(sockets_used)}, limit: ${orEmpty(sockets_limit)}`] : []),
   ]
 }
 

@@ -56,7 +56,7 @@ export function toStatusTerm(values: StatusValues): Term {
     ),
     rabbitmq_version: toCharlist(values.version),
     erlang_version: toOptionalCharlist(values.erlangVersion && `${values.erlangVersion}\n`),
-    release_series_support_status: values.overview.release_series_support_status,
+    release_series_support_status: values.hasSupportLink ? undefined : values.overview.release_series_support_status,
     memory: memory && toMemoryProplist(memory),
     alarms: values.alarms.map(toAlarmTuple),
     tags: values.hasNodeTags ? toTagTuples(values) : undefined,

@@ -20,7 +20,7 @@ export function toStatusValues({node, overview, environment, connections, vhosts
   const ownOverview = overview.node === node.name ? overview : undefined
   const version = ownOverview ? rabbitmq_version : (applications.find(({name}) => name === 'rabbit')?.version ?? '')
   const isDistribution = product_name !== 'RabbitMQ' || product_version !== rabbitmq_version
-  const hasNodeTags = supports(rabbitmq_version, 'cliNodeTags')
+  const showsSockets = supports(rabbitmq_version, 'cliSockets')
   const settings = environment === undefined ? [] : parseTerm(environment)
   const raftDirectory = termToString(getProplistValue(settings, 'ra', 'data_dir'))
   const applicationNames = applications.map(({name}) => name)
@@ -28,7 +28,9 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     node,
     overview,
     version,
-    hasNodeTags,
+    hasNodeTags: supports(rabbitmq_version, 'cliNodeTags'),
+    hasSupportLink: supports(rabbitmq_version, 'cliSupportLink'),
+    showsSockets,
     erlangVersion: ownOverview?.erlang_full_version,
     cryptoLibrary: ownOverview?.crypto_lib_version,
     tags: ownOverview?.node_tags,
@@ -48,17 +50,17 @@ export function toStatusValues({node, overview, environment, connections, vhosts
     listeners:
       overview.listeners && sortListeners(overview.listeners.filter((listener) => listener.node === node.name)),
     totals: {virtual_host_count: vhosts, connection_count: connections, queue_count: overview.object_totals?.queues},
-    fileDescriptors: getFileDescriptors(node, hasNodeTags),
+    fileDescriptors: getFileDescriptors(node, showsSockets),
     /** `status` shows file descriptors up to 4.2. */
     showsFileDescriptors: supports(rabbitmq_version, 'cliFileDescriptors'),
   }
 }
 
 /** The API reports the operating system's count of open files, not RabbitMQ's. */
-function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails, hasNodeTags: boolean) {
+function getFileDescriptors({fd_total, sockets_total, sockets_used}: NodeDetails, showsSockets: boolean) {
   const limit = fd_total === undefined ? undefined : fd_total - reservedFileDescriptors
   const matchesSocketLimit = limit !== undefined && Math.trunc(limit * 0.9) - 2 === sockets_total
-  const total_limit = matchesSocketLimit || hasNodeTags ? limit : undefined
+  const total_limit = matchesSocketLimit || !showsSockets ? limit : undefined
   return {sockets_limit: sockets_total, sockets_used, total_limit, total_used: undefined}
 }
 

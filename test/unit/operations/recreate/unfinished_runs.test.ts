@@ -221,7 +221,10 @@ describe('with an interrupted run', () => {
   it('apply changes other objects, and does not touch the run', async () => {
     interrupt()
     broker.addQueue(journalName)
-    expect(await run('apply', writeDefinitionsFile('queues: [{name: other}]'))).toMatchObject({exitCode: 0, stderr: ''})
+    expect(await run('apply', writeDefinitionsFile('queues: [{name: other}]'))).toMatchObject({
+      exitCode: 0,
+      stderr: "Note: the replacement of 'orders' in vhost '/' is unfinished.\n",
+    })
     expect(broker.writes).toEqual(['POST /definitions'])
   })
 

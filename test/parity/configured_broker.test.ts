@@ -1,0 +1,74 @@
+/** Refusals that depend on rabbitmq.conf, so each group needs a broker of its own. */
+
+import {afterAll, describe, expect, it} from 'vitest'
+
+import type {Broker} from '../helpers/broker/index.js'
+import {compareOnce, formatTitle, type KnownDifference, type ParityCase} from '../helpers/live/compare.js'
+import {startNode} from '../helpers/live/dedicated_brokers.js'
+import {exportWithRabbitmqctl} from '../helpers/live/tools.js'
+import {isVersionAtLeast} from '../helpers/live/version.js'
+
+const hasVhostMax = isVersionAtLeast('3.11.14')
+const validator = 'credential_validator.validation_backend = rabbit_credential_validator'
+const json = ['--formatter', 'json']
+
+// Both validators accept the password of the default user, without which a node does not start.
+const [byLength, byPattern] = await Promise.all([
+  startNode({
+    config: [
+      `${validator}_min_password_length`,
+      'credential_validator.min_length = 5',
+      ...(hasVhostMax ? ['vhost_max = 1'] : []),
+    ],
+  }),
+  startNode({config: [`${validator}_password_regexp`, 'credential_validator.regexp = ^[a-z]+$']}),
+])
+afterAll(() => Promise.all([byLength.stop(), byPattern.stop()]))
+
+/** Defines one test for each command line, which both tools must refuse without changing anything. */
+function compareRefusals(broker: Broker, exitCode: number, cases: ParityCase[]) {
+  for (const testCase of cases) {
+    it(formatTitle(testCase), async () => {
+      const before = await exportWithRabbitmqctl(broker)
+      expect(await compareOnce(broker, testCase)).toMatchObject({exitCode: testCase.differs?.exitCode ?? exitCode})
+      expect(await exportWithRabbitmqctl(broker)).toEqual(before)
+    })
+  }
+}
+
+const unknownRule: KnownDifference = {
+  reason: 'the API of 3.10.8 does not say which rule rejects a password',
+  on: '3.10.8',
+  stderr: /^Error:\nthe broker's credential_validator rejects the password\n$/,
+}
+const userFirst = 'the API cannot validate a password without setting it, so rmqctl checks the user first'
+
+const settingPassword = (password: string): ParityCase[] => [
+  ...[[password], [password, '-q'], [password, ...json], ['']].flatMap((words) => [
+    {args: ['add_user', 'new', ...words], differs: unknownRule},
+    {args: ['change_password', 'guest', ...words], differs: unknownRule},
+  ]),
+  {args: ['add_user', 'guest', password], differs: {reason: userFirst, exitCode: 70, stderr: /already exists/}},
+  {args: ['change_password', 'nobody', password], differs: {reason: userFirst, exitCode: 67, stderr: /does not exist/}},
+]
+
+describe('a password that is too short', () => compareRefusals(byLength, 69, settingPassword('abc')))
+
+describe('a password that does not match the pattern', () => compareRefusals(byPattern, 69, settingPassword('s3cret')))
+
+describe.runIf(hasVhostMax)('a virtual host above vhost_max', () => {
+  compareRefusals(byLength, 64, [
+    {args: ['add_vhost', 'new']},
+    {args: ['add_vhost', 'new', '-q', '--description', 'd', '--tags', 'a,b', '--default-queue-type', 'quorum']},
+    {args: ['add_vhost', 'new', ...json]},
+    {args: ['add_vhost', 'a/b "c"']},
+    {
+      args: ['add_vhost', 'ä'],
+      differs: {reason: 'the API answers 500 if the error has non-ASCII text', exitCode: 69, stderr: /answered 500/},
+    },
+  ])
+
+  it('does not concern one that exists', async () => {
+    expect(await compareOnce(byLength, {args: ['add_vhost', '/']})).toMatchObject({exitCode: 0})
+  })
+})
