@@ -2,7 +2,7 @@ import {availableParallelism} from 'node:os'
 import {defineConfig} from 'vitest/config'
 import {type State, states} from './test/compatibility/states.js'
 
-import {type BrokerVersion, comparedReleases, matrixVersions} from './test/helpers/broker/versions.js'
+import {type BrokerVersion, matrixVersions} from './test/helpers/broker/versions.js'
 import {onBroker, reporters} from './vitest.config.js'
 
 /** The suites, with the versions that each runs on. */
@@ -10,7 +10,7 @@ const suites: Record<string, readonly BrokerVersion[]> = {
   safety: matrixVersions,
   cluster: matrixVersions,
   integration: matrixVersions,
-  parity: comparedReleases,
+  parity: matrixVersions,
   system: matrixVersions,
 }
 

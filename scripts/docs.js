@@ -23,7 +23,7 @@ const {compatibilityPage} = await import('./compatibility_page.ts')
 writeFileSync(inRoot('docs/compatibility.md'), compatibilityPage())
 
 const {default: matrix} = await import('../vitest.matrix.config.ts')
-const {comparedReleases} = await import('../test/helpers/broker/versions.ts')
+const {matrixVersions} = await import('../test/helpers/broker/versions.ts')
 const {resultsFile} = await import('../test/helpers/summary_reporter.ts')
 
 const readJson = (file) => JSON.parse(readFileSync(inRoot(file), 'utf8'))
@@ -35,9 +35,9 @@ if (missing.length > 0) {
   const advice = 'run npm run test:matrix to update docs/parity.md and docs/faults.md'
   console.error(`${missing.length} of ${projects.length} projects have no results: ${advice}.`)
 } else {
-  const results = comparedReleases.map((release) =>
+  const results = matrixVersions.map((release) =>
     projects.filter((project) => project.release === release).flatMap(({name}) => readJson(resultsFile(name))),
   )
-  writeFileSync(inRoot('docs/parity.md'), parityPage(readJson('test/data/catalogue.json'), comparedReleases, results))
+  writeFileSync(inRoot('docs/parity.md'), parityPage(readJson('test/data/catalogue.json'), matrixVersions, results))
   writeFileSync(inRoot('docs/faults.md'), faultsPage(results.flat()))
 }

@@ -2,7 +2,7 @@ import {toNaturalSortKey} from '../lib/byte_order.js'
 import {MissingFromApi, type ToolError, UnsupportedFeature} from '../lib/errors.js'
 
 /** The versions of RabbitMQ that have something. */
-export interface VersionRange {
+interface VersionRange {
   /** The first version that has it. A list names the first version of each series that it was backported to. */
   since?: string | readonly string[]
   /** The first version that no longer has it. */
@@ -139,6 +139,8 @@ export const features = {
     source: 'rabbit_mgmt_dispatcher.erl',
   },
   quorumMessageTtl: {description: 'a message TTL for quorum queues', since: '3.10', source: 'release notes of 3.10.0'},
+  atLeastOnceDeadLettering: {description: 'at-least-once dead lettering', since: '3.10', source: 'rabbit_amqqueue.erl'},
+  classicQueueVersions: {description: 'version 2 of classic queues', since: '3.10', source: 'rabbit_amqqueue.erl'},
   matchingOfXHeaders: {
     description: 'headers exchanges that match x- headers',
     since: '3.10',
@@ -171,6 +173,11 @@ export const features = {
     endpoint: /^\/api\/queues\/quorum\/[^/]+\/[^/]+\/replicas\//,
     isApiOnly: true,
     source: 'rabbit_mgmt_dispatcher.erl',
+  },
+  maintenanceState: {
+    description: 'the maintenance mode of nodes in its API',
+    since: ['3.11.19', '3.12.1'],
+    source: 'rabbit_mgmt_wm_nodes.erl',
   },
   policiesByQueueType: {
     description: 'policies that apply to one queue type',

@@ -97,7 +97,9 @@ export default class Doctor extends ConfigCommand<typeof Doctor> {
     try {
       const {vhost} = this.flags
       const snapshot = await addLinks(client, await takeSnapshot(client, vhost), vhost)
-      const findings = runRules(healthRules, new ClusterView(snapshot))
+      const cluster = new ClusterView(snapshot)
+      if (cluster.unknownMaintenanceReason) this.io.warn(`Note: ${cluster.unknownMaintenanceReason}.`)
+      const findings = runRules(healthRules, cluster)
       // Another rmqctl may be moving messages at this moment.
       const persistent = findings.filter(
         ({objects}) => objects.length === 0 || !objects.every(({name}) => mayBeInUse(name)),

@@ -64,12 +64,13 @@ export default class GetMessages extends ApiCommand<typeof GetMessages> {
     const name = this.args.queue
     await queues.assertNodeRunning(this.client, vhost, name)
     const fields = ['type', 'arguments', 'effective_policy_definition']
-    const queue = await queues.get(this.client, vhost, name, fields).catch(async (error) => {
+    const found = await queues.get(this.client, vhost, name, fields).catch(async (error) => {
       throw error instanceof QueueNotFound ? await queues.notFoundErrorWithHint(this.client, vhost, name) : error
     })
+    const queue = {...found, vhost, name}
     if (queue.type === 'stream')
       throw new ToolError(`'${name}' is a stream, which the management API cannot read: use a client.`, 'unavailable')
-    if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, {...queue, name})
+    if (reject && !this.flags['allow-data-loss']) await assertDeadLettersArrive(this.client, vhost, queue)
     const ackMode = remove ? 'remove' : reject ? 'reject' : 'keep'
     if (ackMode !== 'keep' && !this.recording) return this.drain(queue, ackMode)
     const received = await messages.get(this.client, {vhost, name}, {count, ackMode, truncate})

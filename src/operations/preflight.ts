@@ -6,7 +6,7 @@ import * as session from '../client/api/session.js'
 import {hasStatistics} from '../client/api/statistics.js'
 import * as users from '../client/api/users.js'
 import * as versions from '../client/api/versions.js'
-import {describeMissing, type FeatureName} from '../client/capabilities.js'
+import {describeMissing, type FeatureName, seriesOf} from '../client/capabilities.js'
 import type {HttpClient} from '../client/http/client.js'
 import {type ExitName, ignoreStatus, NothingChanged, statisticsDisabledReason} from '../lib/errors.js'
 import {shellQuote} from '../lib/shell_quote.js'
@@ -33,8 +33,10 @@ export interface Requirements {
   plugins?: readonly plugins.RequiredPlugin[]
   /** Whether it has to see consumers or clients. */
   needsStatistics?: boolean
-  /** Whether it creates replicated objects: a majority of the nodes must be in service, and run one version. */
-  needsStableCluster?: boolean
+  /** Whether it creates replicated objects, for which a majority of the nodes must be in service. */
+  needsMajority?: boolean
+  /** Whether it relies on defaults that differ between release series, such as the delivery limit. */
+  needsOneVersion?: boolean
   /** Whether it publishes messages, which a resource alarm would block. */
   publishes?: boolean
   /** The users whose connections it closes and blocks. */
@@ -114,15 +116,19 @@ const checkStatistics: Check = async (client, {purpose, needsStatistics}) =>
     : undefined
 
 /** Only users with the monitoring tag see the nodes. For others, the broker rejects what it cannot do. */
-const checkNodes: Check = async (client, {purpose, needsStableCluster}) => {
-  if (!needsStableCluster) return undefined
+const checkNodes: Check = async (client, {purpose, needsMajority}) => {
+  if (!needsMajority) return undefined
   const members = (await nodes.listStates(client)) ?? []
   const absent = members.filter(({running, being_drained: isDrained}) => !running || isDrained)
   const states = absent.map(({name, running}) => `node ${name} is ${running ? 'drained' : 'down'}`)
-  if (absent.length > 0 && absent.length >= members.length / 2)
-    return `rmqctl needs a majority of the nodes to ${purpose}, but ${states.join(' and ')}`
-  const nodeVersions = await versions.list(client)
-  return nodeVersions.length > 1
+  return absent.length > 0 && absent.length >= members.length / 2
+    ? `rmqctl needs a majority of the nodes to ${purpose}, but ${states.join(' and ')}`
+    : undefined
+}
+
+const checkVersions: Check = async (client, {purpose, needsOneVersion}) => {
+  const nodeVersions = needsOneVersion ? await versions.list(client) : []
+  return new Set(nodeVersions.map(seriesOf)).size > 1
     ? `the nodes run different versions (${nodeVersions.join(', ')}): finish the upgrade before you ${purpose}`
     : undefined
 }
@@ -151,6 +157,7 @@ const checks: readonly (readonly [Check, ExitName])[] = [
   [checkPlugins, 'unavailable'],
   [checkStatistics, 'unavailable'],
   [checkNodes, 'unavailable'],
+  [checkVersions, 'unavailable'],
   [checkAlarms, 'unavailable'],
   [checkBlockedUsers, 'unavailable'],
 ]

@@ -99,11 +99,12 @@ describe('add_user', () => {
 
   it('shows why the broker refuses a password, but not the password', async () => {
     getUser().reply(404, notFound)
-    put().reply(400, {error: 'bad_request', reason: 'minimum required password length: 8'})
+    put().reply(400, {error: 'bad_request', reason: 'credential_validation_failed'})
+    management().get('/api/config/effective').reply(404, notFound)
     expect(await run('add_user', 'alice', 's3cret')).toEqual({
       exitCode: 69,
       stdout: banner,
-      stderr: 'Error:\nminimum required password length: 8\n',
+      stderr: "Error:\nthe broker's credential_validator rejects the password\n",
     })
   })
 

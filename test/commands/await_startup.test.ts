@@ -38,6 +38,20 @@ describe('await_startup', () => {
     expect(await run('await_startup')).toEqual(silent)
   })
 
+  it('waits for a listener for clients without statistics too', async () => {
+    getOverview().times(2).reply(200, {node: 'rabbit@one'})
+    check().times(2).reply(404, notFound)
+    mockOverview('4.0.5')
+    for (const protocols of [
+      ['http', 'clustering'],
+      ['http', 'amqp/ssl'],
+    ])
+      management()
+        .get('/api/health/checks/protocol-listener/amqp')
+        .reply(503, {status: 'failed', reason: 'No active listener', protocols})
+    expect(await run('await_startup')).toEqual(silent)
+  })
+
   it('asks once with -t 0, and fails if the node has not started', async () => {
     getOverview().reply(200, listening('amqp'))
     check().reply(200, {status: 'ok'})

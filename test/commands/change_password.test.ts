@@ -58,13 +58,12 @@ describe('change_password', () => {
 
   it('shows why the broker refuses a password, but not the password', async () => {
     user().reply(200, {name: 'alice', tags: []})
-    management()
-      .put('/api/users/alice')
-      .reply(400, {error: 'bad_request', reason: 'minimum required password length: 8'})
+    management().put('/api/users/alice').reply(400, {error: 'bad_request', reason: 'credential_validation_failed'})
+    management().get('/api/config/effective').reply(404, notFound)
     expect(await run('change_password', 'alice', 's3cret')).toEqual({
       exitCode: 69,
       stdout: banner,
-      stderr: 'Error:\nminimum required password length: 8\n',
+      stderr: "Error:\nthe broker's credential_validator rejects the password\n",
     })
   })
 })

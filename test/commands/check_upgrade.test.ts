@@ -74,7 +74,11 @@ describe('check_upgrade', () => {
     const wholeWay = 'For the whole way: rmqctl check_upgrade 4.3 --file FILE'
     expect(await next('3.13.7')).toEqual([0, 'FILE · RabbitMQ 3.13.7 → 4.2', wholeWay])
     expect(await next('4.2.1')).toEqual([69, 'FILE · RabbitMQ 4.2.1 → 4.3', expect.not.stringContaining('way')])
-    expect(await next('4.3.6')).toEqual([0, 'FILE · RabbitMQ 4.3.6', 'There is nothing to upgrade.'])
+    expect(await next('4.3.6')).toEqual([
+      0,
+      'FILE · RabbitMQ 4.3.6',
+      expect.stringMatching(/^unknown .* running cluster/),
+    ])
   })
 
   it('reads other definitions files too, as if they were for the oldest release', async () => {
@@ -139,11 +143,16 @@ describe('check_upgrade on a degraded cluster', () => {
     expect(stdout).toContain('The nodes run different versions')
   })
 
-  it('names the checks that it skips without statistics', async () => {
+  it.each(['4.2.5', '4.3.6'])('names the checks that it skips on %s without statistics', async (version) => {
     createBroker().on(/^GET \/overview/, () => [
       200,
-      {cluster_name: 'mq', rabbitmq_version: '4.2.5', disable_stats: true},
+      {cluster_name: 'mq', rabbitmq_version: version, disable_stats: true},
     ])
-    expect((await run('check_upgrade')).stdout).toMatch(/were not checked:\s+statistics\s+are\s+disabled/)
+    expect((await run('check_upgrade')).stdout).toMatch(/were\s+not\s+checked:\s+statistics\s+are\s+disabled/)
+  })
+
+  it('says that it cannot see drained nodes before 3.11.19', async () => {
+    createBroker('3.10.8').on(/^GET \/nodes$/, () => [200, ['n1', 'n2'].map((name) => ({name, running: true}))])
+    expect((await run('check_upgrade')).stdout).toContain('maintenance mode was not checked: RabbitMQ 3.10.8')
   })
 })

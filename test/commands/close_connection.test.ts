@@ -1,5 +1,6 @@
 import {describe, expect, it} from 'vitest'
 import {testAction, testSelection} from '../helpers/base_commands.js'
+import {useFakeClock} from '../helpers/clock.js'
 import {testCloseReason} from '../helpers/close_reason.js'
 import {management, notFound, specialChars} from '../helpers/management.js'
 import {run} from '../helpers/run.js'
@@ -39,6 +40,17 @@ describe('close_connection', () => {
       })
     })
   }
+
+  it('waits for the statistics if the lookup without them crashes, as in a cluster of 3.13.7', async () => {
+    useFakeClock()
+    remove().reply(500)
+    management().get('/api/connections').query({columns: 'name', disable_stats: 'true'}).twice().reply(200, [{name}])
+    for (const status of [404, 204])
+      management()
+        .delete(`/api/connections/${encodeURIComponent(name)}`)
+        .reply(status, status === 404 ? notFound : undefined)
+    expect(await run('-q', 'close_connection', name, 'why')).toEqual({exitCode: 0, stdout: '', stderr: ''})
+  })
 
   const client = () =>
     management()

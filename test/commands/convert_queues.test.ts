@@ -29,6 +29,7 @@ function broker({release = '4.0.5', queues = [], consumers = [], policies = [], 
   answer('/api/policies/%2F', policies)
   answer('/api/operator-policies/%2F', [])
   answer('/api/global-parameters', [])
+  answer('/api/parameters', [])
   answer('/api/exchanges/%2F', [{name: ''}])
   answer('/api/exchanges/%2F/amq.default', {name: ''})
   answer('/api/channels', [])

@@ -1,5 +1,6 @@
 import nock from 'nock'
 import {beforeEach, describe, expect, it} from 'vitest'
+import {availabilityFields} from '../../src/client/api/queue_counts.js'
 
 import {testList} from '../helpers/base_commands.js'
 import {useFakeClock} from '../helpers/clock.js'
@@ -14,10 +15,13 @@ const counted = (columns: string) => ({columns: `${columns},consumers`, ...stati
 const signs = 'state,exclusive,auto_delete'
 const definitions = {disable_stats: 'true', sort: ''}
 const totals = {disable_stats: 'true', enable_queue_totals: 'true', sort: ''}
-const get = (columns: string, more: object = statistics) =>
+/** A request with statistics also asks for the fields that show whether they are from before an outage. */
+const withAvailability = (columns: string) => [...new Set([...columns.split(','), ...availabilityFields])].join()
+const getQuery = (query: {columns: string}) =>
   management()
     .get('/api/queues/orders')
-    .query({columns, ...more})
+    .query('disable_stats' in query ? query : {...query, columns: withAvailability(query.columns)})
+const get = (columns: string, more: object = statistics) => getQuery({columns, ...more})
 const getTotals = (columns = 'name,messages', vhost = 'orders') =>
   management()
     .get(`/api/queues/${vhost}`)
@@ -53,6 +57,18 @@ describe('list_queues', () => {
       expect(await run('-s', 'list_queues', '-p', vhost)).toMatchObject({stdout: 'q\t1\n'})
     })
   }
+
+  it('does not print the last statistics of a queue that has lost its quorum', async () => {
+    const replicas = {type: 'quorum', members: ['a', 'b', 'c'], online: ['a']}
+    get('name,state,messages,consumers').reply(200, [
+      {name: 'q', vhost: 'orders', state: 'running', messages: 0, consumers: 0, ...replicas},
+    ])
+    expect(await run('-s', ...words, 'name', 'state', 'messages', 'consumers')).toEqual({
+      exitCode: 0,
+      stdout: 'q\tminority\t\t\n',
+      stderr: '',
+    })
+  })
 
   describe('the columns', () => {
     for (const typed of [
@@ -120,7 +136,7 @@ describe('list_queues', () => {
           ['table', `${cell}\n`],
           ['json', `[\n{"${column}":${json}}\n]\n`],
         ] as const) {
-          management().get('/api/queues/orders').query(query).reply(200, [queue])
+          getQuery(query).reply(200, [queue])
           const outcome = await run('-s', ...words, column, '--formatter', format)
           expect(outcome).toEqual({exitCode: 0, stdout, stderr: ''})
         }
@@ -377,7 +393,10 @@ describe('list_queues', () => {
 })
 
 const nodeTwo = (columns: string, queues: object[]) =>
-  nock('http://two:15672').get('/api/queues/orders').query({columns, sort: ''}).reply(200, queues)
+  nock('http://two:15672')
+    .get('/api/queues/orders')
+    .query({columns: withAvailability(columns), sort: ''})
+    .reply(200, queues)
 
 const overviewOfTwo = () =>
   nock('http://two:15672')

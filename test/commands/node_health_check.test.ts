@@ -29,9 +29,12 @@ describe('node_health_check', () => {
     })
   }
 
-  it('exits with 70 if the check fails, and prints the reason', async () => {
-    mockOverview('3.10.8')
-    get().reply(503, {status: 'failed', reason: 'resource alarm(s) in effect:[memory]'})
+  it.each([
+    ['3.10.8', 503],
+    ['3.6.15', 200],
+  ])('exits with 70 if the check fails on %s, and prints the reason', async (version, status) => {
+    mockOverview(version)
+    get().reply(status, {status: 'failed', reason: 'resource alarm(s) in effect:[memory]'})
     expect(await run('node_health_check', '-t', '9')).toEqual({
       exitCode: 70,
       stdout: notice(9),

@@ -277,11 +277,10 @@ const topology: Record<string, Case | Case[]> = {
   sync_queue: {
     args: 'source',
     before: '4.0',
-    needs: ['statistics'],
-    async setUp({broker, vhost, state}) {
+    async setUp({broker, vhost}) {
       await sendRequest(broker, 'PUT', `/policies/${vhost}/ha`, {pattern: '^source$', definition: {'ha-mode': 'all'}})
       const isMirrored = async () => (await sendRequest(broker, 'GET', `/queues/${vhost}/source`)).slave_nodes
-      if (!state.statisticsSetting) await vi.waitUntil(isMirrored, clusterPollOptions)
+      await vi.waitUntil(isMirrored, clusterPollOptions)
     },
   },
   cancel_sync_queue: {args: 'source', before: '4.0', ...statistics},
@@ -332,7 +331,8 @@ const replicas: Record<string, Case | Case[]> = {
     setUp: [['PUT', '/queues/{vhost}/copy', quorum]],
   },
   'queues:grow': {args: '{node} all'},
-  'queues:shrink': {args: 'rabbit@nosuch'},
+  // Like rabbitmq-queues 4.3, which accepts only a running node.
+  'queues:shrink': {args: 'rabbit@nosuch', exitCode: ({state}) => (state.version === '4.3' ? 69 : 0)},
   'queues:rebalance': {args: 'all', since: '3.8.10'},
   'upgrade:post_upgrade': {since: '3.8.10'},
   'upgrade:await_online_quorum_plus_one': [

@@ -11,7 +11,7 @@ export function mockBroker(queues: object[] | undefined, times = 1, tags = ['adm
     .reply(200, {cluster_name: 'mq'})
   mockOverview('4.3.6')
   mockWhoami(tags)
-  management().get('/api/global-parameters').optionally().reply(200, [])
+  for (const kind of ['global-parameters', 'parameters']) management().get(`/api/${kind}`).optionally().reply(200, [])
   mockLiveState(queues, times, vhosts)
 }
 
@@ -42,6 +42,7 @@ export function mockQueueUsage(queues: object[]) {
     .query({columns: 'name', disable_stats: 'true'})
     .reply(200, [{name: ''}])
   management().get('/api/consumers/%2F').query({columns: 'queue.name,channel_details'}).optionally().reply(200, [])
+  management().get('/api/global-parameters').optionally().reply(200, [])
   management().get('/api/exchanges/%2F/amq.default').optionally().reply(200, {name: ''})
   for (const kind of ['policies', 'operator-policies'])
     management().get(`/api/${kind}/%2F`).times(2).optionally().reply(200, [])

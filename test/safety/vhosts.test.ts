@@ -103,8 +103,8 @@ describe('add_vhost', () => {
   it.runIf(hasSettings)('gives the reason if the broker has reached vhost_max', async () => {
     for (const vhost of ['a', 'b']) await send('PUT', `/vhosts/${vhost}`, {})
     expect(await runRmqctl(broker, ['add_vhost', 'c'])).toMatchObject({
-      exitCode: 65,
-      stderr: expect.stringContaining("cannot create vhost 'c': vhost limit of 3 is reached."),
+      exitCode: 64,
+      stderr: expect.stringContaining("cannot create vhost 'c': vhost limit of 3 is reached"),
     })
   })
 })

@@ -31,8 +31,12 @@ export async function abortAndReport(
     if (selected.length > 0) return
   }
   // A run that has started since the listing must not be aborted, least of all in a dry run.
-  const {items, unblockedUsers} =
-    selected.length > 0 ? await abortRuns(client, isSelected, context.signal) : {items: [], unblockedUsers: []}
+  const {items, unblockedUsers, errors} =
+    selected.length > 0
+      ? await abortRuns(client, isSelected, context.signal)
+      : {items: [], unblockedUsers: [], errors: []}
+  const [error] = errors
+  if (error && items.length + unblockedUsers.length === 0) throw error
   const lines = items.map(formatItem)
   if (unblockedUsers.length > 0) lines.push(`Unblocked: ${unblockedUsers.map((name) => `user '${name}'`).join(', ')}`)
   await command.printResultAs({
@@ -40,6 +44,7 @@ export async function abortAndReport(
     object: fromJson({items, unblocked_users: unblockedUsers}),
     rows: items.map((item) => Object.entries({error: '', ...item}).map(([name, value]) => [name, fromJson(value)])),
   })
+  if (error) throw new ToolError(error.message, 'partial', {cause: error})
   const unfinishedCount = items.filter(({result}) => result === 'unfinished').length
   if (unfinishedCount > 0)
     throw new ToolError(

@@ -1,6 +1,9 @@
 import * as exchanges from '../../client/api/exchanges.js'
+import * as nodes from '../../client/api/nodes.js'
 import * as queues from '../../client/api/queues.js'
+import {listItemFeatures} from '../../client/api/required_features.js'
 import {queueTotalsOnly} from '../../client/api/statistics.js'
+import {assertSupported} from '../../client/api/versions.js'
 import * as vhosts from '../../client/api/vhosts.js'
 import {type HttpClient, path} from '../../client/http/client.js'
 import type {JsonObject} from '../../lib/json.js'
@@ -61,15 +64,20 @@ async function printObjects(
       ? [await client.get<JsonObject>(listPath, query)]
       : client.list<JsonObject>(listPath, {
           ...query,
-          ...(noun === 'queues' && getTotalsOnlyQuery(columns, settings.sort)),
+          ...(noun === 'queues' && (await getTotalsOnlyQuery(client, columns, settings.sort))),
         }),
   )
   session.context.io.print(await formatList(items, format, {...settings, columns, json}))
 }
 
-/** Returns the query parameters that skip statistics, if neither the columns nor the sort order need them. */
-const getTotalsOnlyQuery = (columns: readonly string[], sort = 'name') =>
-  columns.length > 0 && queues.needsNoStatistics([...columns, sort]) ? queueTotalsOnly : {}
+/**
+ * Returns the query parameters that skip statistics, if neither the columns nor the sort order need them. With these,
+ * the broker omits the queues of a node that is down.
+ */
+const getTotalsOnlyQuery = async (client: HttpClient, columns: readonly string[], sort = 'name') =>
+  columns.length > 0 && queues.needsNoStatistics([...columns, sort]) && (await nodes.areAllInService(client))
+    ? queueTotalsOnly
+    : {}
 
 function withQuery(path: string, query: Readonly<Record<string, string>>): string {
   const pairs = Object.entries(query).map(([name, value]) => `${name}=${value}`)
@@ -90,12 +98,17 @@ async function parseResourceRequest(
 
 async function declare(session: AdminSession, args: readonly string[]): Promise<void> {
   const {noun, body, path} = await parseResourceRequest(session, args, declarableResources)
+  const item = noun === 'queue' ? withQueueType(body) : body
   await session.send(path, async (client) => {
+    await assertSupported(
+      client,
+      listItemFeatures(noun.endsWith('policy') ? 'policies' : `${noun}s`, item as JsonObject),
+    )
     if (noun === 'binding') await client.post(path, body, {outcomeIfLost: 'undone'})
     else if (noun === 'vhost') await declareVhost(client, path, body)
     else if (noun === 'exchange')
       await exchanges.declareWith(client, String(body.vhost), String(body.name), () => client.put(path, body))
-    else await client.put(path, noun === 'queue' ? withQueueType(body) : body)
+    else await client.put(path, item)
   })
   session.log(`${noun} declared`)
 }

@@ -1,4 +1,4 @@
-import {getItems} from '../../client/api/definitions.js'
+import {assertImportable, getItems} from '../../client/api/definitions.js'
 import * as deletionMarks from '../../client/api/deletion_marks.js'
 import {path} from '../../client/http/client.js'
 import {isObject, type JsonObject, parseUserJson, stringify} from '../../lib/json.js'
@@ -24,6 +24,7 @@ export async function importDefinitions(session: AdminSession, args: readonly st
   const {vhost} = session.settings
   const exchanges = isObject(definitions) ? getItems(definitions, 'exchanges') : []
   await session.send(apiPath, async (client) => {
+    if (isObject(definitions)) await assertImportable(client, definitions)
     await deletionMarks.clearBeforeImport(
       client,
       vhost ? exchanges.map((exchange) => ({...exchange, vhost})) : exchanges,

@@ -1,5 +1,6 @@
 import {open, rm} from 'node:fs/promises'
 import type {ReceivedMessage} from '../../client/api/messages.js'
+import {assertSupported} from '../../client/api/versions.js'
 import {validateList, validateObject} from '../../client/http/validate.js'
 import type {JsonObject} from '../../lib/json.js'
 import {pluralize} from '../../lib/text.js'
@@ -40,8 +41,13 @@ export async function getMessages(session: AdminSession, args: readonly string[]
   if (!ackModes.includes(String(ackmode)))
     throw new AdminCommandError(`Invalid ackmode value: ${ackmode}. Valid values are: ${ackModes.join(', ')}`)
   if (file && count !== '1') throw new AdminUsageError('Cannot get multiple messages using payload_file')
+  const isRequeued = String(ackmode).endsWith('_requeue_true')
   const fetchMessages = async () => {
-    const {value, source} = await session.send(path, (client) => client.postAndRead(path, body))
+    const {value, source} = await session.send(path, async (client) => {
+      if (ackmode === 'reject_requeue_false') await assertSupported(client, ['messageRejection'])
+      // 3.6 reads `requeue`, and later versions `ackmode`.
+      return client.postAndRead(path, {...body, requeue: isRequeued})
+    })
     return validateList<JsonObject>(value, {}, source)
   }
   const printMessages = async (request: FetchMessages) => {
@@ -49,7 +55,7 @@ export async function getMessages(session: AdminSession, args: readonly string[]
     const columns = file ? ['routing_key', 'exchange', 'message_count', 'payload_bytes', 'redelivered'] : []
     context.io.print(await formatList(messages, format, {...settings, columns}))
   }
-  if (String(ackmode).endsWith('_requeue_true')) await printMessages(fetchMessages)
+  if (isRequeued) await printMessages(fetchMessages)
   else await withRecoveryFile(context, String(body.queue), fetchMessages, printMessages)
 }
 

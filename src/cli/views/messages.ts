@@ -1,5 +1,6 @@
 import type {ReceivedMessage} from '../../client/api/messages.js'
 import * as overview from '../../client/api/overview.js'
+import {getEffectiveDefinition} from '../../client/api/policy_rules.js'
 import type {Queue} from '../../client/api/queue.js'
 import {Retention} from '../../client/api/retention.js'
 import {supports} from '../../client/capabilities.js'
@@ -56,9 +57,8 @@ export async function countRemainingRequeues(
 ): Promise<number | undefined> {
   if (queue.type !== 'quorum' || messages.length === 0) return undefined
   const {rabbitmq_version: version} = await overview.get(client)
-  const limit = new Retention(queue, {definition: queue.effective_policy_definition ?? {}}, version).limit(
-    'delivery-limit',
-  )
+  const definition = await getEffectiveDefinition(client, queue)
+  const limit = new Retention(queue, {definition}, version).limit('delivery-limit')
   if (!Number.isFinite(limit) || supports(version, 'uncountedRequeues')) return undefined
   const deliveryCounts = messages.map(({properties}) =>
     Number((properties as {headers?: JsonObject}).headers?.['x-delivery-count'] ?? 0),

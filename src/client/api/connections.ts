@@ -1,9 +1,10 @@
 import {clock} from '../../lib/clock.js'
-import {HttpError, ToolError, translateStatus} from '../../lib/errors.js'
+import {HttpError, ToolError} from '../../lib/errors.js'
 import type {JsonObject} from '../../lib/json.js'
+import {poll} from '../../lib/poll.js'
 import {supports} from '../capabilities.js'
 import {type HttpClient, path} from '../http/client.js'
-import {ConnectionNotFound} from './broker_errors.js'
+import {ConnectionNotFound, ignoreNotFound} from './broker_errors.js'
 import {assertStatistics, noStatistics} from './statistics.js'
 import {nodeSupports} from './versions.js'
 
@@ -157,19 +158,27 @@ export async function findByClient(client: HttpClient, addressOrName: string): P
  * Closes a connection: `DELETE /api/connections/{name}`.
  *
  * @throws ConnectionNotFound (65)
+ * @throws StatisticsDisabled (69) if the broker can find it only in the statistics
  */
 export async function close(client: HttpClient, name: string, {header}: CloseReason): Promise<void> {
-  const requestPath = `${path`/connections/${name}`}?disable_stats=true`
-  // For an unknown name, 4.2.5 responds with 500 to users other than administrators, and in a mixed cluster.
-  const explainCrash = async (error: HttpError) =>
-    (await client.list<Connection>('/connections', {...noStatistics, columns: 'name'})).some(
-      (each) => each.name === name,
-    )
-      ? error
-      : new ConnectionNotFound(name)
-  await client
-    .delete(requestPath, {headers: {'x-reason': header}})
-    .catch(translateStatus({404: () => new ConnectionNotFound(name), 500: explainCrash}))
+  const send = (query = '') => client.delete(path`/connections/${name}` + query, {headers: {'x-reason': header}})
+  try {
+    // The statistics do not have a connection in its first seconds.
+    await send('?disable_stats=true')
+    return
+  } catch (error) {
+    if (HttpError.is(error, 404)) throw new ConnectionNotFound(name)
+    // That lookup crashes in a cluster with a node of 3.13.7 or older, and on 4.2.5 for some unknown names.
+    if (!HttpError.is(error, 500)) throw error
+  }
+  const closeByStatistics = async () => {
+    const connections = await client.list<Connection>('/connections', {...noStatistics, columns: 'name'})
+    if (!connections.some((each) => each.name === name)) throw new ConnectionNotFound(name)
+    await assertStatistics(client, 'the connection to close')
+    return ignoreNotFound(send().then(() => true))
+  }
+  if (await poll(closeByStatistics, {until: Boolean, intervalMs: 500, timeoutMs: 15_000})) return
+  throw new ToolError(`connection '${name}' is not in the statistics yet: try again.`, 'unavailable')
 }
 
 /**

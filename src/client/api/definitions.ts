@@ -126,8 +126,18 @@ export async function importAll(client: HttpClient, definitions: JsonObject): Pr
   if (cleanupError) throw cleanupError
 }
 
-/** @throws UnsupportedFeature (69) if the broker would reject or ignore a part of the definitions */
-async function assertImportable(client: HttpClient, definitions: JsonObject, newVhosts: JsonObject[]): Promise<void> {
+/**
+ * Checks that the RabbitMQ version can import the definitions: `GET /api/overview`, `GET /api/nodes` and
+ * `GET /api/vhosts`, as far as needed.
+ *
+ * @param newVhosts the virtual hosts of the definitions that do not exist yet
+ * @throws UnsupportedFeature (69) if the broker would reject or ignore a part of the definitions
+ */
+export async function assertImportable(
+  client: HttpClient,
+  definitions: JsonObject,
+  newVhosts = getItems(definitions, 'vhosts'),
+): Promise<void> {
   const newItems = (category: string) => (category === 'vhosts' ? newVhosts : getItems(definitions, category))
   const names = Object.keys(identityFields).flatMap((category) =>
     newItems(category).flatMap((item) => listItemFeatures(category, item)),

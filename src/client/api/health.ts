@@ -46,11 +46,18 @@ interface HealthCheckDetails {
   queues: CriticalQueue[]
   expired: ExpiringListener[]
   'virtual-hosts': string[]
+  protocols: string[]
   online: number
   target: number
 }
 
-const detailsShape = {alarms: 'list?', queues: 'list?', expired: 'list?', 'virtual-hosts': 'list?'} as const
+const detailsShape = {
+  alarms: 'list?',
+  queues: 'list?',
+  expired: 'list?',
+  'virtual-hosts': 'list?',
+  protocols: 'list?',
+} as const
 
 export type HealthCheckResult = ({passed: true} | {passed: false}) & HealthCheckDetails
 
@@ -196,8 +203,10 @@ export function checkLeaders(client: HttpClient, pattern: string, vhost?: string
  */
 export async function checkNode(client: HttpClient, node?: string): Promise<string | undefined> {
   try {
-    await client.get(node === undefined ? '/healthchecks/node' : path`/healthchecks/node/${node}`)
-    return undefined
+    const checkPath = node === undefined ? '/healthchecks/node' : path`/healthchecks/node/${node}`
+    // 3.6 and early versions of 3.8 report a failure with status 200.
+    const {status, reason} = await client.get<{status: string; reason?: string}>(checkPath)
+    return status === 'failed' ? String(reason) : undefined
   } catch (error) {
     if (HttpError.is(error, 503) && error.body.status === 'failed') return error.reason
     throw error

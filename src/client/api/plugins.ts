@@ -58,6 +58,10 @@ export const listRunning = async (client: HttpClient, node: string): Promise<str
 
 const nodeShape = {enabled_plugins: 'list?', applications: 'list?'} as const
 
+/** The first statistics of a node are from the moment at which the management agent starts, before other plugins. */
+const hasBooted = ({enabled_plugins, applications}: NodeResponse): boolean =>
+  Boolean(enabled_plugins && applications?.some(({name}) => name === 'rabbitmq_management_agent'))
+
 async function getStatistics(client: HttpClient, node: string): Promise<Required<NodeResponse>> {
   const columns = 'running,enabled_plugins,applications'
   const fetchNode = () => client.get<NodeResponse>(path`/nodes/${node}`, {columns}, nodeShape)
@@ -65,7 +69,7 @@ async function getStatistics(client: HttpClient, node: string): Promise<Required
   if (!initial.applications) await assertStatistics(client, 'plugins')
   const {running, enabled_plugins, applications} = await poll(fetchNode, {
     initial,
-    until: (response) => !response.running || Boolean(response.enabled_plugins && response.applications),
+    until: (response) => !response.running || hasBooted(response),
     intervalMs: pollIntervalMs,
     timeoutMs: statisticsTimeoutMs,
   })

@@ -146,7 +146,8 @@ async function fetchQueues(
   ]
   const request = (query: Record<string, string>, extraFields: string[]) =>
     client.list<Queue>(path, {columns: buildColumns(extraFields).join(), ...query, sort: ''}, queueShape)
-  const fetchWithStatistics = (...extraFields: string[]) => request({}, extraFields)
+  const fetchWithStatistics = async (...extraFields: string[]) =>
+    (await request({}, [...extraFields, ...availabilityFields])).map(withoutStaleStatistics)
   const fetchLive = (...extraFields: string[]) => listWithTotals(client, path, buildColumns(extraFields))
   if (areAllIn(definitionFields)) return request(noStatistics, [])
   const queues = await (isLiveOnly ? fetchLive() : fetchWithStatistics())
@@ -159,6 +160,13 @@ async function fetchQueues(
     ? {live: queues, counted: await fetchStatistics()}
     : {live: await fetchLive(...lifetimeFields), counted: queues}
   return fillMissingFields(client, queues, listings, isComplete, fetchStatistics)
+}
+
+/** The statistics of a queue that is unavailable are those from before the outage. */
+function withoutStaleStatistics(queue: Queue): Queue {
+  if (isAvailable(queue)) return queue
+  const isCurrent = (field: string) => field === 'state' || definitionFields.has(field) || replicaFields.includes(field)
+  return withOutageState(Object.fromEntries(Object.entries(queue).filter(([field]) => isCurrent(field))) as Queue)
 }
 
 /** @throws StatisticsDisabled (69) if that is why no queue has one of the fields */

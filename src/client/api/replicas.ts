@@ -3,6 +3,7 @@ import {HttpError, ToolError, UsageError} from '../../lib/errors.js'
 import {type HttpClient, path} from '../http/client.js'
 import * as nodes from './nodes.js'
 import type {Queue} from './queue.js'
+import {listWithTotals} from './queues.js'
 import * as session from './session.js'
 import {queueTotalsOnly} from './statistics.js'
 import {assertSupported, nodeSupports} from './versions.js'
@@ -120,16 +121,13 @@ export async function assertRunningMember(client: HttpClient, node: string): Pro
 export const isRunning = async (client: HttpClient, node: string) =>
   (await nodes.list(client, ['name', 'running'])).some(({name, running}) => name === node && running)
 
-const queueShape = {vhost: 'string', name: 'string', type: 'string', members: 'list?'} as const
-
 /**
  * Lists the quorum queues of all virtual hosts.
  *
  * @throws ToolError (77) unless the user is an administrator
  */
 async function listQuorumQueues(client: HttpClient): Promise<QuorumQueue[]> {
-  const query = {columns: 'vhost,name,type,members', ...queueTotalsOnly}
-  const queues = await client.list<QuorumQueue>('/queues', query, queueShape)
+  const queues = await listWithTotals(client, '/queues', ['vhost', 'name', 'type', 'members'])
   await session.assertAdministrator(client, 'queues')
   // 4.0.5 may list a new replica twice, until the next periodic check of the queue.
   return queues.filter(({type}) => type === 'quorum').map((queue) => ({...queue, members: [...new Set(queue.members)]}))

@@ -8,6 +8,8 @@ const featuresByArgument: Partial<Record<string, Partial<Record<string, FeatureN
   'x-queue-type': {quorum: 'quorumQueues', stream: 'streams'},
   'x-overflow': {'reject-publish': 'rejectPublish', 'reject-publish-dlx': 'rejectPublishDlx'},
   'x-single-active-consumer': {true: 'singleActiveConsumer'},
+  'x-dead-letter-strategy': {'at-least-once': 'atLeastOnceDeadLettering'},
+  'x-queue-version': {2: 'classicQueueVersions'},
 }
 
 /** Lists the features that a queue with these arguments needs. */
@@ -22,7 +24,9 @@ export const listBindingFeatures = (args: JsonObject): FeatureName[] =>
 
 /** Lists the features that a policy or an operator policy needs. */
 export function listPolicyFeatures(applyTo: Json | undefined, definition: JsonObject): FeatureName[] {
-  const names = listQueueFeatures({'x-overflow': definition.overflow ?? ''})
+  const names = listQueueFeatures(
+    Object.fromEntries(Object.entries(definition).map(([key, value]) => [`x-${key}`, value])),
+  )
   return /^(\w+_queues|streams)$/.test(String(applyTo)) ? [...names, 'policiesByQueueType'] : names
 }
 

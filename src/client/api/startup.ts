@@ -43,9 +43,17 @@ async function isReady(client: HttpClient, {node, listeners}: Overview): Promise
   const check = health.runCheck(client, '/ready-to-serve-clients').catch(ignoreStatus(500))
   const result = await check.catch(ignoreError(UnsupportedFeature))
   if (result) return result.passed
-  if (!listeners) return true
-  return listeners.some((listener) => listener.node === node && !/^(clustering|https?)$/.test(listener.protocol))
+  if (!listeners) return hasClientListener(client)
+  return listeners.some((listener) => listener.node === node && isClientProtocol(listener.protocol))
 }
+
+/** Without statistics or the monitoring tag, only a failed health check lists the protocols of the serving node. */
+async function hasClientListener(client: HttpClient): Promise<boolean> {
+  const result = await health.runCheck(client, '/protocol-listener/amqp').catch(ignoreError(UnsupportedFeature))
+  return !result || result.passed || result.protocols.some(isClientProtocol)
+}
+
+const isClientProtocol = (protocol: string) => !/^(clustering|https?)\b/.test(protocol)
 
 /** Whether an error may be transient while the broker starts. */
 function isTemporary(error: ToolError): boolean {

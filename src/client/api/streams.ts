@@ -5,6 +5,7 @@ import {type HttpClient, path} from '../http/client.js'
 import type {ResponseShape} from '../http/validate.js'
 import {ignoreNotFound, PluginDisabled, StreamUnavailable} from './broker_errors.js'
 import {type Connection, markDuplicateNames} from './connections.js'
+import {getEffectiveDefinition} from './policy_rules.js'
 import * as queues from './queues.js'
 import {assertStatistics} from './statistics.js'
 import {parseMaxAgeMs} from './stream_arguments.js'
@@ -130,7 +131,8 @@ export async function getRetention(client: HttpClient, vhost: string, name: stri
   const queue = await queues.get(client, vhost, name, fields)
   if (queue.type !== 'stream')
     throw new ToolError(`queue '${name}' is not a stream: only streams have a retention.`, 'unavailable')
-  const age = queue.effective_policy_definition?.['max-age'] ?? queue.arguments['x-max-age']
+  const definition = await getEffectiveDefinition(client, {...queue, vhost, name})
+  const age = definition['max-age'] ?? queue.arguments['x-max-age']
   return {policy: queue.policy || undefined, ageMs: typeof age === 'string' ? parseMaxAgeMs(age) : undefined}
 }
 

@@ -15,7 +15,7 @@ export default class Plan extends MigrationCommand<typeof Plan> {
 
   /** The same as for `migrate start`. */
   protected override get step(): MigrationStep {
-    return {destinations: ['old']}
+    return {destinations: ['old'], createsQueues: true}
   }
 
   protected override banner() {

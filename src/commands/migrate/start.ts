@@ -13,6 +13,7 @@ import {
   type QueuePair,
 } from '../../operations/migrate/queue_pairs.js'
 import type {MigrationStep} from '../../operations/migrate/requirements.js'
+import {preflightOwnCredentials} from '../../operations/migrate/requirements.js'
 
 export default class Start extends MigrationCommand<typeof Start> {
   static override summary = 'Prepare a new cluster, and connect its queues with those of an old one'
@@ -40,13 +41,14 @@ export default class Start extends MigrationCommand<typeof Start> {
   }
 
   protected override get step(): MigrationStep {
-    return {destinations: ['old']}
+    return {destinations: ['old'], createsQueues: true}
   }
 
   protected override async preflight() {
     await super.preflight()
     const {old, client, flags} = this
-    if (!flags['make-user'] && !(await hasShovelUser(old, client))) await old.getCredentials()
+    if (!flags['make-user'] && !(await hasShovelUser(old, client)))
+      await preflightOwnCredentials(old, this.explicitVhost)
     if (flags['from-amqp'] === undefined) await old.fetchAmqpAddress()
   }
 

@@ -5,6 +5,7 @@ import type {QueueSnapshot} from '../../client/api/history.js'
 import {Retention} from '../../client/api/retention.js'
 import {Routing} from '../../client/api/routing.js'
 import {type ExchangeSnapshot, keyOf, type Snapshot} from '../../client/api/snapshot.js'
+import {describeMissing} from '../../client/capabilities.js'
 import {groupBy} from '../../lib/collections.js'
 import type {ResourceRef} from '../messages/move/counts.js'
 
@@ -39,6 +40,13 @@ export class ClusterView {
 
   get hasMixedVersions(): boolean {
     return new Set(this.nodeVersions.map(({version}) => version)).size > 1
+  }
+
+  /** Why a drained node would go unnoticed. `undefined` if it would not, or if there is only one node. */
+  get unknownMaintenanceReason(): string | undefined {
+    const {nodes, version} = this.snapshot
+    const reason = nodes.length > 1 ? describeMissing(version, 'maintenanceState') : undefined
+    return reason && `maintenance mode was not checked: ${reason}`
   }
 
   /** Groups connections into applications. Connections that the user cannot see are skipped. */

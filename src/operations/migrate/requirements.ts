@@ -1,4 +1,6 @@
+import * as queues from '../../client/api/queues.js'
 import type {HttpClient} from '../../client/http/client.js'
+import {migrationPrefix} from '../messages/move/temporary.js'
 import {preflight, type Requirements} from '../preflight.js'
 import {assertDistinctClusters, assertMarkerMatches, type OldCluster} from './clusters.js'
 import type {HomeCluster} from './links.js'
@@ -9,6 +11,7 @@ const common = {purpose: 'migrate', tag: 'administrator', needsStatistics: true}
 export interface MigrationStep {
   /** The clusters to which the shovels publish after the step. Empty for a step that starts no shovel. */
   destinations: readonly HomeCluster[]
+  createsQueues?: boolean
   /** Whether the shovels consume at a low priority. */
   isGentle?: boolean
 }
@@ -20,20 +23,36 @@ export interface MigrationStep {
  * @throws ToolError (64) if both are the same cluster, or the new one is migrating from another
  */
 export async function preflightMigration(old: OldCluster, newClient: HttpClient, step: MigrationStep): Promise<void> {
-  const {destinations, isGentle} = step
+  const {destinations, isGentle, createsQueues = false} = step
   const startsShovels = destinations.length > 0
   const stepRequirements = (cluster: HomeCluster): Requirements => ({
     ...common,
-    needsStableCluster: startsShovels,
+    needsOneVersion: startsShovels,
     publishes: destinations.includes(cluster),
   })
   await preflight(old.client, stepRequirements('old'), old.name)
   const newRequirements: Requirements = {
     ...stepRequirements('new'),
+    needsMajority: createsQueues,
     features: isGentle ? ['currentCounts', 'shovelConsumerArguments'] : ['currentCounts'],
     plugins: startsShovels ? ['rabbitmq_shovel_management'] : [],
   }
   await preflight(newClient, newRequirements, 'the new cluster')
   await assertDistinctClusters(old, newClient)
   await assertMarkerMatches(old, newClient)
+}
+
+/**
+ * Checks that shovels can connect to the old cluster with the credentials of this command.
+ *
+ * @param onlyVhost `undefined` for all virtual hosts
+ * @throws ToolError (78) if the credentials are a token
+ * @throws NothingChanged (77) if the user has no permissions in a virtual host that has queues
+ */
+export async function preflightOwnCredentials(old: OldCluster, onlyVhost: string | undefined): Promise<void> {
+  await old.getCredentials()
+  const allQueues = await queues.listAll(old.client)
+  const vhostNames = new Set(allQueues.map(({vhost}) => vhost).filter((vhost) => (onlyVhost ?? vhost) === vhost))
+  const permissions = [...vhostNames].map((vhost) => ({vhost, access: 'write', name: migrationPrefix}) as const)
+  await preflight(old.client, {purpose: 'run shovels without --make-user', permissions}, old.name)
 }

@@ -8,9 +8,9 @@ import {fetchCountIfKnown, type ResourceRef} from '../messages/move/counts.js'
 import {unblockClients, usesItem} from './block_clients.js'
 import {abortExchange} from './exchange.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
-import {type Journal, type JournalFilter, listJournals, ReplacementRun} from './journal.js'
+import {describeJournal, type Journal, type JournalFilter, listJournals, ReplacementRun} from './journal.js'
 import {abortQueue} from './queue.js'
-import {LeaseLostError} from './rollback.js'
+import {IncompleteReplacementError, LeaseLostError} from './rollback.js'
 
 /** The state in which an abort leaves one queue or exchange. */
 export interface AbortedItem extends ResourceRef {
@@ -26,32 +26,51 @@ export interface AbortedItem extends ResourceRef {
 export interface AbortResult {
   items: AbortedItem[]
   unblockedUsers: string[]
+  /** Why runs were not aborted at all, or not to the end: 75 for one that is still active. */
+  errors: ToolError[]
 }
+
+const createResult = (): AbortResult => ({items: [], unblockedUsers: [], errors: []})
 
 /**
  * Rolls the selected runs back where possible, and unblocks their users in any case. The journal keeps the items that
- * could not be rolled back, and the shovels that use them, so that a later run or abort can finish them.
- *
- * @throws ToolError (75) if a selected run is still active
+ * could not be rolled back, and the shovels that use them, for a later attempt. An active run is left alone.
  */
 export async function abortRuns(
   client: HttpClient,
   isSelected: JournalFilter,
   signal: AbortSignal,
 ): Promise<AbortResult> {
-  const result: AbortResult = {items: [], unblockedUsers: []}
+  const result = createResult()
   for (const stored of (await listJournals(client)).filter(({journal}) => isSelected(journal))) {
     let hasLease = false
     const abort = (run: ReplacementRun) => {
       hasLease = true
       return abortRun(run, result, signal)
     }
-    await ReplacementRun.recover(client, stored, abort).catch((error) => {
-      if (hasLease || !(error instanceof ToolError) || isTimeoutOrRateLimit(error)) throw error
-      return unblockWithoutLease(client, stored.journal, error, result)
+    await ReplacementRun.recover(client, stored, abort).catch(async (error) => {
+      if (!(error instanceof ToolError)) throw error
+      if (hasLease || isTimeoutOrRateLimit(error)) result.errors.push(error)
+      else await unblockWithoutLease(client, stored.journal, error, result)
     })
   }
   return result
+}
+
+/**
+ * Rolls back what an earlier abort has left.
+ *
+ * @throws IncompleteReplacementError (3) if that still fails
+ */
+export async function resumeAbort(run: ReplacementRun): Promise<void> {
+  const result = createResult()
+  await abortRun(run, result)
+  const unfinished = result.items.find(({error}) => error !== undefined)
+  if (unfinished)
+    throw new IncompleteReplacementError(
+      `${describeJournal(run.journal)} still cannot be rolled back: ${unfinished.error}`,
+      'partial',
+    )
 }
 
 /** The lease is a queue in the run's virtual host, which may be down or at its queue limit. Users need neither. */
@@ -63,68 +82,57 @@ async function unblockWithoutLease(
 ) {
   await unblockClients(client, {keptOut, shovels: []})
   result.unblockedUsers.push(...keptOut.map(({user}) => user))
-  for (const item of items) {
-    const {kind, vhost, name} = item
-    result.items.push({
-      kind,
-      vhost,
-      name,
-      result: 'unfinished',
-      error: cause.message,
-      queues: await locateMessages(client, item),
-    })
-  }
+  for (const item of items)
+    result.items.push(await toAbortedItem(client, item, {result: 'unfinished', error: cause.message}))
 }
 
-async function abortRun(run: ReplacementRun, result: AbortResult, signal: AbortSignal) {
+async function abortRun(run: ReplacementRun, result: AbortResult, signal?: AbortSignal): Promise<void> {
   const {client, journal, saveJournal} = run
-  await saveJournal()
-  const unfinished: ReplacementItem[] = []
-  let replacedCount = 0
+  const {items, keptOut, shovels, defaultType} = journal
+  const outcomes = new Map<ReplacementItem, AbortedItem['result']>()
   const abort = async (item: ReplacementItem) => {
     const outcome = await abortItem(client, item, {signal, saveJournal})
-    if (outcome.result === 'unfinished') unfinished.push(item)
-    if (outcome.result === 'replaced') replacedCount++
-    const {kind, vhost, name} = item
-    result.items.push({
-      kind,
-      vhost,
-      name,
-      ...outcome,
-      queues: await locateMessages(client, item),
-    })
+    outcomes.set(item, outcome.result)
+    result.items.push(await toAbortedItem(client, item, outcome))
   }
   try {
+    journal.isAborted = true
+    await saveJournal()
     // Exchanges may be bound to each other.
-    for (const item of journal.items.filter(({kind}) => kind === 'exchange')) await abort(item)
+    for (const item of items.filter(({kind}) => kind === 'exchange')) await abort(item)
     await consumeConcurrently(
-      journal.items.filter(({kind}) => kind === 'queue'),
+      items.filter(({kind}) => kind === 'queue'),
       abort,
     )
     // With the old default, clients that omit the queue type could not declare the new queues.
-    if (journal.defaultType !== undefined && replacedCount === journal.items.length)
-      await vhosts.update(client, journal.vhost, {default_queue_type: journal.defaultType})
+    if (defaultType !== undefined && items.every((item) => outcomes.get(item) === 'replaced'))
+      await vhosts.update(client, journal.vhost, {default_queue_type: defaultType})
   } finally {
-    await unblockClients(client, {keptOut: journal.keptOut, shovels: []})
-    result.unblockedUsers.push(...journal.keptOut.map(({user}) => user))
+    await unblockClients(client, {keptOut, shovels: []})
+    result.unblockedUsers.push(...keptOut.map(({user}) => user))
   }
+  const unfinished = items.filter((item) => outcomes.get(item) === 'unfinished')
   // A shovel would declare a missing queue with its own settings.
-  const stoppedShovels = journal.shovels.filter((shovel) => unfinished.some((item) => usesItem(shovel, item)))
-  await unblockClients(client, {
-    keptOut: [],
-    shovels: journal.shovels.filter((shovel) => !stoppedShovels.includes(shovel)),
-  })
+  const stoppedShovels = shovels.filter((shovel) => unfinished.some((item) => usesItem(shovel, item)))
+  await unblockClients(client, {keptOut: [], shovels: shovels.filter((shovel) => !stoppedShovels.includes(shovel))})
   if (unfinished.length === 0) return
   Object.assign(journal, {items: unfinished, shovels: stoppedShovels, keptOut: [], defaultType: undefined})
   await saveJournal()
   run.keepsJournal = true
 }
 
+type ItemOutcome = Pick<AbortedItem, 'result' | 'error'>
+
+async function toAbortedItem(client: HttpClient, item: ReplacementItem, outcome: ItemOutcome): Promise<AbortedItem> {
+  const {kind, vhost, name} = item
+  return {kind, vhost, name, ...outcome, queues: await locateMessages(client, item)}
+}
+
 async function abortItem(
   client: HttpClient,
   item: ReplacementItem,
   options: Parameters<typeof abortQueue>[2],
-): Promise<Pick<AbortedItem, 'result' | 'error'>> {
+): Promise<ItemOutcome> {
   try {
     const isReplaced = await (item.kind === 'queue' ? abortQueue(client, item, options) : abortExchange(client, item))
     return {result: isReplaced ? 'replaced' : 'rolled back'}

@@ -14,6 +14,8 @@ import {isTemporary} from '../messages/move/temporary.js'
 import {type ReplacementItem, temporaryObjectName} from './item.js'
 import type {Journal} from './journal.js'
 
+type ItemRef = Pick<ReplacementItem, 'kind' | 'vhost' | 'name'>
+
 const connectionLimitName = 'max-connections'
 
 /**
@@ -23,7 +25,7 @@ const connectionLimitName = 'max-connections'
  */
 export async function listShovelsToStop(
   client: HttpClient,
-  items: readonly ReplacementItem[],
+  items: readonly ItemRef[],
 ): Promise<parameters.Parameter[]> {
   const caller = await session.whoami(client)
   const userShovels = (await listShovelsUsingItems(client, items)).filter(isUserShovel)
@@ -51,12 +53,12 @@ export function areConflicting(a: Journal, b: Journal): boolean {
 }
 
 /** Whether a replaced queue, or its temporary queue, is the source or the destination of a shovel. */
-export const usesItem = ({value}: parameters.Parameter, item: ReplacementItem): boolean =>
+export const usesItem = ({value}: Pick<parameters.Parameter, 'value'>, item: ItemRef): boolean =>
   item.kind === 'queue' &&
   isObject(value) &&
   [item.name, temporaryObjectName(item)].some((name) => usesQueue(value, {vhost: item.vhost, name}))
 
-async function listShovelsUsingItems(client: HttpClient, items: readonly ReplacementItem[]) {
+async function listShovelsUsingItems(client: HttpClient, items: readonly ItemRef[]) {
   if (!items.some(({kind}) => kind === 'queue')) return []
   return (await listShovels(client)).filter((shovel) => items.some((item) => usesItem(shovel, item)))
 }

@@ -6,10 +6,11 @@ import {InvalidName, isPartialFailure, ToolError} from '../../lib/errors.js'
 import {consumeConcurrently} from '../../lib/parallel.js'
 import type {Io} from '../../output/io.js'
 import {isTemporary} from '../messages/move/temporary.js'
+import {resumeAbort} from './abort.js'
 import {areConflicting, blockClients, listShovelsToStop, unblockClients} from './block_clients.js'
 import {replaceExchange} from './exchange.js'
 import type {ReplacementItem} from './item.js'
-import {type JournalFilter, ReplacementRun} from './journal.js'
+import {describeJournal, type JournalFilter, ReplacementRun} from './journal.js'
 import {replaceQueue} from './queue.js'
 import {IncompleteReplacementError, LeaseLostError, LeftoverMessagesError} from './rollback.js'
 
@@ -50,9 +51,10 @@ export async function replaceAll(
   const journal = {vhost: firstItem.vhost, items, shovels, keptOut, defaultType}
   const effectiveCount = client.changes.effectiveCount
   let isRolledBack = true
-  const recover = (interruptedRun: ReplacementRun) => {
+  const recover = async (interruptedRun: ReplacementRun) => {
     isRolledBack = false
-    return recoverRun(io, interruptedRun)
+    const leftoverError = await recoverRun(io, interruptedRun)
+    if (leftoverError) io.error(`Warning: ${leftoverError.message}`)
   }
   const onItemDone = (item: ReplacementItem, error?: ToolError) => {
     isRolledBack &&= error !== undefined && !isPartialFailure(error)
@@ -112,6 +114,11 @@ export async function recoverInterruptedRuns(client: HttpClient, io: Io, isSelec
 }
 
 async function recoverRun(io: Io, run: ReplacementRun): Promise<LeftoverMessagesError | undefined> {
+  if (run.journal.isAborted) {
+    io.warn(`Rolling back ${describeJournal(run.journal)}, which was aborted.`)
+    await resumeAbort(run)
+    return undefined
+  }
   const names = run.journal.items.map(({name}) => `'${name}'`)
   const nameList = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ` and ${names.length - 3} others` : ''}`
   if (nameList) io.warn(`Finishing an earlier run that was interrupted while it replaced ${nameList}.`)

@@ -28,6 +28,8 @@ export interface Journal {
   keptOut: {user: string; limit?: Json}[]
   /** The default queue type to set on the virtual host after all queues are replaced, before users are unblocked. */
   defaultType?: string | undefined
+  /** Whether --abort has begun. Its users are no longer blocked, so the rest may only be rolled back. */
+  isAborted?: boolean
   /** The lease owner that last wrote the journal. Every run writes the journal before it changes anything else. */
   owner?: number
 }

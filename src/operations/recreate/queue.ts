@@ -9,7 +9,7 @@ import * as queues from '../../client/api/queues.js'
 import {assertAvailable} from '../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../client/http/client.js'
 import {clock} from '../../lib/clock.js'
-import {ToolError} from '../../lib/errors.js'
+import {isPartialFailure, ToolError} from '../../lib/errors.js'
 import {toCanonicalJson} from '../../lib/json.js'
 import {poll} from '../../lib/poll.js'
 import {shellQuote} from '../../lib/shell_quote.js'
@@ -48,6 +48,7 @@ const newQueueDelayMs = 1300
  * is idempotent: if the process or the broker stops midway, another call resumes from there.
  *
  * @throws ToolError after a rollback, if the old queue cannot be drained and deleted or the broker rejects the new one
+ * @throws ToolError (3) after a rollback, if the old one was a stream or unavailable and has been deleted
  * @throws LeftoverMessagesError (3) if the new queue does not accept all messages
  * @throws IncompleteReplacementError (3) if the rollback fails too, for example because the broker is unreachable
  */
@@ -57,9 +58,14 @@ export async function replaceQueue(client: HttpClient, item: ReplacementItem, op
     const queue = await findDefinition(client, item)
     return queue !== undefined && matchesDefinition(queue, item.to)
   }
-  await replaceOrRollBack(item, {
+  let hasLostMessages = false
+  const steps = {
     isReplaced,
-    rollBack: () => rollBack(replacement),
+    async rollBack() {
+      const isLossy = item.from.arguments['x-queue-type'] === 'stream' || item.bindings !== undefined
+      hasLostMessages = isLossy && !(await findDefinition(client, item))
+      await rollBack(replacement)
+    },
     async replace() {
       await recoverPendingRequest(replacement)
       const queue = await findDefinition(client, item)
@@ -68,6 +74,10 @@ export async function replaceQueue(client: HttpClient, item: ReplacementItem, op
       if (!item.allowsLoss && !(await isReplaced())) await assertCapacity(replacement)
       await recreateAndRestore(replacement, item.to)
     },
+  }
+  await replaceOrRollBack(item, steps).catch((error) => {
+    if (!hasLostMessages || !(error instanceof ToolError) || isPartialFailure(error)) throw error
+    throw new ToolError(`${error.message} '${item.name}' is as before, but empty.`, 'partial', {cause: error})
   })
 }
 

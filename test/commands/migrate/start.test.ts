@@ -89,6 +89,7 @@ describe('migrate start', () => {
     const queue = {vhost: '/', name: 'orders', type: 'classic', durable: true, arguments: {}}
     const listing = (more: object) => ({
       '/api/vhosts': [{name: '/'}],
+      '/api/users/guest/permissions': [{vhost: '/', configure: '.*', write: '.*', read: '.*'}],
       '/api/queues': [{...queue, ...more}],
       '/api/queues/%2F': [{...queue, ...more}],
     })

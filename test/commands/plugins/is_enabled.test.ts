@@ -5,13 +5,13 @@ import {run} from '../../helpers/run.js'
 
 const getNode = (node = 'rabbit%40one') =>
   management().get(`/api/nodes/${node}`).query({columns: 'running,enabled_plugins,applications'})
-const applications = ['rabbit', 'kernel', 'cowboy', 'rabbitmq_shovel', 'rabbitmq_web_dispatch'].map((name) => ({
+const applications = ['rabbit', 'kernel', 'cowboy', 'rabbitmq_shovel', 'rabbitmq_management_agent'].map((name) => ({
   name,
   version: '4.3.6',
   description: name,
 }))
 const plugins = {running: true, enabled_plugins: ['rabbitmq_shovel', 'rabbitmq_top'], applications}
-const list = 'Enabled plugins and dependencies: cowboy, rabbitmq_shovel, rabbitmq_web_dispatch'
+const list = 'Enabled plugins and dependencies: cowboy, rabbitmq_management_agent, rabbitmq_shovel'
 const words = (...names: string[]) => ['plugins', 'is_enabled', ...names]
 
 describe('plugins is_enabled', () => {
@@ -31,8 +31,8 @@ describe('plugins is_enabled', () => {
   it('counts the dependencies of a plugin as enabled', async () => {
     mockOverview()
     getNode().reply(200, plugins)
-    const stdout = 'Plugins cowboy, rabbitmq_web_dispatch are enabled on node rabbit@one\n'
-    expect(await run(...words('-q', 'cowboy', 'rabbitmq_web_dispatch'))).toEqual({exitCode: 0, stdout, stderr: ''})
+    const stdout = 'Plugins cowboy, rabbitmq_management_agent are enabled on node rabbit@one\n'
+    expect(await run(...words('-q', 'cowboy', 'rabbitmq_management_agent'))).toEqual({exitCode: 0, stdout, stderr: ''})
   })
 
   for (const name of ['kernel', 'rabbit', 'nope', 'rabbitmq_top']) {
@@ -54,7 +54,7 @@ describe('plugins is_enabled', () => {
       getNode().reply(200, {...plugins, applications: [...applications, cowlib]})
       const {exitCode, stderr} = await run(...words('-q', 'nope'))
       expect(exitCode).toBe(69)
-      expect(stderr).toContain(`Enabled plugins and dependencies: cowboy${said}rabbitmq_shovel`)
+      expect(stderr).toContain(`Enabled plugins and dependencies: cowboy${said}rabbitmq_management_agent`)
     })
   }
 
@@ -77,6 +77,7 @@ describe('plugins is_enabled', () => {
   it('waits for the statistics of a node that has just started', async () => {
     mockOverview()
     getNode().reply(200, {running: true})
+    getNode().reply(200, {...plugins, applications: applications.slice(0, 2)})
     getNode().reply(200, plugins)
     expect(await run(...words('-q', 'cowboy'))).toMatchObject({exitCode: 0})
   })

@@ -4,7 +4,7 @@ import {management, mockOverview} from '../../helpers/management.js'
 import {run} from '../../helpers/run.js'
 
 const libraries = ['cowboy', 'rabbitmq_amqp_client', 'rabbitmq_stream_common']
-const names = ['rabbit', ...libraries, 'rabbitmq_web_dispatch', 'rabbitmq_shovel']
+const names = ['rabbit', ...libraries, 'rabbitmq_management_agent', 'rabbitmq_shovel']
 const applications = names.map((name) => ({name, version: '4.3.6', description: `What ${name} is`}))
 const plugins = {running: true, enabled_plugins: ['rabbitmq_shovel', 'delayed'], applications}
 
@@ -20,9 +20,9 @@ const legend = ` Configured: E = explicitly enabled; e = implicitly enabled
  | Status: * = running on rabbit@one
  |/
 `
-const rows = `[E ] delayed               ${''}
-[E*] rabbitmq_shovel       4.3.6
-[e*] rabbitmq_web_dispatch 4.3.6
+const rows = `[E ] delayed                   ${''}
+[e*] rabbitmq_management_agent 4.3.6
+[E*] rabbitmq_shovel           4.3.6
 `
 const member = (name: string, enabled: string, version: string) =>
   `{"enabled":"${enabled}","name":"${name}","running":${version !== ''},"running_version":"${version}","version":"${version}"}`
@@ -31,16 +31,11 @@ describe('plugins list', () => {
   const outputs = {
     '-e': banner + legend + rows,
     '-eq': rows,
-    '-E -s': rows
-      .split('\n')
-      .slice(0, 2)
-      .map((line) => line.replace('      ', ''))
-      .join('\n')
-      .concat('\n'),
-    '-e -m': `${banner}delayed\nrabbitmq_shovel\nrabbitmq_web_dispatch\n`,
-    '-e -m -q ^rabbitmq_': 'rabbitmq_shovel\nrabbitmq_web_dispatch\n',
+    '-E -s': '[E ] delayed         \n[E*] rabbitmq_shovel 4.3.6\n',
+    '-e -m': `${banner}delayed\nrabbitmq_management_agent\nrabbitmq_shovel\n`,
+    '-e -m -q ^rabbitmq_': 'rabbitmq_management_agent\nrabbitmq_shovel\n',
     '-e -q nothing': '',
-    '-e --formatter json': `{"format":"normal","plugins":[${member('delayed', 'enabled', '')},${member('rabbitmq_shovel', 'enabled', '4.3.6')},${member('rabbitmq_web_dispatch', 'implicit', '4.3.6')}],"status":"running"}\n`,
+    '-e --formatter json': `{"format":"normal","plugins":[${member('delayed', 'enabled', '')},${member('rabbitmq_management_agent', 'implicit', '4.3.6')},${member('rabbitmq_shovel', 'enabled', '4.3.6')}],"status":"running"}\n`,
     '-E -m --formatter json shovel': '{"format":"minimal","plugins":[{"name":"rabbitmq_shovel"}],"status":"running"}\n',
   }
   for (const [options, stdout] of Object.entries(outputs)) {

@@ -12,7 +12,7 @@ function expectNode(release = '4.2.9') {
 const list = () =>
   management()
     .get('/api/queues')
-    .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true'})
+    .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true', sort: ''})
 /** Answers the list of queues, and says that the user is an administrator. */
 const answerQueues = (queues: object[]) => {
   list().reply(200, queues)

@@ -1,14 +1,14 @@
 import {beforeEach, describe, expect, it} from 'vitest'
-
 import {testList} from '../../helpers/base_commands.js'
 import {useFakeClock} from '../../helpers/clock.js'
 import {management, mockNodes, mockOverview, mockWhoami} from '../../helpers/management.js'
+import {omittedQueues} from '../../helpers/network.js'
 import {run} from '../../helpers/run.js'
 
 const list = () =>
   management()
     .get('/api/queues')
-    .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true'})
+    .query({columns: 'vhost,name,type,members', disable_stats: 'true', enable_queue_totals: 'true', sort: ''})
 /** Answers the list of queues, and says that the user is an administrator. */
 const answerQueues = (queues: object[]) => {
   list().reply(200, queues)
@@ -48,6 +48,14 @@ describe('queues shrink', () => {
     rows: `/\ta\t1\tok\n/\tb\t1\t${last}\n`,
     json: ['{"vhost":"/","name":"a","size":1,"result":"ok"}', `{"vhost":"/","name":"b","size":1,"result":"${last}"}`],
     csv: `"vhost","name","size","result"\n"/","a","1","ok"\n"/","b","1","${last}"\n`,
+  })
+
+  it('has a row for a queue whose leader was killed, which the listing with totals omits', async () => {
+    mockOverview('4.2.9')
+    answerQueues([])
+    omittedQueues.push({...quorum('a', 'rabbit@two'), state: 'down', online: []})
+    remove('a').reply(503, refused('last_node'))
+    expect((await run('-s', ...words)).stdout).toBe(`/\ta\t1\t${last}\n`)
   })
 
   it('calls its queues quorum queues up to 4.2, and does not check the node', async () => {

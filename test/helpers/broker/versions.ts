@@ -10,9 +10,6 @@ export const minSupportedVersion = '3.10'
 /** The version that `npm test` and `npm start` download if none is installed. */
 export const defaultVersion = '4.2.5'
 
-/** The versions whose CLI tools are compared with rmqctl in test/parity/. */
-export const comparedReleases = matrixVersions
-
 /**
  * The Debian suite that packages each version. Debian unstable will stop providing 4.3 when it moves to a newer
  * version.

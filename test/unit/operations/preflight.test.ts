@@ -49,7 +49,7 @@ const noShovels = plugins('rabbitmq_management')
 const noStatistics = overview({disable_stats: true})
 const stopped = {running: false}
 const readsOrders = {permissions: [{vhost: '/', access: 'read', name: 'orders'}]} as const
-const stable = {needsStableCluster: true}
+const stable = {needsMajority: true, needsOneVersion: true}
 
 function check(requirements: Partial<Requirements>, responses: Responses): Promise<void> {
   respond(responses)
@@ -152,6 +152,15 @@ describe('a failed apply', () => {
     const stderr = expect.stringContaining('nothing was changed: the first changes failed and were rolled back')
     expect(await runLine('apply FILE --replace')).toMatchObject({exitCode: 2, stderr})
     expect([broker.getPayloads('orders'), broker.leftovers]).toEqual([['m1', 'm2', 'm3'], []])
+  })
+
+  it('has changed something if the rollback cannot restore the messages of a stream', async () => {
+    broker.addQueue('orders', createMessages(3), {'x-queue-type': 'stream'})
+    broker.on(/^PUT \/queues\/orders/, (body) =>
+      JSON.stringify(body).includes('quorum') ? [400, {error: 'bad_request', reason: 'refused'}] : undefined,
+    )
+    const stdout = expect.stringContaining('but empty')
+    expect(await runLine('apply FILE --replace --allow-data-loss')).toMatchObject({...partial, stdout})
   })
 
   it('has changed something if the rollback fails', async () => {

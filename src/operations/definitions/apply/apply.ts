@@ -192,8 +192,10 @@ async function importChanges(client: HttpClient, changes: readonly Change[]): Pr
     const liveItems = isDataError(error) ? await kind.list(client, vhosts).catch(() => undefined) : undefined
     if (!liveItems) for (const change of changes) recordFailure(change, error)
     const keys = new Set(liveItems?.map((item) => keyOf(kind, item)))
-    for (const change of changes)
-      if (change.action === 'create' && keys.has(keyOf(kind, change.item))) change.result = 'done'
+    const created = changes.filter(({action, item}) => action === 'create' && keys.has(keyOf(kind, item)))
+    for (const change of created) change.result = 'done'
+    // The broker has rejected the import only after these objects.
+    if (created.length > 0) client.changes.effectiveCount++
   } finally {
     for (const change of changes) change.isInFlight = false
   }

@@ -37,11 +37,12 @@ export class Comparison {
     readonly replan: (client: HttpClient) => Promise<Plan>,
     /** The changes that `isExcluded` removed from the plan. */
     readonly excludedChanges: readonly Change[],
-    private readonly desired: DesiredState,
+    /** The selected objects that must exist, and those that must not. */
+    private readonly listedItems: readonly DefinitionItem[],
   ) {}
 
   /** Whether the plan is valid only after an unfinished replacement has been finished. */
-  dependsOn = (journal: Journal): boolean => concernsRun(journal, listItems(this.desired), this.plan.changes)
+  dependsOn = (journal: Journal): boolean => concernsRun(journal, this.listedItems, this.plan.changes)
 
   /**
    * Loads definitions files and compares them with the broker. No request is sent if the files are invalid.
@@ -81,12 +82,12 @@ export class Comparison {
     const isPublic = ({from, to}: Difference) => ![from, to].some((value) => desired.secrets.has(String(value)))
     for (const loss of plan.losses)
       loss.fields = loss.fields.map((field) => (isPublic(field) ? field : {path: field.path}))
-    return new Comparison(cluster, plan, desired.secrets, desired.notes, replan, excludedChanges, desired)
+    const listedItems = [...desired.present.values(), ...desired.absent.values()].filter(({kind, item}) =>
+      filter.matches(kind, item),
+    )
+    return new Comparison(cluster, plan, desired.secrets, desired.notes, replan, excludedChanges, listedItems)
   }
 }
-
-/** Lists the objects that must exist, and those that must not. */
-const listItems = ({present, absent}: DesiredState): DefinitionItem[] => [...present.values(), ...absent.values()]
 
 async function fetchPlan(client: HttpClient, desired: DesiredState, options: PruneOptions, filter: ItemFilter) {
   const categories = new Set([

@@ -2,14 +2,17 @@ import * as clients from '../../../client/api/clients.js'
 import * as exchanges from '../../../client/api/exchanges.js'
 import {findUnpublishableHeaders} from '../../../client/api/message_losses.js'
 import * as overview from '../../../client/api/overview.js'
+import * as permissions from '../../../client/api/permissions.js'
 import {describeOutage, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
 import * as session from '../../../client/api/session.js'
 import {listWithUnknownBindings} from '../../../client/api/unavailable_queues.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import {groupBy} from '../../../lib/collections.js'
+import {ignoreError, ignoreStatus, StatisticsDisabled} from '../../../lib/errors.js'
 import type {JsonObject} from '../../../lib/json.js'
 import {fetchQueueLimits} from '../../messages/move/capacity.js'
+import {listJournals} from '../../recreate/journal.js'
 import {binding, exchange, operatorPolicy, policy, queue, vhost} from '../kinds/index.js'
 import {keyOf, nameOf} from '../kinds/kind.js'
 import {fetchVhostContents} from './live_state.js'
@@ -32,7 +35,9 @@ export async function addEffects(client: HttpClient, {changes, losses}: Plan): P
       const usage = await fetchQueueUsage(client, vhostName)
       for (const change of queueRemovals) addLosses(change, usage.get(String(change.item.name)))
       const replacements = queueRemovals.filter(({action}) => action === 'replace')
-      if (replacements.length > 0) await addBlockedUsers(client, vhostName, replacements)
+      // Without statistics, the plan can be shown, and its preflight refuses the replacements.
+      if (replacements.length > 0)
+        await addBlockedUsers(client, vhostName, replacements).catch(ignoreError(StatisticsDisabled))
       for (const change of vhostChanges)
         if (change.kind === vhost && isVhostDeleted) await addVhostContents(client, change, [...usage.values()])
     }
@@ -86,16 +91,26 @@ async function addOutageObjections(client: HttpClient, vhost: string, changes: r
  * messages that it publishes directly to the queue.
  */
 async function addBlockedUsers(client: HttpClient, vhostName: string, changes: readonly Change[]): Promise<void> {
-  const [consumersByQueue, directPublishers] = await Promise.all([
+  const [consumersByQueue, directPublishers, absentUsers] = await Promise.all([
     clients.listConsumersByQueue(client, vhostName),
     clients.listDefaultExchangePublishers(client, vhostName),
+    listUsersBlockedByOtherRuns(client, vhostName),
   ])
   for (const change of changes) {
-    const users = [...(consumersByQueue.get(String(change.item.name)) ?? []), ...directPublishers].map(({user}) => user)
+    const users = [...(consumersByQueue.get(String(change.item.name)) ?? []), ...directPublishers, ...absentUsers].map(
+      ({user}) => user,
+    )
     if (users.length === 0) continue
     change.blockedUsers = [...new Set(users)]
     change.needs.push('disconnect')
   }
+}
+
+/** The clients of these users are invisible now, and return as soon as the other run unblocks them. */
+async function listUsersBlockedByOtherRuns(client: HttpClient, vhost: string): Promise<{user: string}[]> {
+  const blocked = (await listJournals(client)).flatMap(({journal}) => journal.keptOut)
+  const grants = blocked.length > 0 ? await permissions.listInVhost(client, vhost).catch(ignoreStatus(401, 403)) : []
+  return blocked.filter(({user}) => grants?.some((grant) => grant.user === user) ?? true)
 }
 
 /** Records the risks of a replacement that blocking clients cannot prevent. */

@@ -3,6 +3,8 @@ import * as session from '../../../client/api/session.js'
 import type {HttpClient} from '../../../client/http/client.js'
 import type {Requirements, ResourceAccess} from '../../preflight.js'
 import {preflight} from '../../preflight.js'
+import {listShovelsToStop} from '../../recreate/block_clients.js'
+import {temporaryObjectName} from '../../recreate/item.js'
 import {binding, exchange, parameter, permission, queue} from '../kinds/index.js'
 import type {Change} from './plan.js'
 
@@ -15,6 +17,11 @@ import type {Change} from './plan.js'
 export async function preflightPlan(client: HttpClient, changes: readonly Change[]): Promise<void> {
   const {name} = await session.whoami(client)
   for (const requirements of listRequirements(changes, name)) await preflight(client, requirements)
+  const replacedQueues = changes.filter(({kind, action}) => kind === queue && action === 'replace')
+  await listShovelsToStop(
+    client,
+    replacedQueues.map(({item}) => ({kind: 'queue', vhost: String(item.vhost), name: String(item.name)})),
+  )
 }
 
 function listRequirements(changes: readonly Change[], username: string): Requirements[] {
@@ -58,13 +65,21 @@ const queueReplacementRequirements: Requirements = {
   tag: 'policymaker',
   plugins: ['rabbitmq_shovel'],
   needsStatistics: true,
-  needsStableCluster: true,
+  needsMajority: true,
+  needsOneVersion: true,
   publishes: true,
 }
 
 /** The API deletes queues, exchanges and bindings as a client would. */
-function listResourceAccess({kind, item}: Change): ResourceAccess[] {
+function listResourceAccess({kind, action, item}: Change): ResourceAccess[] {
   const vhost = String(item.vhost)
+  if (action === 'replace') {
+    const name = String(item.name)
+    const names = [name, temporaryObjectName({kind: kind === queue ? 'queue' : 'exchange', name})]
+    return names.flatMap((each) =>
+      (['configure', 'write', 'read'] as const).map((access) => ({vhost, access, name: each})),
+    )
+  }
   if (kind === queue || kind === exchange) return [{vhost, access: 'configure', name: String(item.name)}]
   if (kind !== binding) return []
   return [

@@ -1,4 +1,5 @@
 import {compileBytePattern} from '../../../client/api/byte_pattern.js'
+import {usesItem} from '../../recreate/block_clients.js'
 import {temporaryObjectName} from '../../recreate/item.js'
 import type {Journal} from '../../recreate/journal.js'
 import {binding, exchange, operatorPolicy, parameter, policy, queue, user, vhost} from '../kinds/index.js'
@@ -26,13 +27,18 @@ function refersToItem(journal: Journal, {kind, item}: DefinitionItem): boolean {
   if (kind === queue || kind === exchange) return isReplaced(kind.name, item.name)
   if (kind === binding)
     return isReplaced('exchange', item.source) || isReplaced(item.destination_type, item.destination)
-  if (kind === parameter) return journal.shovels.some(({vhost, name}) => vhost === item.vhost && name === item.name)
+  if (kind === parameter)
+    return (
+      journal.shovels.some(({vhost, name}) => vhost === item.vhost && name === item.name) ||
+      journal.items.some((replaced) => usesItem({value: item.value ?? null}, replaced))
+    )
   return isReplaced('exchange', item.exchange)
 }
 
 function affects(journal: Journal, change: Change): boolean {
   const {kind, action, item, live} = change
   if (kind === vhost) return item.name === journal.vhost && action !== 'update'
+  if (change.blockedUsers?.some((name) => journal.keptOut.some((blocked) => blocked.user === name))) return true
   if (kind === user) return journal.keptOut.some((blocked) => blocked.user === item.name)
   if (kind !== policy && kind !== operatorPolicy) return refersToItem(journal, change)
   const names = journal.items.flatMap((replaced) => [replaced.name, temporaryObjectName(replaced)])

@@ -35,8 +35,9 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
   ])
   inaccessible.push(...snapshot.hidden)
   if (!session.isAdministrator(currentUser)) inaccessible.unshift('virtual hosts that it has no access to')
+  const cluster = new ClusterView(snapshot)
   return {
-    cluster: new ClusterView(snapshot),
+    cluster,
     from,
     erlangVersion: runtime.erlang_version,
     featureFlags,
@@ -48,8 +49,11 @@ export async function fetchPreUpgradeState(client: HttpClient): Promise<PreUpgra
         ? [`user '${currentUser.name}' may not see ${formatList(inaccessible)}: ask again with the administrator tag`]
         : []),
       ...(snapshot.lacksStatistics
-        ? [`applications, plugins and mirrors were not checked: ${statisticsDisabledReason}`]
+        ? [
+            `applications, plugins, mirrors and the versions of other nodes were not checked: ${statisticsDisabledReason}`,
+          ]
         : []),
+      ...(cluster.unknownMaintenanceReason ? [cluster.unknownMaintenanceReason] : []),
     ],
   }
 }

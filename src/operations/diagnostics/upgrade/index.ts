@@ -49,7 +49,8 @@ export const upgradeRules: readonly UpgradeRule[] = [
  * only the state of its nodes is checked.
  */
 export function runUpgradeRules(upgrade: UpgradeContext): Finding[] {
-  if (upgrade.path?.length === 0) return runRules([...readinessRules, unfinishedUpgradeRule], upgrade)
+  if (upgrade.path?.length === 0)
+    return runRules([...readinessRules, unfinishedUpgradeRule, unknown.skippedChecksRule], upgrade)
   const rules = upgradeRules.filter(({since}) => since === undefined || crossesVersion(upgrade, since))
   return runRules(rules, upgrade)
 }

@@ -1,6 +1,6 @@
 import {resolveEffectivePolicy} from '../../../client/api/effective_policy.js'
 import * as overview from '../../../client/api/overview.js'
-import * as policies from '../../../client/api/policies.js'
+import {fetchPolicyRules, getEffectiveDefinition} from '../../../client/api/policy_rules.js'
 import type {Queue} from '../../../client/api/queue.js'
 import {type Count, QueueUnavailable, sumOf} from '../../../client/api/queue_counts.js'
 import * as queues from '../../../client/api/queues.js'
@@ -30,15 +30,10 @@ export async function fetchQueueLimits(
   vhost: string,
   queueDefinitions: readonly QueueDefinition[],
 ): Promise<QueueLimits[]> {
-  const [{rabbitmq_version: version}, userPolicies, operatorPolicies] = await Promise.all([
-    overview.get(client),
-    policies.listInVhost(client, 'policies', vhost),
-    policies.listInVhost(client, 'operator-policies', vhost),
-  ])
-  const rules = {policies: userPolicies, operatorPolicies, version}
+  const rules = await fetchPolicyRules(client, vhost)
   return queueDefinitions.map((queue) => {
     const policy = resolveEffectivePolicy({queue: queue.name, type: queue.type}, rules)
-    return {vhost, name: queue.name, retention: new Retention(queue, policy, version)}
+    return {vhost, name: queue.name, retention: new Retention(queue, policy, rules.version)}
   })
 }
 
@@ -208,12 +203,9 @@ async function sumBytesIfLimited(retention: Retention, ...volumes: MessageVolume
  * applies to quorum queues without a delivery limit (seen on 3.13.7, and on 4.0.5 and 4.2.5 with a limit of -1; not on
  * 3.10.8).
  */
-export async function requeuesAtTail(
-  client: HttpClient,
-  queue: Pick<Queue, 'type' | 'arguments' | 'effective_policy_definition'>,
-): Promise<boolean> {
+export async function requeuesAtTail(client: HttpClient, queue: Queue): Promise<boolean> {
   if (queue.type !== 'quorum') return false
   const {rabbitmq_version: version} = await overview.get(client)
-  const retention = new Retention(queue, {definition: queue.effective_policy_definition ?? {}}, version)
+  const retention = new Retention(queue, {definition: await getEffectiveDefinition(client, queue)}, version)
   return supports(version, 'requeueAtTail') && !Number.isFinite(retention.limit('delivery-limit'))
 }

@@ -1,4 +1,5 @@
 import {beforeEach, describe, expect, it} from 'vitest'
+import {writeDefinitionsFile} from '../../../helpers/definitions_file.js'
 
 import {accessRefused, createMessages, FakeBroker} from '../../../helpers/fake_broker.js'
 import {mockNetwork} from '../../../helpers/network.js'
@@ -54,6 +55,20 @@ describe('rabbitmqadmin', () => {
     ['delete bogus name=x', 'Type bogus not recognised'],
   ])('refuses %s before any change', async (line, reason) => {
     expect(await admin(line)).toMatchObject({exitCode: 1, stderr: expect.stringContaining(reason)})
+    expect(broker.writes).toEqual([])
+  })
+
+  it.each([
+    ['declare queue name=mails queue_type=quorum', 'quorum queues'],
+    ['declare vhost name=web default_queue_type=quorum', 'a default queue type'],
+    ['declare policy name=p pattern=a definition={"overflow":"reject-publish"}', 'the overflow behaviour'],
+    ['get queue=orders ackmode=reject_requeue_false', 'a way to reject messages'],
+    ['import FILE', 'topic permissions'],
+  ])('refuses %s on 3.6, which would ignore a part of it', async (line, feature) => {
+    broker.on(/^GET \/overview/, () => [200, {node: 'rabbit@one', rabbitmq_version: '3.6.15'}])
+    const stderr = expect.stringContaining(`RabbitMQ 3.6.15 does not have ${feature}`)
+    const file = writeDefinitionsFile('{"topic_permissions": [{"user": "web"}]}')
+    expect(await admin(line.replace('FILE', file))).toMatchObject({exitCode: 1, stderr})
     expect(broker.writes).toEqual([])
   })
 

@@ -18,6 +18,8 @@ it.each<[string, JsonObject, string[]]>([
   ['bindings', {arguments: {'x-match': 'all'}}, []],
   ['bindings', {arguments: {'x-match': 'any-with-x'}}, ['matchingOfXHeaders']],
   ['policies', {'apply-to': 'queues', definition: {overflow: 'reject-publish'}}, ['rejectPublish']],
+  ['policies', {definition: {'dead-letter-strategy': 'at-least-once'}}, ['atLeastOnceDeadLettering']],
+  ['queues', {arguments: {'x-queue-version': 2}}, ['classicQueueVersions']],
   ['policies', {'apply-to': 'quorum_queues'}, ['policiesByQueueType']],
   ['vhosts', {description: '', tags: [], default_queue_type: 'classic', protected_from_deletion: false}, []],
   ['vhosts', {metadata: {tags: ['a'], default_queue_type: 'quorum'}}, ['vhostMetadata', 'defaultQueueType']],

@@ -13,7 +13,7 @@ function mockQueue(release: string | undefined, queue: object, behind = 1): stri
   management()
     .get('/api/queues/%2F/jobs')
     .query(true)
-    .reply(200, {type: 'quorum', arguments: {}, ...queue})
+    .reply(200, {type: 'quorum', arguments: {}, effective_policy_definition: {}, ...queue})
     .post('/api/queues/%2F/jobs/get')
     .times(2)
     .optionally()
@@ -36,6 +36,18 @@ describe('get_messages --remove from a quorum queue', () => {
   ])('removes nothing on %s with %j, where a requeued message goes to the tail', async (release, queue) => {
     const ackModes = mockQueue(release, queue)
     expect(await remove()).toEqual({exitCode: 65, stdout: '', stderr: expect.stringContaining('has no delivery limit')})
+    expect(ackModes).toEqual(['ack_requeue_true'])
+  })
+
+  it('reads the policies if the queue has no statistics', async () => {
+    const ackModes = mockQueue('4.0.5', {effective_policy_definition: undefined})
+    const policy = {name: 'unlimited', pattern: '^jobs$', 'apply-to': 'queues', priority: 0}
+    management()
+      .get('/api/policies/%2F')
+      .reply(200, [{...policy, vhost: '/', definition: {'delivery-limit': -1}}])
+      .get('/api/operator-policies/%2F')
+      .reply(200, [])
+    expect(await remove()).toMatchObject({exitCode: 65, stderr: expect.stringContaining('has no delivery limit')})
     expect(ackModes).toEqual(['ack_requeue_true'])
   })
 

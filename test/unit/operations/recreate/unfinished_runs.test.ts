@@ -78,6 +78,8 @@ describe('a plan', () => {
     ['keep', 'binding', route, true],
     ['create', 'binding', {...route, destination_type: 'exchange'}, false],
     ['keep', 'parameter', {name: 'feed'}, true],
+    ['create', 'parameter', {name: 'new', value: {'src-uri': 'amqp://', 'src-queue': 'orders'}}, true],
+    ['create', 'parameter', {name: 'new', value: {'src-uri': 'amqp://', 'src-queue': 'other'}}, false],
     ['create', 'policy', {pattern: '^ord'}, true],
     ['create', 'operatorPolicy', {pattern: '^rmqctl-'}, true],
     ['create', 'policy', {pattern: '^other'}, false],
@@ -216,6 +218,33 @@ describe('with an interrupted run', () => {
     interrupt()
     await run(command, '--abort', command === 'apply' ? writeDefinitionsFile(`queues: [{name: ${name}}]`) : name)
     expect(broker.globalParameters.has(journalName)).toBe(!isAborted)
+  })
+
+  it('only rolls back a run whose abort has begun, since its users are no longer blocked', async () => {
+    interrupt()
+    broker.globalParameters.set(journalName, {...createJournal(), keptOut: [], isAborted: true})
+    expect(await run('apply', writeDefinitionsFile('queues: [{name: orders, type: classic}]'))).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining("Rolling back the replacement of 'orders' in vhost '/', which was aborted."),
+    })
+    expect([broker.queues.get('orders')?.type, broker.getPayloads('orders')]).toEqual(['classic', payloads])
+    expect(broker.leftovers).toEqual([])
+  })
+
+  it('--abort unblocks the users even if it cannot take the lease', async () => {
+    interrupt()
+    broker.on(/^PUT \/queues\/rmqctl-replacing/, () => [400, {error: 'bad_request', reason: 'queue limit is reached'}])
+    expect(await run('apply', '--abort')).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringContaining(`is unfinished: 3 messages in '${temporary}'`),
+    })
+    expect([connectionLimit, broker.getPayloads(temporary)]).toEqual([5, payloads])
+  })
+
+  it('apply does not touch the run if --only leaves its objects out', async () => {
+    interrupt()
+    await run('apply', '--only', 'policies', writeDefinitionsFile('queues: [{name: orders}]'))
+    expect(broker.writes).toEqual([])
   })
 
   it('apply changes other objects, and does not touch the run', async () => {
