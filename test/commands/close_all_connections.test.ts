@@ -140,11 +140,13 @@ describe('close_all_connections', () => {
       .get('/api/connections')
       .query({disable_stats: 'true', columns: 'name'})
       .reply(200, [{name: 'c'}])
+      .delete('/api/connections/c')
+      .reply(500, {error: 'Internal Server Error', reason: 'noproc'})
     remove('d').reply(204)
     expect(await run(...words)).toEqual({
       exitCode: 3,
       stdout: banner,
-      stderr: `Error: closed 2 of 3 connections. ${origin} answered 500 to DELETE /api/connections/c?disable_stats=true: noproc.\n`,
+      stderr: `Error: closed 2 of 3 connections. ${origin} answered 500 to DELETE /api/connections/c: noproc.\n`,
     })
   })
 
