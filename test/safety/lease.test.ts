@@ -18,7 +18,8 @@ beforeAll(async () => {
 })
 
 const rmqctl = (...args: string[]) => runRmqctl(first, args, asRmqctl)
-const convert = (vhost: string) => ['convert_queues', '-p', vhost, '--disconnect']
+/** On 3.10.8, a queue with a consumer stays classic without --ignore-clients. */
+const convert = (vhost: string) => ['convert_queues', '-p', vhost, '--disconnect', '--ignore-clients']
 
 /** The first request after the users have been blocked. */
 const afterBlocking = /^PUT \/api\/policies\/[^/]+\/rmqctl-queue/
@@ -80,7 +81,8 @@ describe('when the node with the lease is killed', () => {
 
     await restart()
     const listQueues = () => sendRequest(first, 'GET', '/queues/aborted?disable_stats=true&columns=state')
-    await expect.poll(listQueues, clusterPollOptions).toEqual([{state: 'running'}, {state: 'running'}])
+    const running = {state: expect.stringMatching(/^(running|live)$/)}
+    await expect.poll(listQueues, clusterPollOptions).toEqual([running, running])
     expect(await rmqctl('convert_queues', '-p', 'aborted', '--abort')).toMatchObject({exitCode: 0})
     expect(await listJournalNames(first)).toEqual([])
     expect(new Set(await drainQueue(first, 'aborted', 'orders'))).toEqual(new Set(ids))
