@@ -79,8 +79,8 @@ export async function runCheck(client: HttpClient, check: string): Promise<Healt
   }
 }
 
-/** Like `runCheck`, but returns `undefined` if the RabbitMQ version lacks the check. */
-const runCheckIfSupported = (client: HttpClient, check: string) =>
+/** Like `runCheck` (`GET /api/health/checks{check}`), but returns `undefined` if the RabbitMQ version lacks the check. */
+export const runCheckIfSupported = (client: HttpClient, check: string) =>
   runCheck(client, check).catch(ignoreError(UnsupportedFeature))
 
 /**

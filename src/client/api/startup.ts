@@ -1,4 +1,4 @@
-import {ignoreError, ignoreStatus, isTransient, TimedOut, ToolError, UnsupportedFeature} from '../../lib/errors.js'
+import {ignoreStatus, isTransient, TimedOut, ToolError} from '../../lib/errors.js'
 import type {HttpClient} from '../http/client.js'
 import {NodeNotRunning} from './broker_errors.js'
 import type {ClusterStatus} from './cluster.js'
@@ -40,8 +40,7 @@ async function isRunning(client: HttpClient, node: string, servingNode: string |
 
 async function isReady(client: HttpClient, {node, listeners}: Overview): Promise<boolean> {
   // On 4.1.3 the check crashes if the AMQP listener is bound to one address.
-  const check = health.runCheck(client, '/ready-to-serve-clients').catch(ignoreStatus(500))
-  const result = await check.catch(ignoreError(UnsupportedFeature))
+  const result = await health.runCheckIfSupported(client, '/ready-to-serve-clients').catch(ignoreStatus(500))
   if (result) return result.passed
   if (!listeners) return hasClientListener(client)
   return listeners.some((listener) => listener.node === node && isClientProtocol(listener.protocol))
@@ -49,7 +48,7 @@ async function isReady(client: HttpClient, {node, listeners}: Overview): Promise
 
 /** Without statistics or the monitoring tag, only a failed health check lists the protocols of the serving node. */
 async function hasClientListener(client: HttpClient): Promise<boolean> {
-  const result = await health.runCheck(client, '/protocol-listener/amqp').catch(ignoreError(UnsupportedFeature))
+  const result = await health.runCheckIfSupported(client, '/protocol-listener/amqp')
   return !result || result.passed || result.protocols.some(isClientProtocol)
 }
 
