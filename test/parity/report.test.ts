@@ -62,7 +62,7 @@ describe('report', () => {
       }
       const header = (text = '') => text.split('\n')[1]
       const queues = `Listing queues for vhost ${vhost} ...`
-      // The original of 3.13.7 prints the columns of mirrors twice.
+      // rabbitmqctl 3.13.7 prints the columns of mirrors twice.
       const repeated = release === '3.13.7' ? '\tslave_pids\tsynchronised_slave_pids' : ''
       expect(header(mine.get(queues)) + repeated).toBe(header(its.get(queues)))
       expect(mine.get(queues)).toMatch(/^a\/b\ttrue\tfalse\t/m)

@@ -9,7 +9,7 @@ import {isVersionAtLeast} from '../helpers/live/version.js'
 
 const values = [-1, 0, 1, 255, 256, 3_000_000_001, 1.5, '', '5', 'x', '7D', '7d', '0D', true, null, [], 'lazy', 'all']
 
-// RabbitMQ 3.x never answers if this is no string.
+// RabbitMQ 3.x never responds if this is not a string.
 const isAnswered = (name: string) => isVersionAtLeast('4.0') || !name.endsWith('queue-master-locator')
 
 const isWrong = (definitions: object) => findSchemaViolations(definitions as never).length > 0
